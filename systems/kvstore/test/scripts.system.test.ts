@@ -27,6 +27,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return -3.99",
     "return tostring(10/2)",
     "return tostring(1/3)",
+    "return cjson.encode({0, -7, 99999999999999, 1e14}) .. string.format('%g %g %.2g', 999999, 1e6, 100)",
     "return tostring(1e15) .. tostring(2^53) .. tostring(-0.1) .. tostring(1e100)",
     "return {1, 2.5, '3', 0x10, tonumber('0x1F'), tonumber(' 12 '), tonumber('1e2'), tonumber('z', 36), tonumber('9', 8)}",
     "return {5 % 3, -5 % 3, 5 % -3, 2 ^ 10, 7 / 2, '10' + 5, '3' * '4', -'2'}",
@@ -67,6 +68,8 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
   ],
   tables: [
     "local t = {3, 1, 2} table.sort(t) return t",
+    "local r = {} local function f(v) r[#r + 1] = v return r end f(1)[#f(2) + 2] = #f(3) return r",
+    "local t = setmetatable({}, {__index = 5}) return {pcall(function() return t.x end)}",
     "local t = {3, 1, 2} table.sort(t, function(a, b) return a > b end) return t",
     "local t = {1, 2, 3} table.insert(t, 4) table.insert(t, 1, 0) table.remove(t) return {table.remove(t, 2), table.concat(t, ',')}",
     "return {table.concat({1, 2, 3}, '-', 2, 3), #{1, 2, 3}, table.getn({1, 2}), table.maxn({[5] = 1}), unpack({1, 2, 3}, 2)}",
@@ -224,6 +227,14 @@ describe("a Lua script", () => {
       expect.stringContaining(":1, :0"),
       sha,
     ]);
+  });
+
+  it("is known again if it runs right after SCRIPT FLUSH", async () => {
+    const source = "return 'again'";
+    const exists = ["script", "exists", createHash("sha1").update(source).digest("hex")];
+    const [, , unknown] = await here(evaluate(source), ["script", "flush"], exists);
+    const [, known] = await here(evaluate(source), exists);
+    expect([unknown, known]).toEqual([expect.stringContaining(":0"), expect.stringContaining(":1")]);
   });
 
   it("can be loaded inside a transaction, and survives FLUSHALL but not SCRIPT FLUSH", async () => {

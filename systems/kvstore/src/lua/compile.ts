@@ -32,8 +32,12 @@ import { genericFor, numericFor, repeatLoop, whileLoop } from "./loops.ts";
 import type { Machine } from "./machine.ts";
 import { assign, BINARY, call, index, UNARY } from "./operators.ts";
 import { isMethod, type Reference, Scopes } from "./scopes.ts";
+import { block, valuesAndRest, valuesOf } from "./sequences.ts";
 import { LuaTable } from "./table.ts";
-import { isTrue, LuaError, type LuaFunction, NOTHING, typeOf, type Value } from "./values.ts";
+import { isTrue, LuaError, type LuaFunction, NOTHING, type Value } from "./values.ts";
+
+type Field = Extract<Expression, { type: "MemberExpression" | "IndexExpression" }>;
+type Target = Identifier | Field;
 
 /** Returns the program as a function. Throws a LuaError if the source is invalid, or has too many nodes. */
 export function compile(
@@ -71,28 +75,12 @@ class Compiler {
   }
 
   #block(body: readonly Statement[]): Run {
-    const steps = body.map((statement) => this.#statement(statement));
-    if (steps.length === 1) return steps[0] as Run;
-    return (frame) => {
-      for (const step of steps) {
-        const result = step(frame);
-        if (result) return result;
-      }
-      return undefined;
-    };
+    const statements = body.map((statement) => this.#statement(statement));
+    const lines = body.map(({ loc }) => loc.start.line);
+    return block(this.#machine, statements, lines);
   }
 
   #statement(node: Statement): Run {
-    const run = this.#bareStatement(node);
-    const machine = this.#machine;
-    const { line } = node.loc.start;
-    return (frame) => {
-      machine.line = line;
-      return run(frame);
-    };
-  }
-
-  #bareStatement(node: Statement): Run {
     switch (node.type) {
       case "LocalStatement":
         return this.#local(node);
@@ -155,6 +143,9 @@ class Compiler {
   }
 
   #assignment({ variables, init }: Assignment): Run {
+    const [only] = variables;
+    if (only && variables.length === 1 && init.length === 1)
+      return this.#assignOne(only, this.#expression(init[0] as Expression));
     const targets = variables.map((target) => this.#target(target));
     const values = this.#list(init);
     return (frame) => {
@@ -165,22 +156,32 @@ class Compiler {
     };
   }
 
-  /**
-   * The left side of an assignment. Its expressions are evaluated before the right side, and the value is assigned
-   * last.
-   */
-  #target(node: Identifier | Extract<Expression, { type: "MemberExpression" | "IndexExpression" }>) {
+  /** The expressions of the left side are evaluated before the right side, and the value is assigned last. */
+  #assignOne(node: Target, value: Evaluate): Run {
+    if (node.type === "Identifier") {
+      const set = this.#assigner(node);
+      return (frame) => void set(frame, value(frame));
+    }
+    const [base, key, what] = this.#field(node);
+    return (frame) => void assign(this.#machine, base(frame), key(frame), value(frame), what);
+  }
+
+  /** One of several left sides, which are all evaluated before the right sides. */
+  #target(node: Target) {
     if (node.type === "Identifier") {
       const set = this.#assigner(node);
       return (frame: Frame) => (value: Value) => set(frame, value);
     }
-    const base = this.#expression(node.base);
-    const key = node.type === "MemberExpression" ? constant(node.identifier.name) : this.#expression(node.index);
-    const what = describe(node.base, this.#scopes.referenceOf);
+    const [base, key, what] = this.#field(node);
     return (frame: Frame) => {
       const [object, at] = [base(frame), key(frame)];
-      return (value: Value) => assign(this.#machine, object, at, value, what && `${what} (a ${typeOf(object)} value)`);
+      return (value: Value) => assign(this.#machine, object, at, value, what);
     };
+  }
+
+  #field(node: Field): readonly [base: Evaluate, key: Evaluate, what: string] {
+    const key = node.type === "MemberExpression" ? constant(node.identifier.name) : this.#expression(node.index);
+    return [this.#expression(node.base), key, describe(node.base, this.#scopes.referenceOf)];
   }
 
   #assigner(name: Identifier): (frame: Frame, value: Value) => void {
@@ -211,11 +212,7 @@ class Compiler {
         return undefined;
       };
     }
-    const target = this.#target(node.identifier as Identifier);
-    return (frame) => {
-      target(frame)(make(frame));
-      return undefined;
-    };
+    return this.#assignOne(node.identifier as Target, make);
   }
 
   #if(clauses: readonly Clause[]): Run {
@@ -237,19 +234,9 @@ class Compiler {
   /** All values of a list of expressions. Only the last expression may have several. */
   #list(nodes: readonly Expression[]): EvaluateAll {
     const last = nodes.at(-1);
-    if (!last) return () => NOTHING;
-    if (!isMultiValue(last)) {
-      const evaluate = nodes.map((node) => this.#expression(node));
-      return (frame) => evaluate.map((one) => one(frame));
-    }
-    const evaluate = nodes.slice(0, -1).map((node) => this.#expression(node));
-    const rest = this.#many(last);
-    if (evaluate.length === 0) return rest;
-    return (frame) => {
-      const values = evaluate.map((one) => one(frame));
-      for (const value of rest(frame)) values.push(value);
-      return values;
-    };
+    const rest = last && isMultiValue(last) ? this.#many(last) : undefined;
+    const expressions = (rest ? nodes.slice(0, -1) : nodes).map((node) => this.#expression(node));
+    return rest ? valuesAndRest(expressions, rest) : valuesOf(expressions);
   }
 
   #many(node: Expression): EvaluateAll {
@@ -271,9 +258,8 @@ class Compiler {
       case "FunctionDeclaration":
         return this.#function(node);
       case "MemberExpression":
-        return this.#index(node.base, constant(node.identifier.name));
       case "IndexExpression":
-        return this.#index(node.base, this.#expression(node.index));
+        return this.#index(node);
       case "TableConstructorExpression":
         return this.#table(node);
       case "UnaryExpression": {
@@ -309,13 +295,12 @@ class Compiler {
     return ({ slots }) => slots[variable.slot] as Value;
   }
 
-  #index(node: Expression, key: Evaluate): Evaluate {
-    const base = this.#expression(node);
-    const what = describe(node, this.#scopes.referenceOf);
+  #index(node: Field): Evaluate {
+    const [base, key, what] = this.#field(node);
     return (frame) => {
       const object = base(frame);
       if (object instanceof LuaTable && !object.metatable) return object.get(key(frame));
-      return index(this.#machine, object, key(frame), what && `${what} (a ${typeOf(object)} value)`);
+      return index(this.#machine, object, key(frame), what);
     };
   }
 
@@ -347,7 +332,7 @@ class Compiler {
     const what = describe(base, this.#scopes.referenceOf);
     const run = (callee: Value, values: readonly Value[]): readonly Value[] => {
       machine.line = line;
-      const results = call(machine, callee, values, what && `${what} (a ${typeOf(callee)} value)`);
+      const results = call(machine, callee, values, what);
       // The call has changed the line.
       machine.line = line;
       return results;

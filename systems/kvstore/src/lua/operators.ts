@@ -57,7 +57,8 @@ function compareOrder(machine: Machine, event: string, a: Value, b: Value): bool
 export const isLess = (machine: Machine, a: Value, b: Value): boolean => compareOrder(machine, "__lt", a, b) === true;
 
 function concat(machine: Machine, a: Value, b: Value): Value {
-  const [left, right] = [toText(a), toText(b)];
+  const left = toText(a);
+  const right = toText(b);
   if (left !== undefined && right !== undefined) {
     machine.checkStringLength(left.length + right.length);
     return left + right;
@@ -99,6 +100,9 @@ export const UNARY: ReadonlyMap<string, (machine: Machine, value: Value) => Valu
   ],
 ]);
 
+const named = (value: Value, what: string): string =>
+  what ? `${what} (a ${typeOf(value)} value)` : `a ${typeOf(value)} value`;
+
 /** `what` names the value in error messages, such as `global 'x'`. */
 export function index(machine: Machine, base: Value, key: Value, what = ""): Value {
   let at = base;
@@ -110,7 +114,7 @@ export function index(machine: Machine, base: Value, key: Value, what = ""): Val
       if (typeof event === "function") return event([at, key])[0];
       at = event;
     } else if (typeof at === "string") return machine.strings?.get(key);
-    else throw machine.error(`attempt to index ${what || `a ${typeOf(at)} value`}`);
+    else throw machine.error(`attempt to index ${named(at, i === 0 ? what : "")}`);
   }
   throw machine.error("loop in gettable");
 }
@@ -118,7 +122,7 @@ export function index(machine: Machine, base: Value, key: Value, what = ""): Val
 export function assign(machine: Machine, base: Value, key: Value, value: Value, what = ""): void {
   let at = base;
   for (let i = 0; i < MAX_CHAIN; i++) {
-    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${what || `a ${typeOf(at)} value`}`);
+    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${named(at, i === 0 ? what : "")}`);
     const event = at.metatable && at.get(key) === undefined ? at.metatable.get("__newindex") : undefined;
     if (event === undefined) {
       put(machine, at, key, value);
@@ -145,5 +149,5 @@ export function call(machine: Machine, callee: Value, args: readonly Value[], wh
   if (typeof callee === "function") return callee(args);
   const run = metamethod(callee, "__call");
   if (typeof run === "function") return run([callee, ...args]);
-  throw machine.error(`attempt to call ${what || `a ${typeOf(callee)} value`}`);
+  throw machine.error(`attempt to call ${named(callee, what)}`);
 }

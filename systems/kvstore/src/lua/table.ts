@@ -19,22 +19,26 @@ export class LuaTable {
   metatable: LuaTable | undefined;
   /** Whether `set` refuses every change. */
   isReadonly = false;
-  readonly #array: Value[] = [];
+  readonly #array: Value[];
   #entries: Map<Value, Entry> | undefined;
   #first: Entry | undefined;
   #last: Entry | undefined;
   #removed = 0;
 
+  /** The table takes over `items`, which must not end with nil. */
+  constructor(items: Value[] = []) {
+    this.#array = items;
+  }
+
   static of(items: Iterable<Value>): LuaTable {
-    const table = new LuaTable();
-    for (const item of items) table.#array.push(item);
+    const table = new LuaTable([...items]);
     table.#trim();
     return table;
   }
 
   static from(fields: Readonly<Record<string, Value>>): LuaTable {
     const table = new LuaTable();
-    for (const [key, value] of Object.entries(fields)) table.set(key, value);
+    for (const key in fields) table.set(key, fields[key]);
     return table;
   }
 

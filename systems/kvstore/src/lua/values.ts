@@ -40,6 +40,7 @@ function numberText(value: number): string {
 /** Formats a number like C's `%g` with this many digits. */
 export function shortText(value: number, digits: number): string {
   const precision = Math.max(1, digits);
+  if (Number.isSafeInteger(value) && Math.abs(value) < 10 ** precision) return String(value);
   const [mantissa = "", exponentText = "0"] = value.toExponential(precision - 1).split("e");
   const exponent = Number(exponentText);
   const trim = (text: string): string => (text.includes(".") ? text.replace(/\.?0+$/, "") : text);

@@ -75,7 +75,8 @@ export class ScriptCalls implements ScriptHost {
 
   callFromThread(words: readonly string[]): MaybePromise<Value> {
     const name = (words[0] as string).toLowerCase();
-    const args = words.slice(1).map(fromLatin1);
+    const args = new Array<Buffer>(words.length - 1);
+    for (let i = 0; i < args.length; i++) args[i] = fromLatin1(words[i + 1] as string);
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
     const { commandStats, monitors } = this.#session.server;
@@ -136,13 +137,13 @@ export class ScriptCalls implements ScriptHost {
     if (refusal) throw new KvStoreError("ended", refusal.message);
   }
 
-  #record({ reply, operations, afterCommit = [], database }: CommandResult): Reply {
+  #record({ reply, operations, afterCommit, database }: CommandResult): Reply {
     this.#context = contextIn(this.#context, database);
     for (const operation of operations) {
       this.#writtenBytes += operationSize(operation);
       this.operations.push(operation);
     }
-    this.afterCommit.push(...afterCommit);
+    if (afterCommit) this.afterCommit.push(...afterCommit);
     return reply;
   }
 }

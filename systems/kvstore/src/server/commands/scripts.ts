@@ -62,6 +62,7 @@ function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: bo
 
 /** `find` looks up any command, including these. */
 export function scriptCommands(find: FindCommand): readonly Command[] {
+  const resolve = resolver(find);
   const evalCommand = (name: string, summary: string): SessionCommand => {
     const [isBySha, isReadonly] = [name.startsWith("evalsha"), name.endsWith("_ro")];
     const prepare: Prepare = (session, words, context) => {
@@ -76,14 +77,7 @@ export function scriptCommands(find: FindCommand): readonly Command[] {
       if (check instanceof ReplyError) return check;
       const oomError = script.declaresFlags && session.server.eviction.refusalByFlags(script.flags);
       if (oomError) return oomError;
-      const host = new ScriptCalls(
-        session,
-        context,
-        resolver(find),
-        isReadonly || script.isReadonly,
-        script.flags,
-        check,
-      );
+      const host = new ScriptCalls(session, context, resolve, isReadonly || script.isReadonly, script.flags, check);
       return {
         name: script.sha,
         isFunction: false,

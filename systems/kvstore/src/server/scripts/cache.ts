@@ -15,6 +15,8 @@ const MAX_BYTES = 64 * 1024 * 1024;
 export class ScriptCache {
   /** The most recently used script comes last. */
   readonly #scripts = new Map<string, Script>();
+  /** The last of `#scripts`. Clients often send one script many times, and comparing it costs less than its SHA-1. */
+  #latest: Script | undefined;
   #sizeBytes = 0;
   #astNodes = 0;
 
@@ -39,6 +41,7 @@ export class ScriptCache {
 
   /** Returns the cached script, or compiles it. Returns an error if the source does not compile. */
   add(source: Buffer, maxNodes = MAX_NODES): Script | ReplyError {
+    if (this.#latest?.source.equals(source)) return this.#latest;
     const sha = shaOf(source);
     const known = this.#getAndTouch(sha);
     if (known) return known;
@@ -47,6 +50,7 @@ export class ScriptCache {
     try {
       const script = new Script(source, sha, shebang, maxNodes);
       this.#scripts.set(sha, script);
+      this.#latest = script;
       this.#sizeBytes += script.source.length;
       this.#astNodes += script.nodes;
       this.#evictOldest();
@@ -59,15 +63,17 @@ export class ScriptCache {
 
   clear(): void {
     this.#scripts.clear();
+    this.#latest = undefined;
     this.#sizeBytes = 0;
     this.#astNodes = 0;
   }
 
   #getAndTouch(sha: string): Script | undefined {
     const script = this.#scripts.get(sha);
-    if (!script) return undefined;
+    if (!script || script === this.#latest) return script;
     this.#scripts.delete(sha);
     this.#scripts.set(sha, script);
+    this.#latest = script;
     return script;
   }
 

@@ -28,29 +28,44 @@ export function toLua(reply: Reply, version: RespVersion): Value {
   if (reply === null || reply === NO_LIST) return version === 3 ? undefined : false;
   if (typeof reply === "number") return reply;
   if (typeof reply === "bigint") return Number(reply);
-  if (typeof reply === "string") return latin1(Buffer.from(reply));
+  if (typeof reply === "string") return utf8Of(reply);
   if (reply instanceof Uint8Array) return latin1(reply);
+  if (Array.isArray(reply)) return listToLua(reply, version);
   if (reply instanceof EncodedReply) return latin1(reply.bytes);
   if (reply instanceof SimpleString) return LuaTable.from({ ok: reply.text });
-  if (reply instanceof ReplyError) return LuaTable.from({ err: latin1(Buffer.from(reply.message)) });
-  if (reply instanceof VerbatimString) return latin1(Buffer.from(reply.text));
+  if (reply instanceof ReplyError) return LuaTable.from({ err: utf8Of(reply.message) });
+  if (reply instanceof VerbatimString) return utf8Of(reply.text);
   if (reply instanceof ReplyDouble) return version === 3 ? LuaTable.from({ double: Number(reply.text) }) : reply.text;
   if (reply instanceof ReplyMap) return mapToLua(reply.pairs, version);
   if (reply instanceof ReplyByKey) return version === 3 ? mapToLua(reply.pairs, 3) : listToLua(reply.pairs, 2);
-  if (reply instanceof ReplyPairs) return listToLua(version === 3 ? reply.pairs : reply.pairs.flat(), version);
+  if (reply instanceof ReplyPairs) return version === 3 ? listToLua(reply.pairs, 3) : flatPairsToLua(reply.pairs);
   if (reply instanceof PushMessage || reply instanceof MultipleReplies) return listToLua(itemsOf(reply), version);
-  if (reply instanceof ReplySet) return version === 3 ? setToLua(reply.items) : listToLua(reply.items, version);
-  return listToLua(reply, version);
+  const { items } = reply as ReplySet;
+  return version === 3 ? setToLua(items) : listToLua(items, version);
 }
 
-const listToLua = (items: readonly Reply[], version: RespVersion): LuaTable => {
+const NOT_ASCII = /[^\0-\x7f]/;
+
+/** The text's bytes in UTF-8, as a Lua string. */
+const utf8Of = (text: string): string => (NOT_ASCII.test(text) ? latin1(Buffer.from(text)) : text);
+
+function listToLua(items: readonly Reply[], version: RespVersion): LuaTable {
+  // In RESP3, an item may be nil, which ends the table's length.
+  if (version === 2) return new LuaTable(items.map((item) => toLua(item, 2)));
   const table = new LuaTable();
-  for (const [i, item] of items.entries()) table.set(i + 1, toLua(item, version));
+  for (const [i, item] of items.entries()) table.set(i + 1, toLua(item, 3));
   return table;
-};
+}
+
+function flatPairsToLua(pairs: ReplyMap["pairs"]): LuaTable {
+  const items: Value[] = [];
+  // `flat` takes many times as long.
+  for (const pair of pairs) items.push(toLua(pair[0], 2), toLua(pair[1], 2));
+  return new LuaTable(items);
+}
 
 function mapToLua(pairs: ReplyMap["pairs"], version: RespVersion): Value {
-  if (version === 2) return listToLua(pairs.flat(), 2);
+  if (version === 2) return flatPairsToLua(pairs);
   const map = new LuaTable();
   for (const [key, value] of pairs) map.set(toLua(key, 3), toLua(value, 3));
   return LuaTable.from({ map });

@@ -1,4 +1,5 @@
 /** Compiled Lua code and the state that its runs share. Only one run at a time is possible. */
+import { latin1 } from "../../buffers.ts";
 import { textOf } from "../../lua/libraries/base.ts";
 import { Machine, ScriptLimitError } from "../../lua/machine.ts";
 import { LuaTable } from "../../lua/table.ts";
@@ -17,8 +18,7 @@ export interface RunContext {
 /** What a program returned, or why it failed. */
 export type Result = Value | ReplyError;
 
-export const textsOf = (words: readonly Buffer[]): LuaTable =>
-  LuaTable.of(words.map((word) => word.toString("latin1")));
+export const textsOf = (words: readonly Buffer[]): LuaTable => new LuaTable(words.map(latin1));
 
 export class Program {
   readonly machine: Machine;
