@@ -11,7 +11,7 @@ it("concurrent calls on one client each get their own reply", async () => {
   expect(await Promise.all(calls)).toEqual([1, [2, 3], "refused", 4]);
 });
 
-it("closes its connection if the server refuses the password", async () => {
+it("Client.open closes its connection if the server refuses the password", async () => {
   await using solo = await startSolo();
   await expect(Client.open({ ...solo.target, password: "wrong" })).rejects.toMatchObject({ code: "refused" });
   await using client = await Client.open(solo.target);

@@ -173,7 +173,7 @@ describe("function libraries", () => {
     ]);
   });
 
-  it("and ACL users are included in backups, also when all keys are strings", async () => {
+  it("are included in backups, as are ACL users, also when all keys are strings", async () => {
     const dir = tempDir();
     try {
       await here(["flushall"], load("lib", COUNT), ["acl", "setuser", "bob", "on", ">secret", "~*", "+@all"]);

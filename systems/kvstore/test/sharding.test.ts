@@ -51,14 +51,14 @@ describe("a pod starts", () => {
     expect(placed({ membership, ordinal: 6 })).toEqual(waits("mount its own claim"));
   });
 
-  it("a new shard 0 as sharded from the beginning, since it may replace a lost one", () => {
+  it("in sharded mode at once if its shard 0 is new, since that may replace a lost one", () => {
     const inputs = { ordinal: 0, settings: { shards: 2 } };
     const none = { layout: undefined, data: undefined };
     expect(placed({ ...inputs, lease: none })).toEqual({ kind: "start", shard: 0, layout });
     expect(placed({ ...inputs, lease: undefined })).toEqual(waits("can't be read"));
   });
 
-  it("a new shard 0 only once its shard settings are valid, but an existing store even if they are invalid", () => {
+  it("in a new shard 0 only with valid shard settings, but in an existing store even with invalid ones", () => {
     const inputs = { ordinal: 0, settings: parseShardSettings("2", "three") };
     for (const lease of [{ layout: undefined, data: undefined }, undefined]) {
       expect(placed({ ...inputs, lease })).toEqual(waits("MEMBERS_PER_SHARD must be a number"));
