@@ -199,7 +199,8 @@ class SegmentedWal implements Wal {
     return new Promise((resolve, reject) => {
       this.#throwIfFailed();
       updateIndexes?.();
-      this.#queue.push({ ...operation, resolve, reject });
+      // The spread comes last: V8 adds properties after one in its slow runtime.
+      this.#queue.push({ resolve, reject, ...operation });
       this.#draining ??= this.#drain();
     });
   }

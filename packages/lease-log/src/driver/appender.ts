@@ -19,6 +19,7 @@ export class Appender {
   readonly #storage: Storage;
   readonly #proposals: Proposals;
   readonly #hooks: AppenderHooks;
+  readonly #durableInput: Input;
   #isReporting = false;
 
   constructor(core: Core, storage: Storage, proposals: Proposals, hooks: AppenderHooks) {
@@ -26,6 +27,7 @@ export class Appender {
     this.#storage = storage;
     this.#proposals = proposals;
     this.#hooks = hooks;
+    this.#durableInput = durableInputOf(storage);
   }
 
   append(append: NonNullable<EffectBatch["append"]>, payload: InputPayload): void {
@@ -60,7 +62,7 @@ export class Appender {
     this.#isReporting = true;
     queueMicrotask(() => {
       this.#isReporting = false;
-      this.#hooks.durable(durableInputOf(this.#storage));
+      this.#hooks.durable(this.#durableInput);
     });
   }
 }

@@ -122,7 +122,7 @@ export class WriteBehind {
    * changes.
    */
   advance(state: Omit<AppliedState, "sequence">): void {
-    this.#topState = { ...state, sequence: ++this.#appliedSequence };
+    this.#topState = { sequence: ++this.#appliedSequence, ...state };
     if (this.#isOverThreshold) this.#flushIfIdle();
     while (this.#topSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // A member that replays a long log serves nobody meanwhile, not even its probes.
