@@ -55,7 +55,16 @@ export async function openChain(options: ChainOptions): Promise<Chain> {
   await loadFastCurves();
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const store = new ChainStore(join(dir, "blocks"), { isTemporary, queue });
-  const states = openStateStore({ dir: join(dir, "state"), history, keepsPreimages, isTemporary, queue });
+  // Without a queue no other thread writes, so a read transaction stays current until this one does.
+  const manualRefresh = queue === undefined;
+  const states = openStateStore({
+    dir: join(dir, "state"),
+    history,
+    keepsPreimages,
+    isTemporary,
+    queue,
+    manualRefresh,
+  });
   try {
     if (store.mark("restoring")) {
       // A restore was interrupted, so delete everything it has written.

@@ -65,8 +65,6 @@ export function backendSource(service: NodeService, chain: ThreadChain): Backend
 /** Called on the thread of JSON-RPC. */
 export async function createBackend(data: unknown): Promise<Backend> {
   const { dir, config, port, machine, reads, ...capabilities } = data as ThreadData;
-  const custom = machine === undefined ? undefined : ((await import(machine)) as MachineModule);
-  await loadFastCurves();
   const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
   const states = openStateStore({ dir: join(dir, "state"), readOnly: true, manualRefresh: true });
   const refresh = () => {
@@ -79,14 +77,30 @@ export async function createBackend(data: unknown): Promise<Backend> {
     return state && (state.account(address)?.nonce ?? 0n);
   };
   const service = connectNode(port, capabilities, refresh, storedNonce);
+  return backendOf(service, { chain, refresh }, { dir, config, ...(machine && { machine }), ...(reads && { reads }) });
+}
+
+/**
+ * Creates the backend for `serveOnThisThread` on the chain's own thread. No request then waits for another thread to
+ * wake up, but requests and blocks delay each other. Long queries still get a thread of their own.
+ */
+export const localBackend = (service: NodeService, reader: StoredChain, chain: ThreadChain): Promise<Backend> =>
+  backendOf(service, { chain: reader }, chain);
+
+async function backendOf(
+  service: NodeService,
+  stores: Pick<Backend, "chain" | "refresh">,
+  { reads, ...chain }: ThreadChain,
+): Promise<Backend> {
+  const custom = chain.machine === undefined ? undefined : ((await import(chain.machine)) as MachineModule);
+  await loadFastCurves();
   // The query thread needs only head events: they renew its read transaction, so that LMDB can reuse old pages.
   const subscribe: NodeService["subscribe"] = (listener) =>
     service.subscribe((event) => event.type === "head" && listener(event));
   const backend: Backend = {
     ...service,
-    source: backendSource({ ...service, subscribe }, { dir, config, ...(machine && { machine }) }),
-    refresh,
-    chain,
+    ...stores,
+    source: backendSource({ ...service, subscribe }, chain),
     machine: { precompiles, ...custom?.machine },
     ...(custom?.methods && { methods: custom.methods }),
   };

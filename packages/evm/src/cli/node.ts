@@ -11,11 +11,11 @@ import type { Genesis } from "../chain/genesis.ts";
 import { importBlocks } from "../chain/import.ts";
 import { ChainNode } from "../chain/node.ts";
 import { openChain } from "../chain/open.ts";
-import { backendSource } from "../chain/thread.ts";
+import { backendSource, localBackend } from "../chain/thread.ts";
 import { DevelopmentNode } from "../dev/node.ts";
 import { type DevelopmentSetup, storedGenesis } from "../dev/stored-genesis.ts";
 import { machine } from "../dev/tokens.ts";
-import type { ServeOptions } from "../rpc/serve.ts";
+import { type ServeOptions, serveOnThisThread } from "../rpc/serve.ts";
 import { serveRpc } from "../rpc/thread.ts";
 import { developmentSetup } from "./development.ts";
 import { UsageError } from "./errors.ts";
@@ -108,25 +108,8 @@ async function runDevelopmentChain(values: Values, node: ChainNode, resources: N
 
 /** Serves JSON-RPC until `stop` aborts. */
 async function serve(values: Values, service: NodeService, resources: NodeResources, chain: Chain): Promise<void> {
-  const { folder, setup, output, stop, listen } = resources;
-  const server = await serveRpc({
-    backend: backendSource(service, {
-      dir: folder.path,
-      config: setup.genesis.config,
-      ...(values.has("dev") && { machine: new URL("../dev/tokens.js", import.meta.url).href }),
-    }),
-    ...listen,
-    access: { hosts: ["localhost", ...values.all("allow-host")], origins: values.all("allow-origin") },
-    // The cap is geth's default.
-    limits: {
-      gasCap: 50_000_000n,
-      ...(values.has("dev") && { allowUnprotectedTxs: true, estimatesInNextBlock: true }),
-    },
-    onExit: (error) => {
-      const reason = error?.message ?? "it ended";
-      output.note("restarted", `The thread of JSON-RPC has died and is started again: ${reason}`, { reason });
-    },
-  }).catch((error: Error) => {
+  const { folder, setup, output, stop } = resources;
+  const server = await startServer(values, service, resources, chain).catch((error: Error) => {
     if (error.message.includes("EADDRINUSE"))
       throw new UsageError(`${error.message}. Choose another with --http-port or --ws-port; 0 takes any free one.`);
     throw error;
@@ -143,6 +126,28 @@ async function serve(values: Values, service: NodeService, resources: NodeResour
   });
   if (!stop.aborted) await once(stop, "abort");
   await server.stop();
+}
+
+async function startServer(values: Values, service: NodeService, resources: NodeResources, chain: Chain) {
+  const { folder, setup, output, listen } = resources;
+  const files = { dir: folder.path, config: setup.genesis.config };
+  const access = { hosts: ["localhost", ...values.all("allow-host")], origins: values.all("allow-origin") };
+  // The cap is geth's default.
+  const limits = { gasCap: 50_000_000n };
+  if (values.has("dev")) {
+    // Tests send one request after the other. Waking a second thread for each would take longer than most of them.
+    const tokens = new URL("../dev/tokens.js", import.meta.url).href;
+    return serveOnThisThread(await localBackend(service, chain.reader, { ...files, machine: tokens }), {
+      ...listen,
+      access,
+      limits: { ...limits, allowUnprotectedTxs: true, estimatesInNextBlock: true },
+    });
+  }
+  const onExit = (error: Error | undefined) => {
+    const reason = error?.message ?? "it ended";
+    output.note("restarted", `The thread of JSON-RPC has died and is started again: ${reason}`, { reason });
+  };
+  return serveRpc({ backend: backendSource(service, files), ...listen, access, limits, onExit });
 }
 
 async function importFile(

@@ -1,6 +1,6 @@
 /**
  * The development chain's JSON-RPC methods that set ERC-20 balances and allowances. They only use other methods. The
- * thread of JSON-RPC imports this module; see `ThreadChain.machine`.
+ * server of JSON-RPC imports this module; see `ThreadChain.machine`.
  */
 import { randomBytes } from "node:crypto";
 import type { CustomMethod, CustomMethods } from "../backend.ts";

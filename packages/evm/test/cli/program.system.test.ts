@@ -63,3 +63,16 @@ it("gives each transaction a nonce of its own when several clients send for one 
   await Promise.all(Array.from({ length: 10 }, send));
   expect(await call("eth_getTransactionCount", [from, "latest"])).toBe("0xa");
 }, 30_000);
+
+it("evm node --dev runs long queries on the newest state", async () => {
+  const { url, stop } = await startChain();
+  onTestFinished(stop);
+  const { call } = jsonRpc(url);
+  const to = `0x${"11".repeat(20)}`;
+  // Checks the pairing of 60 pairs of points at infinity, which takes more gas than a precompile gets outside of the
+  // query thread. The first contract returns the result, and the second returns 2.
+  await call("anvil_setCode", [to, "0x60205f612d005f60085afa5060205ff3"]);
+  expect(BigInt(await call("eth_call", [{ to }, "latest"]))).toBe(1n);
+  await call("anvil_setCode", [to, "0x60205f612d005f60085afa5060025f5260205ff3"]);
+  expect(BigInt(await call("eth_call", [{ to }, "latest"]))).toBe(2n);
+}, 30_000);
