@@ -35,7 +35,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   proxy: {},
   wire: {},
   http2: {},
-  up: { needs: ["kubectl", "redis-benchmark"] },
+  up: { needs: ["kubectl", "valkey-server", "redis-benchmark"] },
   kvstore: { args: ["--keys", ""], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-shards": { needs: ["valkey-server"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl"] },

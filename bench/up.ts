@@ -1,22 +1,26 @@
 /**
- * Measures how long `coracle up kvstore` takes, how much memory it needs, and how long writes stop when the leader
- * fails. Run: npm run bench -- up
+ * Measures how long `coracle up kvstore` takes, how much memory and idle CPU time it needs, how fast it answers at the
+ * address that it prints, and how long writes stop when the leader fails. Run: npm run bench -- up [rounds]
  *
  * The cluster is started separately first, to measure its time and that of the pods separately. A failover's result is
  * the longest gap between two acknowledged writes of a client that writes continuously through the Service.
- * redis-benchmark alternately uses the address of the leader's pod and that of the Service. The difference is the cost
- * of the cluster's service proxy.
+ * redis-benchmark alternates between Valkey, the leader's pod and the Service. The difference between the last two is
+ * the cost of the cluster's service proxy. `VALKEY=` names Valkey's server, if it is not on the PATH.
  */
 
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, ratios, timed } from "./harness/measure.ts";
-import { residentMb } from "./harness/processes.ts";
+import { cpuMicros, processTree, residentMb } from "./harness/processes.ts";
 import { benchmark, type Row, spread, table } from "./harness/report.ts";
+import { HOST, startValkey, valkeyVersion } from "./kvstore/systems.ts";
 import { type BenchCluster, podProcesses, startBenchCluster } from "./parts/cluster.ts";
 import { redisBenchmark } from "./parts/redis.ts";
 
 const rounds = Number(process.argv[2] ?? 5);
+/** The kubelet's back-off doubles each time a process is killed, so more rounds would take minutes. */
+const failoverRounds = Math.min(rounds, 3);
 
 let cluster: BenchCluster;
 const kubectl = (...args: string[]) => cluster.kubectl("-n", "kvstore", ...args);
@@ -108,20 +112,41 @@ async function timeFailover(inject: Fault, host: string): Promise<number> {
   return writer.longestGapMs;
 }
 
+/** V8 compiles the code of the start for a while afterwards. */
+const SETTLE_MS = 30_000;
+const IDLE_ROUND_MS = 6000;
+
+/** In each round, the share of one core that the cluster's process and all pods use. */
+async function idlePercents(): Promise<number[]> {
+  await sleep(SETTLE_MS);
+  const pids = processTree(cluster.pid);
+  const readCpu = (): number => pids.reduce((sum, pid) => sum + cpuMicros(pid), 0) / 1e6;
+  const [timings] = await alternate([IDLE_ROUND_MS], { rounds, warmUp: 0 }, (ms) => timed(() => sleep(ms), readCpu));
+  return timings.map(({ cpuSeconds, seconds }) => (100 * cpuSeconds) / seconds);
+}
+
+/** The writes come first, so that the reads find their keys. */
 const LOADS = [
-  ["SET, 50 clients", "-t", "set", "-n", "50000", "-c", "50"],
-  ["GET, 50 clients", "-t", "get", "-n", "50000", "-c", "50"],
-  ["SET, 50 clients, 16 at once", "-t", "set", "-n", "200000", "-c", "50", "-P", "16"],
-  ["GET, 50 clients, 16 at once", "-t", "get", "-n", "200000", "-c", "50", "-P", "16"],
+  ["SET, 50 clients", "-t set -n 15000 -c 50"],
+  ["SET, 50 clients, 16 at once", "-t set -n 80000 -c 50 -P 16"],
+  ["GET, 50 clients", "-t get -n 50000 -c 50"],
+  ["GET, 50 clients, 16 at once", "-t get -n 300000 -c 50 -P 16"],
+  ["GET, 2 clients", "-t get -n 15000 -c 2"],
 ] as const;
 
 async function compareAddresses(serviceHost: string): Promise<Row[]> {
-  const podHost = await kubectl("get", "pod", await leader(), "-o", "jsonpath={.status.podIP}");
+  const targets = [
+    { host: HOST, port: (await startValkey()).port },
+    { host: await kubectl("get", "pod", await leader(), "-o", "jsonpath={.status.podIP}"), port: 5555 },
+    { host: serviceHost, port: 5555 },
+  ] as const;
   const rows: Row[] = [];
-  for (const [name, ...words] of LOADS) {
-    const rateAt = async (host: string) => (await redisBenchmark(host, 5555, words)).perSecond;
-    const [direct, proxied] = await alternate([podHost, serviceHost], { rounds }, rateAt);
-    rows.push([name, spread(direct), spread(proxied), spread(ratios(proxied, direct), 2)]);
+  for (const [name, flags] of LOADS) {
+    const [valkey, direct, proxied] = await alternate(targets, { rounds }, async ({ host, port }) => {
+      return (await redisBenchmark(host, port, `${flags} -r 100000`.split(" "))).perSecond;
+    });
+    const toValkey = [direct, proxied].map((rates) => spread(ratios(rates, valkey), 2));
+    rows.push([name, spread(valkey), spread(direct), spread(proxied), ...toValkey]);
   }
   return rows;
 }
@@ -136,22 +161,28 @@ await benchmark(async () => {
     ["three pods ready, leader named, after further", `${Math.round(seconds * 1000)} ms`],
     ["memory of the cluster's process", `${residentMb(cluster.pid)} MB`],
     ["memory of each kvstore server", servers.map((pid) => `${residentMb(pid)} MB`).join(", ")],
+    ["idle cluster with kvstore", `${spread(await idlePercents(), 1)} % of a core`],
   ];
   const host = await kubectl("get", "svc", "kvstore-master", "-o", "jsonpath={.status.loadBalancer.ingress[0].ip}");
-  const rates = await compareAddresses(host);
+  const rates = await withCleanup(() => compareAddresses(host));
   for (const [name, fault] of Object.entries(FAULTS)) {
-    const [gaps] = await alternate([fault], { rounds, warmUp: 0 }, (inject) => timeFailover(inject, host));
-    rows.push([`${name}: longest pause of writes, ${rounds} rounds`, `${spread(gaps)} ms`]);
+    const [gaps] = await alternate([fault], { rounds: failoverRounds, warmUp: 0 }, (inject) =>
+      timeFailover(inject, host),
+    );
+    rows.push([`${name}: longest pause of writes, ${failoverRounds} rounds`, `${spread(gaps)} ms`]);
   }
   const head = [
-    "redis-benchmark, sync mode, three replicas",
-    "leader's pod address, a second",
+    "redis-benchmark, 100,000 random keys",
+    "Valkey, a second",
+    "leader's pod",
     "through the Service",
-    "ratio",
+    "pod to Valkey",
+    "Service to Valkey",
   ];
   return [
     table(["what", "measured"], rows),
-    table(head, rates),
     "A process that is killed again and again meets the kubelet's restart back-off, as on any Kubernetes; from then on the Lease has to expire first.",
+    table(head, rates),
+    `kvstore has three members in sync mode. The peer has \`appendfsync always\` and two replicas that it doesn't wait for: ${valkeyVersion()}.`,
   ];
 });
