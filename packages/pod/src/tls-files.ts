@@ -3,7 +3,7 @@
  * mounted Secret at once, but other tools write one after the other. So files are used only if they fit together.
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { messageOf, PodError } from "./errors.ts";
 
@@ -90,7 +90,12 @@ export function followTlsFiles(files: TlsFiles, options: FollowTlsOptions): () =
       return messageOf(error);
     }
   };
+  let wasMissing = false;
   const timer = setInterval(() => {
+    // An optional Secret may stay absent for good, and a read that fails costs many times as much as this look.
+    const isMissing = !existsSync(files.certFile);
+    if (isMissing && wasMissing) return;
+    wasMissing = isMissing;
     const found = check();
     if (found !== problem) options.onProblem(found);
     problem = found;
