@@ -23,7 +23,6 @@ import {
   type Candidate,
   type Chain,
   type ChainNode,
-  decodeBlock,
   EvmError,
   encodeBlock,
   type Hash,
@@ -150,7 +149,7 @@ export class EvmApplication implements Application {
   ): Promise<CommitResult> {
     const chain = this.#chain;
     const executed = this.#executed.get(payloadKey(payload));
-    const block = executed?.candidate.block ?? decodePayload(payload);
+    const block = executed?.candidate.block ?? this.#decode(payload);
     const { header } = block;
     const hash = hashHeader(header);
     if (header.number !== height)
@@ -196,10 +195,15 @@ export class EvmApplication implements Application {
   #execute(payload: Uint8Array): ExecutedCandidate {
     const cached = this.#executed.get(payloadKey(payload));
     if (cached) return cached;
-    const candidate = this.#chain.check(decodePayload(payload));
+    const candidate = this.#chain.check(this.#decode(payload));
     for (const { hash, sender } of candidate.block.transactions)
       if (!this.#options.node.pool.get(hash)) this.#senders.set(toHex(hash), sender);
     return this.#cacheExecuted(payload, candidate);
+  }
+
+  /** Decodes from a plain array, because each of the many slices of a Buffer takes several times as long. */
+  #decode({ buffer, byteOffset, length }: Uint8Array): Block {
+    return this.#options.node.decodeBlock(new Uint8Array(buffer, byteOffset, length));
   }
 
   #cacheExecuted(payload: Uint8Array, candidate: Candidate): ExecutedCandidate {
@@ -229,10 +233,6 @@ export class EvmApplication implements Application {
 }
 
 const payloadKey = (payload: Uint8Array): string => createHash("sha256").update(payload).digest("hex");
-
-/** Decodes from a plain array, because each of the many slices of a Buffer takes several times as long. */
-const decodePayload = ({ buffer, byteOffset, length }: Uint8Array): Block =>
-  decodeBlock(new Uint8Array(buffer, byteOffset, length));
 
 /** Returns what is wrong with the fields that the proposer can't choose, or undefined. */
 function headerMismatch({ header, withdrawals = [] }: Block, expected: FixedHeaderFields): string | undefined {

@@ -112,6 +112,18 @@ it("the sender of a proposed transaction is not recovered again when a peer's br
   for (const transaction of [other, proposed]) node.pool.remove(transaction);
 });
 
+it("a proposal's transactions are taken from the pool instead of being decoded again", async () => {
+  const { node } = chain;
+  const fees = { maxFeePerGas: 10n ** 10n, maxPriorityFeePerGas: 0n, gasLimit: 21_000n };
+  const fields = { type: 2, chainId: 31_611n, to: thief, value: 0n, data: new Uint8Array(), ...fees } as const;
+  const pooled = node.pool.get(node.submit(signTransaction({ ...fields, nonce: 0n }, keys[3]!).encoded));
+  onTestFinished(() => node.pool.remove(pooled));
+  const payload = await applicationOf().prepareProposal(contextOf());
+  using check = vi.spyOn(node.chain, "check");
+  expect(await applicationOf().processProposal(payload, contextOf())).toEqual({ accept: true });
+  expect(check.mock.calls[0][0].transactions[0]).toBe(pooled);
+});
+
 it("a block counts as committed only once the chain is on the disk, also when it is replayed", async () => {
   const context = { ...contextOf(), evidence: [] };
   const application = applicationOf();
