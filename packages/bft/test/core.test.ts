@@ -180,8 +180,8 @@ describe("a validator's lock on a block", () => {
       [
         {
           file: "src/core/rounds.ts",
-          from: "const isFree = !node.locked || node.locked.hash === hash;",
-          to: "const isFree = true;",
+          from: "const isLockCompatible = !node.locked || node.locked.hash === hash;",
+          to: "const isLockCompatible = true;",
         },
       ],
     );

@@ -10,8 +10,8 @@ import { type RunResult, run } from "./sim/world.ts";
 const change = (file: string, from: string, to: string): Mutation => ({ file: `src/core/${file}`, from, to });
 const FORGETS_LOCK = change(
   "rounds.ts",
-  "const isFree = !node.locked || node.locked.hash === hash;",
-  "const isFree = true;",
+  "const isLockCompatible = !node.locked || node.locked.hash === hash;",
+  "const isLockCompatible = true;",
 );
 const TRUSTS_DISK = change("signer.ts", 'if (!config.key) return "allowed";', 'return "allowed";');
 const { Core: liar } = await loadBroken<typeof import("../src/core/core.ts")>(

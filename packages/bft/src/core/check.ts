@@ -33,6 +33,7 @@ export function withoutInvalidExtension(rules: ValidationConfig, vote: Vote): Vo
 function hasValidExtension({ chainId, crypto, maxExtensionBytes }: ValidationConfig, vote: Vote): boolean {
   const { extension, type, hash, validator } = vote;
   if (!extension) return true;
+  // Base64 makes the data a third longer, and pads it.
   if (type !== "precommit" || hash === undefined || extension.data.length > maxExtensionBytes * 1.4 + 4) return false;
   return crypto.verify(validator, extensionSignBytes(chainId, vote, extension.data), extension.signature);
 }
@@ -75,8 +76,8 @@ const isSameSignature = (a: CommitSignature, b: CommitSignature | undefined): bo
     a.extension?.signature === b.extension?.signature);
 
 /**
- * Whether more than two thirds of the power prevoted `hash` in the given round, which shows that the block is
- * acceptable.
+ * Whether more than two thirds of the power prevoted `hash` in the given round (a "polka" in Tendermint's terms), which
+ * shows that the block is acceptable.
  */
 export function isPolka(
   rules: ValidationConfig,
@@ -137,18 +138,21 @@ function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commi
 
 function hasValidEvidence(rules: ValidationConfig, chain: ChainState, evidence: readonly Evidence[]): boolean {
   const hasNoDuplicates = new Set(evidence.map(evidenceKey)).size === evidence.length;
-  const isShort = evidence.every((it) => evidenceText(it).length < 2000 && !it.first.extension && !it.second.extension);
+  const isShort = evidence.every(
+    (item) => evidenceText(item).length < 2000 && !item.first.extension && !item.second.extension,
+  );
   return (
     hasNoDuplicates &&
     isShort &&
     evidence.length <= MAX_EVIDENCE &&
-    evidence.every((it) => isEvidence(rules, chain, it))
+    evidence.every((item) => isEvidence(rules, chain, item))
   );
 }
 
 /** Whether a block's time is close to `now`. Without this check a proposer could set the chain's clock. */
 export function isTimely(config: CoreConfig, time: Block["header"]["time"], round: number, now: number): boolean {
   const { clockPrecisionMs, messageDelayMs } = config;
+  // The allowed delay grows by a tenth each round, so that a slow network still decides a block.
   const delayMs = messageDelayMs * 1.1 ** Math.min(round, 100);
   return time - clockPrecisionMs <= now && now <= time + delayMs + clockPrecisionMs;
 }

@@ -169,7 +169,8 @@ function onCommitted(step: Step, { height, appHash, updates }: Extract<Input, { 
   const commit = withLateVotes(node, deciding.commit);
   node.chain = extend(chain, { block, hash, commit }, { appHash, updates });
   settleEvidence(node, block.evidence.map(evidenceKey));
-  for (const seen of [commit, block.lastCommit]) if (seen) onDecided(node, seen, isLive && seen === commit);
+  for (const decision of [commit, block.lastCommit])
+    if (decision) onDecided(node, decision, isLive && decision === commit);
   beginHeight(step);
 }
 
@@ -197,6 +198,7 @@ function withLateVotes(node: Node, commit: Commit): Commit {
   return { ...commit, signatures: [...commit.signatures, ...late] };
 }
 
+/** Records the evidence that a block contains, so that it is not proposed again, and drops what has expired. */
 function settleEvidence(node: Node, evidenceIds: readonly string[]): void {
   const oldest = node.chain.height + 1 - node.config.evidenceHeights;
   for (const evidenceId of evidenceIds) node.committedEvidence.set(evidenceId, node.chain.height);
@@ -216,8 +218,8 @@ function beginHeight(step: Step): void {
   node.valid = undefined;
   node.deciding = undefined;
   node.ownVotes = [];
-  for (const past of [node.rounds, node.proposals, node.candidates, node.newestRounds, node.startedTimers])
-    past.clear();
+  for (const perHeight of [node.rounds, node.proposals, node.candidates, node.newestRounds, node.startedTimers])
+    perHeight.clear();
   const nextHeightMessages = [...node.nextHeightMessages.values()];
   node.nextHeightMessages.clear();
   for (const height of node.fetchedBlocks.keys()) if (height <= node.chain.height) node.fetchedBlocks.delete(height);

@@ -57,6 +57,7 @@ function onVote(step: Step, vote: Vote, from: string): void {
   else if (vote.height === node.chain.height) onLatePrecommit(step, vote);
   if (vote.height !== heightOf(node) || powerOf(node.chain.validators, vote.validator) === 0) return;
   const isNewestRound = vote.round > (node.newestRounds.get(vote.validator) ?? -1);
+  // Only votes of nearby rounds are stored. Of later ones only the round is noted, for the rule that skips rounds.
   const isRoundTracked = vote.round >= node.round - 1 && vote.round <= Math.max(0, node.round + 1);
   if (
     !(isRoundTracked ? votesOf(node, vote.round)[vote.type].wants(vote) : isNewestRound) ||
@@ -97,11 +98,11 @@ function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
 }
 
 function bufferNextHeightVote(node: Node, from: string, vote: Vote): void {
-  const name = `${vote.type} ${vote.validator}`;
+  const key = `${vote.type} ${vote.validator}`;
   const isWanted =
-    vote.round === 0 && !node.nextHeightMessages.has(name) && powerOf(node.chain.validators, vote.validator) > 0;
+    vote.round === 0 && !node.nextHeightMessages.has(key) && powerOf(node.chain.validators, vote.validator) > 0;
   if (isWanted && isSigned(node.config, vote))
-    node.nextHeightMessages.set(name, {
+    node.nextHeightMessages.set(key, {
       from,
       message: { type: "vote", vote: withoutInvalidExtension(node.config, vote) },
     });
@@ -163,7 +164,10 @@ function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">
   const { node } = step;
   const { height } = block.header;
   const isNear = height >= heightOf(node) && height < heightOf(node) + MAX_FETCHED;
-  const fetchedBytes = [...node.fetchedBlocks.values()].reduce((bytes, it) => bytes + it.block.payload.length, 0);
+  const fetchedBytes = [...node.fetchedBlocks.values()].reduce(
+    (bytes, fetched) => bytes + fetched.block.payload.length,
+    0,
+  );
   if (!isNear || from !== node.lastRequest?.to || fetchedBytes > MAX_FETCHED_BYTES) return;
   node.fetchedBlocks.set(height, { block, commit: decision });
   commitFetchedBlock(step);
@@ -223,12 +227,13 @@ function onStatus(step: Step, status: Status, from: string): void {
   if (hash) request(step, from, { type: "ask-block", height: status.height, hash });
 }
 
-/** Asks for the first decided block that this node lacks. */
-function requestDecidedBlock(step: Step, end: number, from: string): void {
+/** Asks for the first decided block that this node lacks. The peer is deciding `peerHeight`. */
+function requestDecidedBlock(step: Step, peerHeight: number, from: string): void {
   const { node } = step;
   let height = heightOf(node);
   while (node.fetchedBlocks.has(height)) height++;
-  if (height < end && height < heightOf(node) + MAX_FETCHED / 2) request(step, from, { type: "ask-decided", height });
+  if (height < peerHeight && height < heightOf(node) + MAX_FETCHED / 2)
+    request(step, from, { type: "ask-decided", height });
 }
 
 /** Sends the votes that the peer lacks in its round, and those of this node's round if that is later. */
@@ -250,8 +255,10 @@ function sendMissing(step: Step, status: Status, to: string): void {
 /** Returns the votes missing from a peer's bit array. It arrives several times a second, and mostly lacks none. */
 function missingOf(votes: VoteSet, peerBits: string, validators: ValidatorSet): readonly Vote[] {
   if (votes.all.length === 0 || votes.bitArray(validators) === peerBits) return [];
-  const lacks = new Set(validators.members.filter((_, i) => peerBits[i] !== "1").map(({ publicKey }) => publicKey));
-  return votes.all.filter(({ validator }) => lacks.has(validator));
+  const missingVoters = new Set(
+    validators.members.filter((_, i) => peerBits[i] !== "1").map(({ publicKey }) => publicKey),
+  );
+  return votes.all.filter(({ validator }) => missingVoters.has(validator));
 }
 
 /**

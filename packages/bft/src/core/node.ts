@@ -58,6 +58,7 @@ export interface Node {
   readonly startedTimers: Set<"prevote" | "precommit">;
   locked: { readonly round: number; readonly hash: Hash } | undefined;
   valid: ValidBlock | undefined;
+  /** The decided block that the application is committing. `isLive`: it was decided by votes, and not fetched. */
   deciding: { readonly hash: Hash; readonly commit: Commit; readonly isLive: boolean } | undefined;
 
   signed: SignState | undefined;
@@ -70,6 +71,7 @@ export interface Node {
   signingProgress: number;
   /** What peers reported about their heights since the last tick. */
   peerProgress: "level" | "ahead" | undefined;
+  /** The height for which a refusal to sign was last logged. */
   refusalReportedAt: number;
 
   /** Pending evidence, and the heights at which evidence was committed. Both by `evidenceKey`. */

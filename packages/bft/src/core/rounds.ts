@@ -164,11 +164,11 @@ const prevote: Rule = (step) => {
   const { hash, validRound } = received.proposal;
   const verdict = node.candidates.get(hash)?.verdict ?? "refused";
   if (validRound === -1 && (verdict === "asked" || verdict === "not asked")) return false;
-  const isFree = !node.locked || node.locked.hash === hash;
+  const isLockCompatible = !node.locked || node.locked.hash === hash;
   const isAcceptable =
     validRound === -1
-      ? verdict === "accepted" && received.isTimely && isFree
-      : node.candidates.has(hash) && (isFree || (node.locked?.round ?? -1) <= validRound);
+      ? verdict === "accepted" && received.isTimely && isLockCompatible
+      : node.candidates.has(hash) && (isLockCompatible || (node.locked?.round ?? -1) <= validRound);
   node.step = "prevote";
   castVote(step, "prevote", isAcceptable ? hash : undefined);
   return true;

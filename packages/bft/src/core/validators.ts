@@ -54,6 +54,7 @@ export function withUpdates(set: ValidatorSet, updates: readonly Validator[]): V
         "invalid",
         `"${publicKey}" with power ${power} is not a validator: give 64 hex digits, and a whole number`,
       );
+    // As in CometBFT, a new validator begins at -1.125 times the total power.
     const priority = members.get(publicKey)?.priority ?? -Math.floor(total * 1.125);
     if (power === 0) members.delete(publicKey);
     else members.set(publicKey, { publicKey, power, priority });

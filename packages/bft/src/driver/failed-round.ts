@@ -20,9 +20,12 @@ export function failedRound(state: HeightState, round: number, set: ValidatorSet
   const silent = set.members.map(({ publicKey }) => publicKey).filter((key) => !voters.has(key));
   const powerFor = (votes: typeof prevotes) =>
     votes.reduce((power, { hash, validator }) => power + (hash ? powerOf(set, validator) : 0), 0);
-  const heard = [...voters].reduce((power, validator) => power + powerOf(set, validator), 0);
+  const votingPower = [...voters].reduce((power, validator) => power + powerOf(set, validator), 0);
   const reasons: readonly (readonly [reason: string, applies: boolean])[] = [
-    [`validators with ${heard} of ${set.total} power take part, which is too few`, !hasTwoThirds(heard, set.total)],
+    [
+      `validators with ${votingPower} of ${set.total} power take part, which is too few`,
+      !hasTwoThirds(votingPower, set.total),
+    ],
     ["no proposal came in time", proposal === undefined],
     ["too few accepted the proposal in time", !hasTwoThirds(powerFor(prevotes), set.total)],
   ];

@@ -111,7 +111,7 @@ export class BftNode implements Bft {
       this.#end = resolve;
     });
     const { settings, store } = deps;
-    const snapshots = new SnapshotSource(settings.application, store, (...it) => this.#peers.stream(...it));
+    const snapshots = new SnapshotSource(settings.application, store, (...args) => this.#peers.stream(...args));
     const onMessage = (from: string, message: Message, sizeBytes: number) => {
       if (this.#inputs.length >= MAX_WAITING || this.#waitingBytes > MAX_WAITING_BYTES) return;
       this.#waitingBytes += sizeBytes;
@@ -119,7 +119,7 @@ export class BftNode implements Bft {
       this.#enqueue({ type: "message", from, message });
     };
     this.#timers = new Timers(settings, (timer) => this.#enqueue({ type: "timeout", timer }));
-    this.#peers = new Peers(settings, onMessage, (...it) => snapshots.answer(...it));
+    this.#peers = new Peers(settings, onMessage, (...args) => snapshots.answer(...args));
   }
 
   get port(): number {
@@ -285,19 +285,20 @@ export class BftNode implements Bft {
   #callApplication({ prepare, process, extend }: Batch): void {
     const { core, applicationCalls, settings } = this.#deps;
     const { chain } = core;
-    const answer = (what: string, question: Promise<Input>) =>
+    const enqueueAnswer = (what: string, answer: Promise<Input>) =>
       this.#track(
-        question.then(
+        answer.then(
           (input) => this.#enqueue(input),
           (error: unknown) => settings.logger.warn({ error: String(error) }, `the application did not ${what}`),
         ),
       );
-    if (prepare) answer("make a proposal", applicationCalls.prepare(prepare, chain));
-    for (const { hash, block } of process) answer("judge a proposal", applicationCalls.process(hash, block, chain));
+    if (prepare) enqueueAnswer("make a proposal", applicationCalls.prepare(prepare, chain));
+    for (const { hash, block } of process)
+      enqueueAnswer("judge a proposal", applicationCalls.process(hash, block, chain));
     if (!extend) return;
     const { height, round, hash } = extend;
     const extended = applicationCalls.extend(height, core.blockOf(hash));
-    answer(
+    enqueueAnswer(
       "extend a vote",
       extended.then((data) => ({ type: "extended", height, round, data })),
     );

@@ -33,6 +33,7 @@ export async function syncState(
   genesis: ChainState,
   store: BlockStore,
 ): Promise<void> {
+  // This file exists while a snapshot is restored. If a start finds it, the application's state may be incomplete.
   const markerPath = join(settings.dir, "restoring");
   if (store.lastHeight < store.firstHeight) {
     const offer = await firstBlock(

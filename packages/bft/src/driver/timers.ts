@@ -9,9 +9,9 @@ export class Timers {
   /** The extended pauses. There may be several, because the timer of a skipped pause fires during a later height. */
   readonly #idlePauses = new Set<() => void>();
 
-  constructor(settings: Settings, end: (timer: Timer) => void) {
+  constructor(settings: Settings, onTimeout: (timer: Timer) => void) {
     this.#settings = settings;
-    this.#onTimeout = end;
+    this.#onTimeout = onTimeout;
   }
 
   begin(timer: Timer, ms: number): void {

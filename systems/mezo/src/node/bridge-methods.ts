@@ -20,24 +20,24 @@ const UNAVAILABLE = -32002;
 
 const methods: Readonly<Record<string, BridgeMethod>> = {
   mezo_bridgeStatus(bridge) {
-    const { lastDeposit, lastWithdrawal, minted, withdrawn, pending, lockFailure, withdrawalFailure, ...flags } =
+    const { lastDeposit, lastWithdrawal, minted, withdrawn, pending, lockFailure, withdrawalFailure, ...status } =
       bridge.status();
     return {
       assetsLockedSequenceTip: toQuantity(lastDeposit),
       assetsUnlockedSequenceTip: toQuantity(lastWithdrawal),
       btcMinted: toQuantity(minted),
       btcBurnt: toQuantity(withdrawn),
-      bridgeInPaused: flags.isInPaused,
-      bridgeOutPaused: flags.isOutPaused,
+      bridgeInPaused: status.isInPaused,
+      bridgeOutPaused: status.isOutPaused,
       pendingAssetsLocked: toQuantity(pending),
       sidecar: { isAnswering: lockFailure === undefined, lastError: lockFailure ?? null },
       attestation: { lastError: withdrawalFailure ?? null },
-      blockNumber: toQuantity(flags.height),
-      btcSupply: toQuantity(flags.supply),
-      assetsLockedSequenceStart: toQuantity(flags.depositStart),
-      assetsUnlockedSequenceStart: toQuantity(flags.withdrawalStart),
-      settledWithdrawals: flags.settled,
-      ethereum: flags.ethereum ?? null,
+      blockNumber: toQuantity(status.height),
+      btcSupply: toQuantity(status.supply),
+      assetsLockedSequenceStart: toQuantity(status.depositStart),
+      assetsUnlockedSequenceStart: toQuantity(status.withdrawalStart),
+      settledWithdrawals: status.settled,
+      ethereum: status.ethereum ?? null,
       health: bridge.health(),
     };
   },

@@ -24,19 +24,19 @@ export function namesIn({ app_state }: Genesis): NameOf {
 }
 
 /** Fields in the log of consensus that contain one or more public keys. */
-const KEYS = ["validator", "proposer", "silent"];
+const PUBLIC_KEY_FIELDS = ["validator", "proposer", "silent"];
 
 export function consensusLogger(logger: Logger, nameOf: NameOf): BftLogger {
-  const named = (fields: object) =>
+  const withNames = (fields: object) =>
     Object.fromEntries(
       Object.entries(fields).map(([name, value]: [string, unknown]) => {
-        if (!KEYS.includes(name)) return [name, value];
+        if (!PUBLIC_KEY_FIELDS.includes(name)) return [name, value];
         return [name, Array.isArray(value) ? value.map(nameOf) : nameOf(String(value))];
       }),
     );
   return {
-    info: (fields, message) => logger.info(message, named(fields)),
-    warn: (fields, message) => logger.warn(message, named(fields)),
+    info: (fields, message) => logger.info(message, withNames(fields)),
+    warn: (fields, message) => logger.warn(message, withNames(fields)),
   };
 }
 

@@ -1,4 +1,4 @@
-/** The answers of the node's main thread to the thread of CometBFT's RPC. */
+/** Reads the state of consensus for the node's interfaces: health checks, `eth_syncing`, and CometBFT's RPC. */
 import type { SyncProgress } from "@coracle/evm";
 import type { Consensus } from "../comet/source.ts";
 import type { MezoNode } from "./open.ts";
@@ -22,6 +22,7 @@ export function progressOf(mezo: Pick<MezoNode, "bft">): SyncProgress | undefine
   return { startingBlock: currentBlock, currentBlock, highestBlock: BigInt(highest) };
 }
 
+/** Answers the calls from the thread of CometBFT's RPC. */
 export const consensusOf = ({ bft, node }: Pick<MezoNode, "bft" | "node">): Consensus => ({
   status: async () => {
     const { height, firstHeight, peerHeights } = bft.status();

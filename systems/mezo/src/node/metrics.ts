@@ -33,23 +33,24 @@ const LABELS = ["validator_address"] as const;
 /** Returns a function that must be called with each new block. */
 export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) => void {
   const { registry, namespace, node, isCatchingUp, publicKey } = options;
-  const common = (name: string, help: string) => ({ name: `${namespace}_${name}`, help, registers: [registry] });
-  const live = (name: string, help: string, value: () => number) =>
+  const optionsOf = (name: string, help: string) => ({ name: `${namespace}_${name}`, help, registers: [registry] });
+  const gaugeOnRequest = (name: string, help: string, value: () => number) =>
     new Gauge({
-      ...common(name, help),
+      ...optionsOf(name, help),
       collect() {
         this.set(value());
       },
     });
   for (const [name, [help, value]] of Object.entries(GAUGES))
-    live(name, help, () => {
+    gaugeOnRequest(name, help, () => {
       const opened = node();
       return opened ? value(opened) : 0;
     });
-  live("blocksync_syncing", "1 while the node is behind its chain", () => Number(isCatchingUp()));
+  gaugeOnRequest("blocksync_syncing", "1 while the node is behind its chain", () => Number(isCatchingUp()));
 
-  const gauge = (name: string, help: string) => new Gauge(common(`consensus_${name}`, help));
-  const own = (name: string, help: string) => new Gauge({ ...common(`consensus_${name}`, help), labelNames: LABELS });
+  const gauge = (name: string, help: string) => new Gauge(optionsOf(`consensus_${name}`, help));
+  const validatorGauge = (name: string, help: string) =>
+    new Gauge({ ...optionsOf(`consensus_${name}`, help), labelNames: LABELS });
   const missing = gauge("missing_validators", "Validators that did not sign the last block");
   const missingPower = gauge("missing_validators_power", "Voting power of the missing validators");
   const byzantine = gauge("byzantine_validators", "Validators with double-vote evidence in the newest block");
@@ -58,18 +59,18 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
     "Voting power of the validators with double-vote evidence in the newest block",
   );
   const doubleVotes = new Counter(
-    common("consensus_double_votes_total", "Double votes proven in blocks since the start"),
+    optionsOf("consensus_double_votes_total", "Double votes proven in blocks since the start"),
   );
   const bytes = gauge("block_size_bytes", "Size of the newest block");
   const transactions = gauge("num_txs", "Transactions in the newest block");
-  const total = new Counter(common("consensus_total_txs", "Transactions in all blocks since the start"));
+  const total = new Counter(optionsOf("consensus_total_txs", "Transactions in all blocks since the start"));
   const interval = new Histogram({
-    ...common("consensus_block_interval_seconds", "Time between two blocks"),
+    ...optionsOf("consensus_block_interval_seconds", "Time between two blocks"),
     buckets: [0.5, 1, 2, 3, 4, 5, 7.5, 10, 15, 30, 60, 300],
   });
-  const ownPower = own("validator_power", "Power of this node's validator");
-  const lastSigned = own("validator_last_signed_height", "Last height that this validator signed");
-  const missed = own("validator_missed_blocks", "Blocks that this validator missed since the start");
+  const ownPower = validatorGauge("validator_power", "Power of this node's validator");
+  const lastSigned = validatorGauge("validator_last_signed_height", "Last height that this validator signed");
+  const missed = validatorGauge("validator_missed_blocks", "Blocks that this validator missed since the start");
   const address = validatorAddress(publicKey);
 
   return ({ block, before }) => {
@@ -84,7 +85,7 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
     byzantinePower.set(powerOf(accused));
     doubleVotes.inc(evidence.length);
     bytes.set(payload.length);
-    const count = countOf(payload);
+    const count = transactionCountOf(payload);
     transactions.set(count);
     total.inc(count);
     if (before.time > 0) interval.observe((header.time - before.time) / 1000);
@@ -101,7 +102,7 @@ const powerOf = (members: readonly { readonly power: number }[]): number =>
   members.reduce((sum, { power }) => sum + power, 0);
 
 /** Returns the number of transactions, which are the second item of an encoded block. */
-function countOf(payload: Uint8Array): number {
+function transactionCountOf(payload: Uint8Array): number {
   const [, transactions] = splitRlpList(payload);
   return transactions ? splitRlpList(transactions).length : 0;
 }

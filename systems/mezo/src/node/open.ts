@@ -81,12 +81,19 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const chainDir = `${dir}/evm`;
   const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
   const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
+  // The number of blocks whose state is kept.
   const history = keptStates && Math.min(keptStates, keepFrom ? Math.max(retained, MIN_STATES) : keptStates);
   const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), history, keepFrom });
   const { limit, oldest } = chain.stateHistory;
   options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
   const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = consensusStartOf(genesis);
-  const files = new SnapshotFiles({ ...snapshots, dir: `${dir}/snapshots`, chainDir, chain, logger: options.logger });
+  const snapshotFiles = new SnapshotFiles({
+    ...snapshots,
+    dir: `${dir}/snapshots`,
+    chainDir,
+    chain,
+    logger: options.logger,
+  });
   try {
     const node = new ChainNode(chain, { ...(limits && { limits }) });
     const publicKey = hex.encode(validatorKey.publicKey);
@@ -134,7 +141,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       // The node votes only while the validator pool contains this key.
       validatorKey: createKey(validatorKey.seed),
       application: Object.assign(application, {
-        snapshots: files,
+        snapshots: snapshotFiles,
         lastHeight: async () => chain.head.number,
         isIdle: () => node.pool.size.pending === 0 && bridge.pending === 0,
       }),
@@ -142,7 +149,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const opened = bft;
     const stop = async (): Promise<void> => {
       await opened.stop();
-      await files.stop();
+      await snapshotFiles.stop();
       await chain.close();
     };
     const { service } = node;
@@ -164,7 +171,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       stop,
     };
   } catch (error) {
-    await files.stop();
+    await snapshotFiles.stop();
     await chain.close();
     throw error;
   }

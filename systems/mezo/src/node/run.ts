@@ -146,7 +146,7 @@ class RunningNode {
   async #open(): Promise<void> {
     const { home, settings, genesis, keys, health, log } = this.#options;
     const { data, signState } = filesOf(home, settings);
-    const measure = registerMetrics({
+    const recordMetrics = registerMetrics({
       registry: health.metrics,
       namespace: settings["instrumentation.namespace"],
       node: () => this.#mezo,
@@ -173,7 +173,7 @@ class RunningNode {
         settled: settledOf(settings["bridge.settled-withdrawals"]),
       },
       onBlock: (stored) => {
-        measure(stored);
+        recordMetrics(stored);
         logMissed(stored);
       },
     });
@@ -208,7 +208,7 @@ class RunningNode {
     this.#comet = await serveComet({
       ...cometRpc(settings, home),
       dir: `${filesOf(home, settings).data}/comet`,
-      facts: this.#facts,
+      facts: this.#nodeInfo,
       consensus: consensusOf(this.#mezo),
       service: this.#mezo.service,
       chain: this.#chain,
@@ -218,7 +218,7 @@ class RunningNode {
     log.info({ host, port }, "CometBFT's RPC is served");
   }
 
-  get #facts(): NodeInfo {
+  get #nodeInfo(): NodeInfo {
     const { home, settings, genesis, keys } = this.#options;
     return {
       chainId: genesis.chain_id,

@@ -28,8 +28,8 @@ export class Transfers {
    * of each. Rejects with MezoError `unreachable` if a deposit may match and the sidecar can't tell.
    */
   async find(id: string, direction?: Direction): Promise<readonly Transfer[]> {
-    const own = isHash(id) ? this.#inTransaction(id.toLowerCase()) : undefined;
-    if (own) return own.filter((transfer) => transfer.direction === (direction ?? transfer.direction));
+    const onMezo = isHash(id) ? this.#inTransaction(id.toLowerCase()) : undefined;
+    if (onMezo) return onMezo.filter((transfer) => transfer.direction === (direction ?? transfer.direction));
     const deposits = direction === "withdrawal" ? [] : await this.#deposits(id);
     const withdrawal = direction === "deposit" || isHash(id) ? undefined : this.#sources.withdrawal(BigInt(id));
     return withdrawal ? [...deposits, withdrawal] : deposits;
@@ -72,6 +72,9 @@ export class Transfers {
         ? (withdrawal(toInteger(sequence)) ?? [])
         : [],
     );
-    return [...credits, ...withdrawals].map((it) => ({ ...it, transactions: { ...it.transactions, mezo: hash } }));
+    return [...credits, ...withdrawals].map((transfer) => ({
+      ...transfer,
+      transactions: { ...transfer.transactions, mezo: hash },
+    }));
   }
 }
