@@ -1,10 +1,6 @@
-/**
- * The errors with which requests are refused: our code, gRPC's status, and etcd's message. etcd's clients compare the
- * messages word by word.
- */
+/** All refusals: our code, gRPC's status, and etcd's message, which etcd's clients compare word by word. */
 import { WhitewaterError } from "./errors.ts";
 
-/** gRPC's status codes. */
 export const grpc = {
   ok: 0,
   canceled: 1,

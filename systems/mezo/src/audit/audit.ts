@@ -51,7 +51,8 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
   const credits = [...foundCredits, ...summedOnly];
   const withdrawalIds = new Set(withdrawals.map(({ id }) => id));
   const settled = withdrawals.filter(({ id, to, amount }) => laterTotals.settled.has(settledName(id, to, amount)));
-  // A manually settled withdrawal that the contract has also paid was paid twice, so it does not count as lost.
+  // A payout is "lost" if a restore has removed its withdrawal. A manually settled withdrawal that the contract has
+  // also paid was paid twice, and is not lost.
   const isLost = ({ id, to, amount }: Entry): boolean =>
     withdrawalIds.has(id)
       ? settled.some((entry) => entry.id === id && (entry.to !== to || entry.amount !== amount))

@@ -85,7 +85,7 @@ export class EthereumSide {
     return found;
   }
 
-  /** Resolves with all payouts from block `first` on, and older ones until every paid withdrawal has been found. */
+  /** Resolves with all payouts from block `first` on. Reads further back while a paid withdrawal lacks its log. */
   async payouts(withdrawals: readonly Entry[], first: number | undefined): Promise<readonly Entry[]> {
     const ranges = this.#ranges(ASSETS_UNLOCK_CONFIRMED);
     const byId = new Map(withdrawals.map((withdrawal) => [withdrawal.id, withdrawal]));
@@ -105,7 +105,8 @@ export class EthereumSide {
     };
     while (first !== undefined && nextBlockDown >= first) await readOlderLogs();
     if (withoutPayout.size === 0) return found;
-    // The node may have dropped the block's state by now. So ask a newer one, and leave out what was paid since.
+    // Ask the contract which of the rest are paid. The audited block's state may be pruned by now, so ask a newer
+    // block, and first exclude the withdrawals paid since.
     const { number: newerBlock } = await retrying(this.#options, () => finalHead(this.#options));
     for (let to = newerBlock; to > this.#block; ) {
       const laterLogs = await retrying(this.#options, () =>

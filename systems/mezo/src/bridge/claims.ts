@@ -1,6 +1,4 @@
-/**
- * The Ethereum sidecar's record of a withdrawal that validators want paid: their signatures, and its payout's progress.
- */
+/** The Ethereum sidecar's record of a withdrawal that validators want paid: signatures, and the payout's progress. */
 import { btc } from "@coracle/bridge";
 import { type Bytes, keccak256 } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
@@ -15,7 +13,7 @@ export class PayoutClaim {
   /** When a validator first and last asked about the withdrawal. */
   readonly firstAskedAt: number;
   askedAt: number;
-  /** The contract's payout record for this sequence number, at `latest` and `finalized`. Undefined until read. */
+  /** The contract's record at each block tag, once read: `UNPAID`, `PAID_TO_SOMEBODY`, or a payout's fingerprint. */
   latest: bigint | undefined;
   final: bigint | undefined;
   /** A finalized block in which the withdrawal was still unpaid, or 0. */

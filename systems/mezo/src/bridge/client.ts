@@ -20,10 +20,7 @@ export interface Lock {
   readonly amount: bigint;
 }
 
-/**
- * Each method rejects with MezoError `unreachable` if no answer comes in time, and with `invalid` if the answer does
- * not fit the request.
- */
+/** Methods reject with MezoError `unreachable` on a timeout, and `invalid` if the answer does not fit the request. */
 export interface SidecarClient extends ReaderClient {
   /**
    * Returns the locks from number `first` on, at most `max`. Empty if there are none yet. If this fails, the chain
@@ -32,20 +29,14 @@ export interface SidecarClient extends ReaderClient {
   locksFrom(first: bigint, max: number): Promise<readonly Lock[]>;
   /** Returns which contract pays out withdrawals. */
   payer(): Promise<PayoutContract>;
-  /**
-   * Sends this validator's signature for a withdrawal. Resolves with whether the withdrawal was paid and that payment
-   * is final.
-   */
+  /** Sends this validator's signature for a withdrawal. Resolves with whether its payout is final. */
   attest(withdrawal: Withdrawal, signature: Uint8Array): Promise<boolean>;
   /** Sends signatures, and resolves with the withdrawals' status. Undefined if the sidecar is too old for this call. */
   payouts(request: PayoutsRequest): Promise<PayoutsReport | undefined>;
   close(): void;
 }
 
-/**
- * Connects to a sidecar. `address` and `timeoutMs` are `ethereum-sidecar.client.server-address` and `request-timeout`
- * of app.toml.
- */
+/** The arguments are `ethereum-sidecar.client.server-address` and `request-timeout` of app.toml. */
 export function connectSidecar(address: string, timeoutMs: number): SidecarClient {
   const client = new Client(address, credentials.createInsecure(), {
     "grpc.max_receive_message_length": 1024 * 1024,
@@ -103,10 +94,7 @@ interface LockMessage {
   readonly amount: string;
 }
 
-/**
- * Converts the answer to locks. Throws MezoError `invalid` unless they begin with number `first` and are in order
- * without a gap.
- */
+/** Throws MezoError `invalid` unless the locks begin with number `first`, and are in order without a gap. */
 function locksOf(events: readonly LockMessage[], first: bigint, max: number): readonly Lock[] {
   const isExpected = ({ sequence, amount }: LockMessage, index: number): boolean =>
     sequence === String(first + BigInt(index)) && /^[1-9]\d{0,77}$/.test(amount);

@@ -27,9 +27,7 @@ export class ContractClient {
     this.#block = block;
   }
 
-  /**
-   * Calls a method without a transaction. Rejects with MezoError `invalid` and the reason if the precompile refuses.
-   */
+  /** Calls a method without a transaction. Rejects with MezoError `invalid` and the reason if it reverts. */
   async view<M extends Interface, N extends string & keyof M>(
     contract: Contract<M>,
     name: N,
@@ -71,7 +69,7 @@ export class ContractClient {
       to,
       value: 0n,
       data: fromHex(data),
-      gasLimit: (gas * 12n) / 10n,
+      gasLimit: (gas * 12n) / 10n, // With a margin of 20 %.
       maxPriorityFeePerGas: tip,
       // Allow twice the current price, because it may rise before the transaction is in a block.
       maxFeePerGas: 2n * (await this.#quantity("eth_gasPrice")) + tip,

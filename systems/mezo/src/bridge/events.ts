@@ -17,10 +17,7 @@ export interface LockedEvent {
   readonly time?: number;
 }
 
-/**
- * The maximum number of events to keep, which take some 100 MB. That is less than a month with a thousand locks per
- * hour.
- */
+/** The maximum number of events to keep: some 100 MB, and less than a month at a thousand locks per hour. */
 const MAX_KEPT = 500_000;
 
 export class LockedEvents {

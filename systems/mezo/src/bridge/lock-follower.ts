@@ -59,10 +59,11 @@ export class LockFollower {
   #failure: string | undefined = "nothing read yet";
   #staleness: string | undefined;
   /**
-   * The lowest sequence numbers, below all known locks, that a validator needs and that a user has looked up. The first
-   * is cleared at each step: validators ask every second, and stop once they have caught up from their peers.
+   * The lowest sequence number below all known locks that a validator needs. Cleared at each step: validators ask every
+   * second, and stop once they have caught up from their peers.
    */
   #neededByValidator: bigint | undefined;
+  /** The same for a user's query. */
   #requestedByUser: bigint | undefined;
   /** Why the search for older locks has failed. Reported only to callers that need such locks. */
   #olderFailure: string | undefined;
@@ -206,6 +207,7 @@ export class LockFollower {
     if (sequence < before)
       throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
     const tbtcBalance = await readTokenBalance(node, identity, block, signal);
+    // Keep the values only if the node is still on the same chain.
     await this.#identify(signal);
     this.#final = { block, sequence, tbtcBalance };
     this.#firstFinal ??= this.#final;

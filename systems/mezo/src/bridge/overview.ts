@@ -56,6 +56,7 @@ export class BridgeOverview {
     const { report, failure } = locks;
     if (!report || failure !== undefined || report.problem !== undefined || isBehind?.()) this.#shortfall.reset();
     else if (lastMinted <= BigInt(report.sequence)) {
+      // `bridged` is what the contract should hold for coins on this chain and deposits not minted yet.
       const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - withdrawn);
       const isComplete = withdrawals.isChecked && lastMinted + BigInt(pending.length) === BigInt(report.sequence);
       this.#shortfall.observe({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());

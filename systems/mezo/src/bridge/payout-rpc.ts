@@ -151,7 +151,7 @@ export class PayoutRpc implements PayoutChain {
       { from: this.#feeAddress, ...this.#transactionFor(job) },
       "latest",
     );
-    return (integerOf(estimate) * 12n) / 10n;
+    return (integerOf(estimate) * 12n) / 10n; // With a margin of 20 %.
   }
 
   async send(job: PayoutJob, terms: TransactionTerms) {
@@ -190,6 +190,7 @@ export class PayoutRpc implements PayoutChain {
     return { nonce: this.#lastNonce, hash: String(hash) };
   }
 
+  /** An account of a development node. On known public networks, the node is not asked. */
   async #nodeAccount(): Promise<string | undefined> {
     if (Object.values(NETWORKS).some(({ chainId }) => chainId === Number(this.#chainId))) return undefined;
     // Providers without accounts return none, or refuse the method.

@@ -46,6 +46,7 @@ export class PayoutSender {
   /** Sends what `nextJob` returns for this block, unless the last transaction may still get into one. */
   async step(block: Block, nextJob: () => Promise<PayoutJob | undefined>): Promise<void> {
     const account = await this.#chain.account(block.number);
+    // A new nonce means that the last attempt was mined.
     if (account?.nonce !== this.#attempt?.nonce) [this.#attempt, this.#sent] = [undefined, undefined];
     if (this.#attempt && block.number < this.#attempt.dueAt) return;
     if (!account) {

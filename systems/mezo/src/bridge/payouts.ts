@@ -1,10 +1,8 @@
 /**
- * The Ethereum sidecar's part of a withdrawal: collects validators' signatures, and calls the bridge contract once
- * there are enough. The contract checks each signature, and pays each sequence number only once. Nothing is persisted,
- * because validators keep asking about a withdrawal until its payout is final.
- *
- * Validators are answered from memory. Their requests start a round of calls to Ethereum in the background, so a slow
- * provider only makes rounds longer.
+ * The Ethereum sidecar's part of a withdrawal: collects validators' signatures in a "claim" (`claims.ts`), and calls
+ * the bridge contract once there are enough. The contract checks each signature, and pays each sequence number once.
+ * Nothing is persisted: validators keep asking until a payout is final. They are answered from memory, and their
+ * requests start a background "round" of calls to Ethereum, so a slow provider only makes rounds longer.
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
@@ -28,7 +26,7 @@ export type PayoutsOptions = (PayoutRpcOptions | { readonly chain: PayoutChain }
   readonly intervalMs?: number;
   /** Returns the id of the chain that deposits are read from, if it is known. Default: that of the first answer. */
   readonly chainId?: () => number | undefined;
-  /** Returns why the provider's blocks are too old. Payouts that it takes may never get into one. */
+  /** Returns why the provider's newest block is too old, if it is. Payouts sent there may never be mined. */
   readonly staleness?: () => string | undefined;
   readonly scheme?: SignatureScheme;
   /** Returns milliseconds that never go back. */
@@ -137,6 +135,7 @@ export class Payouts {
   }
 
   #addCandidates(accounts: readonly string[]): void {
+    // Only version 1 of the contract lacks `mezoChainId`. Later ones list their signers.
     if (this.#state?.payoutContract.mezoChainId !== undefined) return;
     for (const account of accounts) if (!this.#candidates.has(account)) this.#candidates.set(account, false);
     const signers = this.#state?.signers.accounts ?? [];
@@ -285,6 +284,7 @@ export class Payouts {
   /** Logs don't say which chain they are from, so check the contract's identity afterwards. */
   async #verifiedLogs(lowestBlock: number, to: number): ReturnType<PayoutChain["logs"]> {
     const logs = await this.#chain.logs(lowestBlock, to);
+    // An empty read, made only for its check of the contract.
     if (logs.payouts.size > 0) await this.#readClaims(this.#finalBlock, [], [], () => {});
     return logs;
   }

@@ -1,7 +1,4 @@
-/**
- * The gRPC service for validators: `mezo.ethereum_sidecar.v1.EthereumSidecar`, as defined in
- * proto/ethereum_sidecar.proto.
- */
+/** The sidecar's gRPC service for validators: `mezo.ethereum_sidecar.v1.EthereumSidecar` (ethereum_sidecar.proto). */
 import { toHex } from "@coracle/evm";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { hex } from "@scure/base";

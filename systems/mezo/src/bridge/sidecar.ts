@@ -27,9 +27,7 @@ export interface SidecarOptions {
   readonly maxFee: bigint;
 }
 
-/**
- * Resolves once the service is available. Stops at SIGTERM, or with exit code 1 if the node belongs to another network.
- */
+/** Resolves once it serves. Stops at SIGTERM, or with exit code 1 if the Ethereum node is on another network. */
 export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
   const { ethereumNodeAddress, requestsPerMinute, bridgeAddress: bridge, network, batchSize } = options;
   const logger = createLogger({ fields: { part: "ethereum-sidecar" } });

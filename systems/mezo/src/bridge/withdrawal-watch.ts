@@ -1,6 +1,6 @@
 /**
- * Follows each withdrawal until it is paid on Ethereum, and signs what the sidecar needs for that. Runs next to the
- * chain and does not affect its blocks.
+ * A validator's side of withdrawals: polls the sidecar (the process that talks to Ethereum) until each is paid, and
+ * sends it the signatures that it lacks, also for changes of the contract's signers ("handovers"). Affects no block.
  */
 import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
@@ -190,6 +190,7 @@ export class WithdrawalWatch {
           })),
         })),
       );
+      // A sidecar of an older version lacks the batched call.
       if (!report) return this.#attestEach(due, payoutContract, senders[0]?.key);
       for (const [index, entry] of page.entries()) this.#open.setStatus(entry, report.statuses[index] ?? entry.status);
       this.signers.update(payoutContract, report);

@@ -6,10 +6,7 @@ import type { ExecutedBlock } from "./format/transaction.ts";
 import type { Consensus, DecidedSummary, NodeStatus } from "./source.ts";
 
 const CACHED_BLOCKS = 500;
-/**
- * The maximum number of simultaneous requests to the thread of consensus. So callers never get more of its time than a
- * peer.
- */
+/** A limit on requests to the consensus thread, so that RPC clients never get more of its time than a peer. */
 const MAX_CONCURRENT_REQUESTS = 4;
 /** The status is cached for this time. */
 const STATUS_MS = 100;

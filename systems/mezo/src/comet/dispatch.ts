@@ -41,10 +41,7 @@ const errorText = (error: RpcError, id?: Id): string =>
 export const resultText = (id: Id, result: string): string =>
   `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${result}}`;
 
-/**
- * Returns the caller for a request with this id. Events of a subscription are sent as further answers to the request
- * that started it.
- */
+/** The client of a request with this id. A subscription's events are further answers to the request that began it. */
 export type CallerFor = (id: Id) => EventClient;
 
 export class Dispatch {
@@ -61,7 +58,7 @@ export class Dispatch {
   async byUrl(name: string, query: URLSearchParams): Promise<Reply> {
     const route = routeOf(name);
     if (!route || route.isForSockets) return { status: 404, text: errorText(notFound, URL_ID) };
-    const { isRefused, ...answer } = await this.#answer(URL_ID, route, () => valuesFromUrl(route.takes, query));
+    const { isRefused, ...answer } = await this.#answer(URL_ID, route, () => valuesFromUrl(route.parameters, query));
     return { status: isRefused ? 500 : 200, ...answer };
   }
 
@@ -112,7 +109,7 @@ export class Dispatch {
       return { text: errorText(invalidRequest("an id is a text or a number")) };
     const route = typeof method === "string" ? routeOf(method) : undefined;
     if (!route || (route.isForSockets && !callerFor)) return { text: errorText(notFound, id) };
-    return this.#answer(id, route, () => valuesFromJson(route.takes, params), callerFor?.(id));
+    return this.#answer(id, route, () => valuesFromJson(route.parameters, params), callerFor?.(id));
   }
 
   async #answer(id: Id, route: Route, read: () => Values<Kinds>, caller?: EventClient) {
@@ -126,6 +123,7 @@ export class Dispatch {
     } catch (error) {
       return refusal(-32602, "Invalid params", error);
     }
+    // Back-pressure: let the event loop send earlier answers first.
     while (this.#workload.isCongested) await turn();
     try {
       const result = await route.answer(this.#environment, values, caller);

@@ -9,7 +9,8 @@ import { bytes, flag, hexadecimal, integer, type Kinds, text, type Values } from
 import type { Subscriptions } from "./subscriptions.ts";
 
 export interface Route {
-  readonly takes: Kinds;
+  /** The type of each parameter, by its name. */
+  readonly parameters: Kinds;
   /** `caller` is set only for WebSocket clients. */
   readonly answer: (environment: Environment, values: Values<Kinds>, caller?: EventClient) => unknown;
   /** Whether the route needs a connection over which events can be sent. */
@@ -19,10 +20,10 @@ export interface Route {
 }
 
 const route = <K extends Kinds>(
-  takes: K,
+  parameters: K,
   answer: (environment: Environment, values: Values<K>, caller?: EventClient) => unknown,
   more: Pick<Route, "isForSockets" | "isFinal"> = {},
-): Route => ({ takes, answer: answer as Route["answer"], ...more });
+): Route => ({ parameters, answer: answer as Route["answer"], ...more });
 
 const height = { height: integer };
 const hash = { hash: bytes };
@@ -34,14 +35,14 @@ const finalByHeight = { isFinal: (values: Values<Kinds>) => values.height !== un
 
 /** The dispatcher takes these routes only from WebSockets, so they always have a caller. */
 const socketRoute = <K extends Kinds>(
-  takes: K,
+  parameters: K,
   change: (subscriptions: Subscriptions, caller: EventClient, values: Values<K>) => void,
 ): Route => {
   const answer = ({ subscriptions }: Environment, values: Values<K>, caller?: EventClient) => {
     change(subscriptions, caller as EventClient, values);
     return {};
   };
-  return route(takes, answer, { isForSockets: true });
+  return route(parameters, answer, { isForSockets: true });
 };
 
 export const ROUTES: Readonly<Record<string, Route>> = {

@@ -173,8 +173,8 @@ class RequestHandler {
   }
 }
 
-const routeUsage = ([name, { takes }]: [string, Route]): string => {
-  const query = Object.keys(takes).map((key) => `${key}=_`);
+const routeUsage = ([name, { parameters }]: [string, Route]): string => {
+  const query = Object.keys(parameters).map((key) => `${key}=_`);
   return query.length === 0 ? `/${name}\n` : `/${name}?${query.join("&")}\n`;
 };
 

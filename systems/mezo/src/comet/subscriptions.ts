@@ -17,9 +17,7 @@ export interface SubscriptionLimits {
   readonly perClient: number;
 }
 
-/**
- * `data` is created only when a subscription matches, because a block can have thousands of events that nobody wants.
- */
+/** `data` is lazy, because a block can have thousands of events that match no subscription. */
 interface PublishedEvent {
   readonly tags: Tags;
   readonly data: () => object;

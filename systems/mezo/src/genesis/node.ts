@@ -34,7 +34,7 @@ export interface InitOptions {
 /** Creates all files that do not exist yet. Rejects with MezoError `exists` if there is a genesis. */
 export async function initNode(home: Home, options: InitOptions): Promise<{ readonly nodeId: string }> {
   const { moniker, chainId, mnemonic, overwrite = false, settings = {}, now = new Date() } = options;
-  evmChainId(chainId);
+  evmChainId(chainId); // Throws if the id is malformed.
   if (!overwrite && existsSync(home.genesis)) {
     throw new MezoError(
       "exists",
@@ -112,7 +112,7 @@ function checkedGenval(value: unknown, path: string): Genval {
     /^[0-9a-f]{40}@[^@,\s]+:\d+$/.test(memo) &&
     typeof validator?.cons_pub_key_bech32 === "string"
   ) {
-    consensusKey(validator.cons_pub_key_bech32);
+    consensusKey(validator.cons_pub_key_bech32); // Throws if the key is malformed.
     return { validator, memo };
   }
   throw new MezoError("invalid", `${path} is not a file of mezod genesis genval`);

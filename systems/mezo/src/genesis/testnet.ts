@@ -1,7 +1,4 @@
-/**
- * Creates a new chain in one folder: a home folder for each validator and for a faucet, and the genesis that they
- * share.
- */
+/** Creates a new chain in one folder: a home folder for each validator and for a faucet, and their shared genesis. */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -105,10 +102,7 @@ export async function addNode(folder: string, name: string): Promise<Uint8Array>
   }
 }
 
-/**
- * Derives the account and the validator's key from the same mnemonic, so that 24 words are enough to restore a
- * validator.
- */
+/** Derives account and validator key from one mnemonic, so that 24 words restore both. No `host`: no validator. */
 async function createMember(home: Home, name: string, chainId: string, host: string | undefined): Promise<Member> {
   const mnemonic = newMnemonic();
   const password = randomBytes(32).toString("hex");

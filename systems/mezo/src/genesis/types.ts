@@ -4,9 +4,7 @@ import type { ExportedState } from "@coracle/evm";
 export interface Genesis {
   readonly genesis_time: string;
   readonly chain_id: string;
-  /**
-   * Higher than 1 if the chain was restored from a backup. `app_hash` is then the hash of the previous block, in hex.
-   */
+  /** Above 1 if the chain was restored from a backup. `app_hash` is then the previous block's hash, in hex. */
   readonly initial_height?: number | string;
   readonly app_hash?: string | null;
   readonly app_state: AppState;

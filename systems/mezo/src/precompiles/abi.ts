@@ -133,6 +133,7 @@ export const bytes: AbiType<Bytes> = {
   name: "bytes",
   headBytes: WORD,
   isDynamic: true,
+  // The mask gives the padding up to a multiple of 32 bytes.
   encode: (value) => concat(toWord(value.length), value, new Uint8Array(-value.length & (WORD - 1))),
   decode: (data, position) => data.read(position + WORD, data.readSize(position)),
 };

@@ -45,10 +45,7 @@ function move({ state, emit }: MethodCall, from: Address, to: Address, amount: b
   emit(Transfer, from, to, amount);
 }
 
-/**
- * Reduces an allowance. Unlike in some tokens, an unlimited allowance decreases too, as in mezod. `slots` are those of
- * this precompile.
- */
+/** Reduces an allowance, even an unlimited one, as in mezod. `slots` are those of this precompile. */
 export function spendAllowance(slots: Slots, owner: Address, spender: Address, amount: bigint): void {
   if (toHex(spender) === toHex(owner)) return;
   const allowance = allowanceOf(slots, owner, spender);

@@ -32,9 +32,7 @@ export interface MethodCall {
   ): void;
 }
 
-/**
- * To refuse a call, `run` throws a MezoError. The caller gets its message as the reason, and all changes are undone.
- */
+/** To refuse a call, `run` throws a MezoError. Its message is the revert reason, and all changes are undone. */
 export interface Method<I extends AbiTypes = AbiTypes, O extends AbiTypes = AbiTypes> {
   readonly inputs: I;
   readonly outputs: O;
@@ -101,6 +99,7 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
       { name, method },
     ]),
   );
+  // A result of undefined makes the call fail, as when it is out of gas.
   const run: HostPrecompile = (host) => {
     const { input, gas } = host;
     const found = bySelector.get(toHex(input.subarray(0, 4)));

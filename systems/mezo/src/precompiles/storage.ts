@@ -69,13 +69,11 @@ const padded = (bytes: Bytes): Hash => concat(new Uint8Array(WORD - bytes.length
 
 export const isEmpty = (word: Hash): boolean => areEqual(word, EMPTY_WORD);
 
-/**
- * Returns the key of a slot. Each of `keys` has at most 32 bytes. The same name must always be used with the same
- * number of keys.
- */
+/** A slot's key. Each of `keys` has at most 32 bytes. A name must always be used with the same number of keys. */
 const slotOf = (name: string, ...keys: readonly Bytes[]): Hash =>
   keccak256(concat(padded(Buffer.from(name)), ...keys.map(padded)));
 
+/** One slot, read and written as bytes or as a number. An address is its last 20 bytes. */
 export class Word {
   readonly #slots: Slots;
   readonly #slot: Hash;

@@ -142,6 +142,7 @@ class BitcoinScan {
     const count = BigInt(paymentOutputs.length);
     const tag = payoutTagIn(transaction);
     const taggedNumbers = tag && { numbers: [Number(tag.first), Number(tag.first) + tag.detail] as const };
+    // A spend without payments is a consolidation. Its tag has the number and fingerprint of its withdrawal.
     const consolidationKey = tag && count === 0n && `${tag.first} ${tag.detail}`;
     if (consolidationKey)
       this.consolidationFees.set(consolidationKey, (this.consolidationFees.get(consolidationKey) ?? 0n) + fee);

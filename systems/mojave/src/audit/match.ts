@@ -83,6 +83,7 @@ function payoutsOf(
     const index = candidates.findIndex((withdrawal) => fits(payment, withdrawal));
     if (index >= 0) paid.set(payment, candidates.splice(index, 1)[0] as Entry);
   }
+  // Unmatched payments sort first, so those are the ones left out.
   return payments
     .toSorted((a, b) => Number(paid.has(a)) - Number(paid.has(b)))
     .slice(prunedCount)

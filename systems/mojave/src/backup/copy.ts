@@ -48,10 +48,7 @@ export interface RestoreOptions {
   readonly onKept?: (dir: string) => void;
 }
 
-/**
- * Resolves with the height of the newest block. Rejects with `invalid` if the data is not a complete backup, and leaves
- * the folder empty.
- */
+/** Resolves with the newest block's height. Rejects an incomplete backup with `invalid`, leaving the folder empty. */
 export async function restoreBackup(options: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { dir } = options;
   if ((await readdir(dir).catch(() => [])).length > 0)

@@ -43,6 +43,7 @@ export async function restoreCustody(
   const { kube, namespace } = context;
   const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
   const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
+  // A rollup is identified by its first vault's script.
   const firstScript = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
   const isOfThisRollup = (text: string | undefined) => firstScript !== undefined && scriptsOf(text)[0] === firstScript;
   // Vaults are only appended, and the coins may have moved since the backup. So the longest list is right.

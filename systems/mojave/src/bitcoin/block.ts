@@ -56,10 +56,7 @@ export function readBlock(bytes: Buffer, height: number): BitcoinBlock {
   return { height, hash, previous: displayHex(bytes.subarray(4, 36)), bytes };
 }
 
-/**
- * Whether the block contains these bytes anywhere. This is much faster than parsing the block, which most blocks don't
- * need.
- */
+/** Whether the block contains these bytes anywhere. A cheap filter, so that most blocks need no parsing. */
 export const mentions = ({ bytes }: BitcoinBlock, part: Bytes): boolean => bytes.indexOf(part) >= 0;
 
 /** The txid in wire order: the bytes that any transaction spending one of its outputs contains. */

@@ -30,15 +30,9 @@ export interface Bitcoin {
   block(blockRef: BlockRef): Promise<BitcoinBlock>;
   /** Whether a transaction spends this output. It may still wait for a block. */
   isSpent(outpoint: Outpoint): Promise<boolean>;
-  /**
-   * Resolves with undefined once the node has the transaction, or with Bitcoin Core's reason why it refuses it. The
-   * same transaction may be sent again at any time.
-   */
+  /** Resolves with undefined once the node has the transaction, or with its reason for refusing. Safe to repeat. */
   send(transaction: Bytes): Promise<string | undefined>;
-  /**
-   * The fee rate for confirmation within this many blocks, in satoshis per virtual byte. It is the node's estimate, but
-   * at least its relay minimum.
-   */
+  /** The node's estimate in sat/vB for confirmation within this many blocks, but at least its relay minimum. */
   feeRate(withinBlocks: number): Promise<number>;
   /** Returns a client for the same node whose calls end when the signal aborts. */
   until(signal: AbortSignal): Bitcoin;
@@ -96,6 +90,7 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
     async feeRate(withinBlocks) {
       const { feerate = 0 } = await request<{ feerate?: number }>("estimatesmartfee", withinBlocks);
       const pool = await request<{ mempoolminfee: number; minrelaytxfee: number }>("getmempoolinfo");
+      // The node's rates are in BTC per 1000 virtual bytes.
       return (Math.max(feerate, pool.mempoolminfee, pool.minrelaytxfee) * SATOSHIS_PER_BTC) / 1000;
     },
     until: (until) => connectBitcoin(address, until),

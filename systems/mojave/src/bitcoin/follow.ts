@@ -24,10 +24,7 @@ import { BitcoinError } from "./errors.ts";
 export type BlockLocator = readonly [BlockRef, ...BlockRef[]];
 
 export interface ChainUpdate {
-  /**
-   * Forget everything that was found in blocks above this height. It may come again in `blocks`. With -1, forget
-   * everything.
-   */
+  /** Forget all that was found above this height (-1: everything). It may come again in `blocks`. */
   readonly undoneAbove?: number;
   /** The next blocks, lowest first. Empty if there is nothing new. */
   readonly blocks: readonly BitcoinBlock[];
@@ -43,10 +40,7 @@ const STEP_BYTES = 1_000_000;
 /** A locator lists every block up to this depth, and older ones sparsely. */
 const DENSE_BLOCKS = 32;
 
-/**
- * Starts a locator whose first block will be the one at this height. If the chain is not that high yet, it will be the
- * next new block.
- */
+/** Starts a locator whose first block will be at this height, or the next new block if the chain is shorter. */
 export async function startLocator(bitcoin: BlockSource, height: number): Promise<BlockLocator> {
   const tip = await bitcoin.tip();
   const before = Math.min(Math.max(0, height - 1), tip.height);
@@ -153,10 +147,7 @@ async function activePart(bitcoin: BlockSource, locator: BlockLocator): Promise<
   return undefined;
 }
 
-/**
- * Adds a block and thins out older ones. From 32 blocks below the top, every fourth block is kept; from 64 on, every
- * eighth, and so on.
- */
+/** Adds a block and thins out older ones: keeps every fourth from 32 blocks deep, every eighth from 64, and so on. */
 function extendLocator(locator: BlockLocator, { height, hash }: BlockRef): BlockLocator {
   const oldestIndex = locator.length - 1;
   const isKept = (blockRef: BlockRef, index: number) => {

@@ -1,7 +1,4 @@
-/**
- * The main loop of the Bitcoin bridge, which the leader runs: it mints coins for deposits and pays
- * withdrawals. It is a single loop, so that nothing else assigns numbers to mints.
- */
+/** The leader's bridge loop: mints coins for deposits and pays withdrawals. One loop, so only it numbers mints. */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
@@ -78,6 +75,7 @@ export class Bridge {
     return this.#rescan(locator[0]);
   }
 
+  /** Whether signers require nodes to validate blocks against Bitcoin ("the checks"), and that is not activated yet. */
   get #lacksChecks(): boolean {
     return this.#context.requiresChecks === true && !activationIn(this.#context.records);
   }

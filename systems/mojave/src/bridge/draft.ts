@@ -33,10 +33,11 @@ export const decodeJson = <Value>(bytes: Bytes): Value => JSON.parse(Buffer.from
  */
 function stampOf(records: Records): string {
   const locator = records.get(recordNames.bridgeLocator) ?? EMPTY;
+  // The locator begins with its newest block, so its first bytes change with every block read.
   return Buffer.concat([locator.subarray(0, 48), records.get(recordNames.nextWithdrawal) ?? EMPTY]).toString("hex");
 }
 
-/** The totals as last written. If `isCurrent` is false, they and the withdrawals' records need `upgradeRecords`. */
+/** The totals as last written. If `isCurrent` is false, `upgradeRecords` must migrate the records first. */
 export function totalsIn(records: Records): BridgeTotals & { readonly isCurrent: boolean } {
   const found = records.get(recordNames.bridgeTotals);
   if (!found) return { held: 0n, owed: 0n, due: 0n, isCurrent: false };

@@ -1,7 +1,8 @@
 /**
- * Pays withdrawals on Bitcoin, one transaction (payout) at a time. Each is recorded before it is broadcast, so the next
- * leader sends the same bytes. A withdrawal counts as paid only once a confirmed block has it (`payments.ts`).
- * Conflicting payouts share an input, the anchor (`coins.ts`). A "move" sweeps the coins to a new address (vault).
+ * Pays withdrawals on Bitcoin, one transaction ("payout") at a time, and bumps the fee of a late one. Each is recorded
+ * before it is broadcast, so the next leader sends the same bytes. A withdrawal counts as paid only once a confirmed
+ * block has it (`payments.ts`). Coins are UTXOs. All candidates for the next payout spend one coin, the "anchor"
+ * (`coins.ts`), so at most one confirms. A "move" sweeps the coins to a new bridge address ("vault").
  */
 
 import type { Bytes } from "@coracle/evm";
@@ -190,6 +191,7 @@ export class Payer {
   async #bumpFee(payout: NamedPayout, coins: readonly Coin[], feeRate: number): Promise<Bytes | undefined> {
     const { records, logger } = this.#context;
     const request = { ...this.#planOptions(feeRate), coins, required: coins.length, maxInputs: coins.length };
+    // A consolidation pays nobody. Its tag names the withdrawal that bears its fee.
     const consolidatesFor =
       payout.numbers.length === 0 ? payoutTagIn(readTransaction(payout.transaction))?.first : undefined;
     const withdrawals = (consolidatesFor === undefined ? payout.numbers : [consolidatesFor])
@@ -222,7 +224,9 @@ export class Payer {
     const { payout, consolidation, obstacles } = planPayout({ ...order, ...this.#planOptions(feeRate), withdrawals });
     const planned = payout ?? consolidation;
     const draft = planned ? withoutPayout : new Draft(records);
-    for (const withdrawal of withdrawals) this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), false);
+    const areCoinsFree = false; // The payout being replaced may still confirm, so refund nothing that it could pay.
+    for (const withdrawal of withdrawals)
+      this.#refundOrDefer(draft, withdrawal, obstacles.get(withdrawal), areCoinsFree);
     this.#lastFailedPlanKey = planned ? undefined : planKey;
     if (!planned) return commit(this.#context, draft).then(() => undefined);
     logger.info("a payout's withdrawals can't afford its fee: others go first", { payout: name, feeRate });
@@ -341,6 +345,7 @@ export class Payer {
     planned: PlannedTransaction,
     feeRate: number,
   ): Promise<Bytes | undefined> {
+    // A consolidation ("merge") has only its change output.
     const kind = planned.outputs.length > 1 ? "payout" : "merge";
     const numbers = planned.withdrawals.map(({ number }) => Number(number));
     const transaction = await this.#signer.sign(planned, { kind, numbers, feeRate });

@@ -121,8 +121,8 @@ export function paymentsIn(
   const change = last && areEqual(last.script, vaultScript) ? last.value : undefined;
   const outputs = transaction.outputs.slice(0, change === undefined ? undefined : -1);
   const paymentCount = BigInt(outputs.length);
-  // The payments share the fee equally. But they also top the change up to `DUST`, and earlier versions gave a smaller
-  // change to the miners.
+  // The payments share the fee equally. They may have paid more, to top the change up to `DUST`, or less, since earlier
+  // versions gave a smaller change to the miners. So only a range is known for the withdrawal's amount.
   const minTotalFee = change === undefined ? fee - (DUST - 1n) : fee;
   const maxTotalFee = change === DUST ? fee + DUST : fee;
   const tag = payoutTagIn(transaction);
@@ -132,6 +132,7 @@ export function paymentsIn(
       value + (minTotalFee > 0n ? (minTotalFee + paymentCount - 1n) / paymentCount : 0n),
       value + maxTotalFee / paymentCount,
     ),
+    // The tag has the first number, and in `detail` the distance to the last. Payments are in ascending order.
     numbers: tag
       ? rangeOf(tag.first + BigInt(index), tag.first + BigInt(tag.detail + index + 1) - paymentCount)
       : rangeOf(0n, withdrawalCount - 1n),

@@ -1,6 +1,6 @@
 /**
  * Plans the bridge's next Bitcoin transaction, with coin selection and fee: it pays withdrawals, or consolidates UTXOs
- * for one that needs too many inputs. Pure.
+ * for one that needs too many inputs. Pure. Its `tag` names the withdrawals (`payout-tag.ts`).
  */
 import { type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinOutput } from "../bitcoin/block.ts";
@@ -61,7 +61,7 @@ export const virtualSize = (inputs: number, outputs: readonly { readonly script:
 
 const netAmountOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
-/** Payments match withdrawals by script, and by amount to within `DUST`. `offset` selects a neighbouring bucket. */
+/** A bucket of withdrawals whose payments look alike: same script, amount within `DUST`. `offset`: a neighbour. */
 const matchKeyOf = (withdrawal: PendingWithdrawal, offset = 0n): string =>
   `${toHex(withdrawal.script)}/${netAmountOf(withdrawal) / (DUST + 1n) + offset}`;
 
@@ -70,7 +70,7 @@ export function planPayout(request: PlanRequest): PayoutPlan {
   const obstacles = new Map<PendingWithdrawal, Obstacle>();
   let consolidation: PlannedTransaction | undefined;
   let batch: PayoutBatch | undefined;
-  // A payment counts for the first withdrawal in the payout's range that it matches, so none may overtake a similar one.
+  // A payment is credited to the first withdrawal that it matches. So none may overtake a skipped look-alike.
   const passedOver = new Set<string>();
   for (const withdrawal of request.withdrawals) {
     const soloSelection = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
@@ -116,6 +116,7 @@ function addToBatch(
   selector: CoinSelector,
 ): PayoutBatch | undefined {
   const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
+  // A withdrawal pays at most twice the fee that it would pay alone, and must keep more than dust.
   const limits = [2n * soloSelection.feeShare, netAmountOf(withdrawal) - DUST, ...(batch ? [batch.maxFeeShare] : [])];
   const maxFeeShare = limits.reduce((a, b) => (a < b ? a : b));
   const selection = withdrawals.length <= MAX_PAYMENTS ? selector.select(withdrawals) : undefined;

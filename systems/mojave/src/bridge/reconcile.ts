@@ -1,10 +1,9 @@
 /**
- * Corrects the bridge's stored state after a rescan of Bitcoin's blocks (`rescan.ts`). A withdrawal stays marked paid
- * if
- * 1. a confirmed transaction has the inputs and the recipients of its payout, whatever its fee, or else
- * 2. a confirmed payment that is for no other withdrawal has its address and amount.
- *
- * All others become unpaid again, and the total owed is recomputed.
+ * Corrects the bridge's records after a rescan of Bitcoin (`rescan.ts`): which deposits exist, which withdrawals are
+ * paid, and the total owed. A "spend" is a confirmed transaction from the bridge's coins, a "payment" is one of its
+ * outputs to a user, and a "payout" is the bridge's own record of such a transaction. A withdrawal stays paid only if
+ * 1. a spend has the inputs and the recipients of its payout, whatever its fee, or else
+ * 2. a payment that is for no other withdrawal has its address and amount.
  */
 import { createHash } from "node:crypto";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
@@ -32,7 +31,7 @@ import {
 import { type IndexedWithdrawal, reopenWithdrawal, type WithdrawalOutcome, withdrawalIn } from "./withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
-/** The record of a transaction that spends the bridge's coins. */
+/** A spend, as the rescan has recorded it. */
 export interface RescannedSpend {
   readonly height: number;
   /** In satoshis. */
@@ -46,7 +45,7 @@ interface ConfirmedSpend {
   readonly height: number;
   /** The outputs that are not matched to a withdrawal yet. */
   readonly payments: Payment[];
-  /** The name of its payout. */
+  /** The name of the payout record that it is matched to. */
   payout?: string;
 }
 
@@ -57,6 +56,12 @@ interface PaidWithdrawal extends IndexedWithdrawal {
 
 const MAX_CHANGES = 2_000;
 
+/** Prefixes of records: deposits that name no account, what the rescan found, and the outcomes of withdrawals. */
+const UNNAMED_DEPOSITS = recordNames.uncredited("unnamed", "");
+const RESCANNED_DEPOSITS = recordNames.rescanned("deposit", "");
+const RESCANNED_SPENDS = recordNames.rescanned("spending", "");
+const OUTCOMES = "ended/";
+
 /** Safe to interrupt: only the last write, which ends the rescan, changes what is due or owed. */
 export const reconcile = (context: BridgeContext): Promise<void> => new Reconciliation(context).run();
 
@@ -65,8 +70,9 @@ class Reconciliation {
   readonly #source: { readonly records: Records; readonly pause: Pause };
   /** Changes that are valid independently of each other, and so may be written in several batches. */
   readonly #corrections: Draft;
+  /** Changes that must be written together with the end of the rescan. */
   readonly #draft: Draft;
-  /** The confirmed transactions, by the hash of their inputs and recipients (`payoutKeyOf`). */
+  /** By the hash of their inputs and recipients (`payoutKeyOf`). */
   readonly #confirmedSpends = new Map<string, ConfirmedSpend>();
   /** The withdrawals that are marked paid, but for which no payment has been found yet. */
   readonly #unmatchedWithdrawals = new Map<bigint, PaidWithdrawal>();
@@ -111,13 +117,10 @@ class Reconciliation {
       if (isFound(id)) corrections.delete(recordNames.uncredited("undone", id));
       else corrections.set(recordNames.uncredited("undone", id), PRESENT);
     });
-    await walk(
-      source,
-      recordNames.uncredited("unnamed", ""),
-      (name) => isFound(txidInName(name)) || corrections.delete(name),
-    );
-    await walk(source, recordNames.rescanned("deposit", ""), (name, value) => {
+    await walk(source, UNNAMED_DEPOSITS, (name) => isFound(txidInName(name)) || corrections.delete(name));
+    await walk(source, RESCANNED_DEPOSITS, (name, value) => {
       const { to, satoshis } = decodeJson<UncreditedDeposit>(value);
+      // A deposit that names an account was counted above, by its mint.
       if (to !== "") return;
       sum += BigInt(satoshis);
       corrections.set(recordNames.uncredited("unnamed", txidInName(name)), value);
@@ -125,10 +128,10 @@ class Reconciliation {
     return sum;
   }
 
-  /** Resolves with the sum of the paid withdrawals. Undefined if the block of one was deleted before it got a record. */
+  /** Resolves with the sum of the paid withdrawals. Undefined if one has no record, because its block was pruned. */
   async #sumPaidWithdrawals(): Promise<bigint | undefined> {
     let [sum, isComplete] = [0n, true];
-    await walk(this.#source, "ended/", (name, value) => {
+    await walk(this.#source, OUTCOMES, (name, value) => {
       const outcome = decodeJson<WithdrawalOutcome>(value);
       if (outcome.state !== "paid") return;
       const withdrawal = withdrawalIn(this.#draft, numberOf(name));
@@ -148,10 +151,10 @@ class Reconciliation {
       const payments = [...paymentsIn(transaction, BigInt(fee), wallet.script, nextIndexed(records).number)];
       this.#confirmedSpends.set(payoutKeyOf(transaction), { id: transaction.id, height, payments });
     };
-    return walk(this.#source, recordNames.rescanned("spending", ""), read, PAYOUTS_AT_ONCE);
+    return walk(this.#source, RESCANNED_SPENDS, read, PAYOUTS_AT_ONCE);
   }
 
-  /** Resolves with the payouts that count as confirmed, but are not. */
+  /** Applies rule 1. Resolves with the payouts that are recorded as confirmed, but match no spend. */
   async #matchPayouts(): Promise<readonly NamedPayout[]> {
     const { records } = this.#context;
     const payouts: { name: string; numbers: readonly bigint[]; payoutKey: string }[] = [];
@@ -184,7 +187,7 @@ class Reconciliation {
     return undone;
   }
 
-  /** Matches the remaining withdrawals to unmatched payments. Each first tries the transaction that it names. */
+  /** Applies rule 2, in two passes: first only with the txid recorded for each withdrawal, then with any spend. */
   async #matchPayments(): Promise<void> {
     const { records } = this.#context;
     const unmatchedSpends = [...this.#confirmedSpends.values()].filter(({ payments }) => payments.length > 0);

@@ -26,7 +26,7 @@ export interface BridgeView {
 type Progress = Pick<Transfer, "state" | "waitsFor" | "reason"> & { readonly bitcoin?: string | undefined };
 
 const WEI_PER_GWEI = 10n ** 9n;
-/** While the leader's bridge runs, it is a few hundred blocks behind at most. */
+/** The leader's bridge indexes withdrawals within a few hundred blocks, so no longer search is needed. */
 const MAX_SEARCHED_BLOCKS = 1_000n;
 const NEXT_BLOCK = "the next block of the rollup";
 const NUMBER = /^\d{1,15}$/;

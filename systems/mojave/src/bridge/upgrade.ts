@@ -94,6 +94,7 @@ function migratePayout(draft: Draft, payout: NamedPayout): void {
   const coins = spends.flatMap((outpoint) => coinAt(draft, outpoint) ?? []);
   // If its coins have no records, a reorganisation has removed them, unless they were spent long ago and pruned.
   const wasPending = draft.delete(recordNames.undone(name)) || isRecent(draft, pendingSince(draft, name));
+  // The payout is unconfirmed: abandoned (no `spends`), or its coins are unspent or gone.
   if (spends.length === 0 || coins.some(isUnspent) || (wasPending && coins.length === 0)) {
     undoSpend(draft, payout);
     for (const number of numbers) reopenWithdrawal(draft, number);
@@ -118,7 +119,7 @@ function markPaidUnchecked(draft: Draft, number: bigint, transaction: string | u
   if (!outcomeOf(draft, number)) endWithdrawal(draft, number, { state: "paid", transaction, isUnchecked: true });
 }
 
-/** An advance is a payment that no payout explained. Returns its amount if it counts for no withdrawal yet. */
+/** An advance is a payment that no payout explained. Returns its amount if it matches no withdrawal yet, else 0. */
 function migrateAdvance(draft: Draft, name: string, value: Bytes, count: bigint): bigint {
   const outpoint = name.slice(recordNames.advance("").length);
   const [script, ...numbers] = decodeRlp(value) as [Bytes, ...Bytes[]];

@@ -65,7 +65,7 @@ export class VaultMover {
     return this.#vaults.at(-1) as Vault;
   }
 
-  /** Resolves with what the move waits for, if it can't be made. */
+  /** Resolves with the move, or with a text that says what it waits for, or with undefined if none is needed. */
   async #plan(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | string | undefined> {
     const { records, wallet, maxInputs } = this.#context;
     const vaultScript = ownScript(records, wallet.script);

@@ -75,6 +75,7 @@ export function headIn(records: Records): string | undefined {
 }
 
 export function undoVaults(draft: Draft, height: number): void {
+  // "~" sorts after all digits, so this lists the records above `height`.
   for (const kind of ["head", "vault"] as const)
     for (const [name] of [...draft.list(`${kind}/`, { after: `${recordNames[kind](BigInt(height))}~` })])
       draft.delete(name);

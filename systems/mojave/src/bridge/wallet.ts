@@ -95,7 +95,7 @@ export function signatureHashes(
     return tagSchnorr(
       "TapSighash",
       commonPrefix,
-      Uint8Array.of(leafHash ? 2 : 0),
+      Uint8Array.of(leafHash ? 2 : 0), // The spend type: script path or key path.
       littleEndian(index, 4),
       ...extension,
     );

@@ -88,7 +88,7 @@ export function reopenWithdrawal(draft: Draft, number: bigint): void {
   putDue(draft, number, { wasSigned: true });
 }
 
-/** Keeps a leader of an earlier version from paying this withdrawal. */
+/** Advances the cursor from which a leader of an earlier version pays, so that it does not pay this one again. */
 export function advanceLegacyCursor(draft: Draft, { number, height }: IncludedWithdrawal): void {
   if (number >= legacyCursorIn(draft).number) draft.set(...legacyCursorChange({ number: number + 1n, height }));
 }

@@ -33,10 +33,11 @@ export const names = {
   script: "script",
   coin: (outpoint: string) => `coin/${outpoint}`,
   deposited: (depositKey: string) => `deposited/${depositKey}`,
+  /** The sum of donations that cover unbacked mints (`COVER_ACCOUNT`). */
   covered: "covered",
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
   undo: (height: number) => `undo/${padded(height)}`,
-  /** Marks a deposit key ("kind") or a script whose two sides must be compared again. */
+  /** Marks a deposit key (stored as "kind") or a script whose mints and Bitcoin's sums must be compared again. */
   recheck: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
 } as const;
 
@@ -121,6 +122,7 @@ function refundDeficit(records: Records, script: string, { first, end }: Withdra
   const payments = Array.from(records.list(names.payment(script, "")), ([, value]) =>
     decodeJson<Payment>(value),
   ).filter((payment) => BigInt(payment.first) >= first);
+  // A payment whose withdrawal the rollup has not reached yet is no deficit, but keeps the mark (0 gwei).
   if (excessOf(payments) <= 0n) return undefined;
   const excess = excessOf(payments.filter(({ last }) => BigInt(last) < end));
   const gwei = excess < 0n ? 0n : excess < returned ? excess : returned;

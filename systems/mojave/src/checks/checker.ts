@@ -82,12 +82,14 @@ export interface CheckStatus {
   readonly depositScript?: string;
 }
 
+/** How far the checker has indexed the rollup's blocks. */
 interface CheckerProgress {
   /** The last block in the store. */
   readonly height: number;
   readonly hash: string;
-  /** The highest Bitcoin block that any block in the store refers to. */
+  /** The highest Bitcoin height that any indexed block refers to. Bitcoin must be read that far to judge them. */
   readonly needed: number;
+  /** See `CheckStatus.claimsTrustedTo`. */
   readonly trustedTo?: number;
 }
 
@@ -109,7 +111,7 @@ export class Checker {
   /** Why the store may lack blocks of Bitcoin. */
   #failure: string | undefined = "it has not asked its Bitcoin node yet";
   #lastRejection: BlockRejectedError | undefined;
-  /** The overdue transaction, and the height of the rollup when it was found to be so. */
+  /** The overdue forced transaction, and the rollup's highest known block when it was first found overdue. */
   #overdueSeen: { readonly forcedId: Bytes; readonly highest: bigint } | undefined;
   #updating: Promise<void> | undefined;
 
@@ -160,6 +162,7 @@ export class Checker {
 
   /** Removes all of the checker's records. */
   async forget(): Promise<void> {
+    // No block has this hash, so after a crash `resume` finishes the deletion.
     this.#store.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
     for (; ; await this.#pause()) {
       const entries = [...this.#store.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);

@@ -1,7 +1,4 @@
-/**
- * Adds the rollup's mints and withdrawals to the accounts in `accounting.ts`. It refuses nothing: `deficitOf`
- * shows what is wrong.
- */
+/** Adds the rollup's mints and withdrawals to the sums in `accounting.ts`. Refuses nothing: `deficitOf` judges. */
 import { areEqual, type Bytes, fromInteger, type Withdrawal as Mint, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
 import type { Withdrawal } from "../bridge/withdrawals.ts";
@@ -33,6 +30,7 @@ interface StoredWithdrawal {
  */
 export function applyMint(draft: Draft, rules: MintRules, mint: Mint, firstKnownWithdrawal: bigint): void {
   const { index, validatorIndex: origin, address, amount } = mint;
+  // Mints without an amount carry messages in their address (`records/mints.ts`).
   if (amount === 0n) {
     if (origin === origins.activation) applyActivationPiece(draft, rules, address);
     else if (origin === origins.refundMarker) draft.set(names.refundMarker, address);
@@ -71,6 +69,7 @@ function applyRefund(
   const { address, amount } = mint;
   const marker = draft.get(names.refundMarker);
   draft.delete(names.refundMarker);
+  // The marker, a zero mint just before, names the refunded withdrawal. -1 matches none.
   const number = marker ? toInteger(marker) : -1n;
   const encoded = number >= activation.withdrawal ? draft.get(names.withdrawal(number)) : undefined;
   const withdrawal = encoded && decodeJson<StoredWithdrawal>(encoded);

@@ -97,10 +97,7 @@ export async function stopDaemon(target: BackgroundProcess): Promise<string> {
   return (await stopInBackground(target)) ? `${name} has stopped` : `no ${name} runs in ${target.dir}`;
 }
 
-/**
- * The running process, if any. Process ids are reused, so this checks that the one in the file still belongs to this
- * program.
- */
+/** The id of the running process, if any. Ids are reused, so it checks that the process is still this program. */
 async function processOf(target: BackgroundProcess): Promise<number | undefined> {
   const pid = Number(await readFile(fileOf(target, "pid"), "utf8").catch(() => ""));
   const isOurs = Number.isInteger(pid) && pid > 0 && commandOf(pid).includes(`mojave-${target.component}`);

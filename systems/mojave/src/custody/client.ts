@@ -1,7 +1,7 @@
 /** The JSON-RPC client with which sequencers call the signers of the bridge's multisig over HTTP. */
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { MojaveError } from "../errors.ts";
-import { bearing } from "../options/token.ts";
+import { bearerHeader } from "../options/token.ts";
 import { MAX_ANSWER_BYTES, type RemoteSigner, SIGN_METHOD } from "./protocol.ts";
 
 /** Has no parameters, and answers with `SignerStatus`. */
@@ -43,7 +43,7 @@ const SIGN_TIMEOUT_MS = 120_000;
 /** Calls reject with `unreachable`. */
 export function connectSigner(url: string, token: string | undefined): SignerClient {
   const call = <T>(method: string, params: readonly unknown[], timeoutMs: number, signal?: AbortSignal) =>
-    jsonRpc(url, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearing(token) })
+    jsonRpc(url, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearerHeader(token) })
       .call<T>(method, params, signal)
       .catch((cause: unknown) => {
         if (!(cause instanceof JsonRpcError)) throw cause;

@@ -1,7 +1,4 @@
-/**
- * The core of a signer of the bridge's multisig: it reads Bitcoin and the rollup, decides, and signs. Only its key must
- * survive a restart.
- */
+/** A multisig signer's core: reads Bitcoin and the rollup, decides, and signs. Only its key must survive a restart. */
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { BlockSource } from "../bitcoin/follow.ts";
@@ -114,6 +111,7 @@ export class Cosigner {
     return quorum?.keys.includes(this.#key) ?? false;
   }
 
+  /** The inputs to sign, or the reason for refusing. An "accept" request signs approval of the newest vault. */
   #inputsFor(request: SignRequest): readonly VaultInput[] | string {
     const { vaults } = this.#options.custody;
     if (request.kind === "accept") {

@@ -112,6 +112,6 @@ export function planCustody(
   if (unknown !== undefined)
     throw new MojaveError("refused", `No signer in SIGNER_URLS answers with the key ${unknown}.`);
   const text = `${custody};${threshold}:${keys.join()}`;
-  parseCustody(text, chain);
+  parseCustody(text, chain); // Throws if it is not valid.
   return text;
 }

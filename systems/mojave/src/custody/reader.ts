@@ -39,6 +39,7 @@ export class VaultState {
   readonly spendings: VaultSpend[] = [];
   /** By `ID:INDEX`. Only the unspent ones. */
   readonly coins = new Map<string, Coin>();
+  /** Unspent deposits to former vaults, by `ID:INDEX`. */
   readonly late = new Map<string, LateDeposit>();
   /** The change output of the bridge's last transaction, which the next one must spend. */
   head: string | undefined;

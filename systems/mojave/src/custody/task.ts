@@ -13,8 +13,8 @@ export interface CustodyBridgeOptions extends Omit<BridgeOptions, "custody"> {
   /** The signers of all vaults. */
   readonly signers: () => readonly RemoteSigner[];
   /**
-   * Called before each round. Resolves with the setting to record, or with undefined to leave the record. While it
-   * rejects, the bridge does not run.
+   * Called before each round. Resolves with the value of CUSTODY (the list of vaults) to record, or undefined to keep
+   * the recorded one. While it rejects, the bridge does not run.
    */
   readonly wanted?: ((term: Term) => Promise<string | undefined>) | undefined;
 }
@@ -25,6 +25,7 @@ const NO_DATA =
 
 export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
   const { signers, wanted, hasOlderStandby, maxInputs = MAX_VAULT_INPUTS } = options;
+  /** A cache of the parsed CUSTODY and its vaults, for each term. */
   const opened = new WeakMap<Term, CustodyConfig & { readonly text: string }>();
 
   async function custody(term: Term, chain: string): Promise<CustodyConfig | undefined> {
@@ -45,6 +46,7 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
       const { fromHeight, vaults: list } = parseCustody(text, chain);
       const pause = () => setImmediate(undefined, { signal });
       const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs: SIGN_TIMEOUT_MS, pause, signal });
+      // If the first vault is a multisig, its signers refuse mints made before validation against Bitcoin is on.
       const requiresChecks = list[0].quorum !== undefined;
       opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight, requiresChecks });
     }

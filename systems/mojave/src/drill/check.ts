@@ -19,10 +19,7 @@ export interface PodCounts {
   readonly nodes: number;
 }
 
-/**
- * Waits until every pod is ready and has a block that was made from now on, and all sequencers are in sync. Resolves
- * with how long that took.
- */
+/** Waits until all pods are ready and have a new block, and all sequencers are in sync. Resolves with the time. */
 export function waitForRecovery(context: ScenarioContext, watch: Observation, podCounts: PodCounts): Promise<number> {
   const goal = watch.history.height + BLOCKS_AFTER_FAULT;
   return measureRecovery(context, "the rollup to go on", async () => {
@@ -80,15 +77,12 @@ export async function checkGuarantees(context: ScenarioContext, watch: Observati
   return { facts: { "the same everywhere": `blocks ${first} to ${last}` }, broken };
 }
 
-/**
- * Finds blocks of deposed leaders. Every block names its leader's epoch, so such a block has a lower epoch than an
- * earlier one.
- */
+/** Finds blocks of deposed leaders: each block names its leader's epoch, and theirs is below an earlier block's. */
 function findDeposedLeaderBlocks(blocks: readonly (SeenBlock | undefined)[]): readonly string[] {
   const broken: string[] = [];
   let newest = 0;
   for (const block of blocks) {
-    // What follows the first six bytes is about Bitcoin (`leader/epoch.ts`).
+    // The epoch is the first six bytes: "0x" and 12 digits (`leader/epoch.ts`).
     const epoch = Number(block?.extraData?.slice(0, 14) ?? 0) || 0;
     if (epoch < newest)
       broken.push(`block ${block?.height} is of a leader deposed before (epoch ${epoch} of ${newest})`);
@@ -97,9 +91,7 @@ function findDeposedLeaderBlocks(blocks: readonly (SeenBlock | undefined)[]): re
   return broken;
 }
 
-/**
- * Checks that each payment is in the chain exactly once, on every pod. Call this when no more payments are being sent.
- */
+/** Stops paying, and checks that each payment is in the chain exactly once, on every pod. */
 async function checkPayments(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
   const { payments, history, members } = watch;
   watch.stopPaying();

@@ -35,10 +35,7 @@ export interface FeedAddress {
 export interface FeedClient {
   /** The source's blocks from this height on. Answers at once, or within a second if there is nothing new. */
   blocks(from: bigint): Promise<BlocksResponse>;
-  /**
-   * Resolves once the transactions can no longer be lost, with a result for each. If it rejects, they may still be
-   * mined; send the same ones again.
-   */
+  /** Resolves, with a result each, once they can't be lost. If it rejects, they may still be mined: resend the same. */
   submit(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
   /** Waiting transactions from this number on. Pass 0, or the `end` of the last answer. Answers within 15 seconds. */
   waiting(from: bigint): Promise<PendingResponse>;
@@ -61,10 +58,7 @@ const SUBMIT_TIMEOUT_MS = 5000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 
-/**
- * Waits briefly if an empty answer came at once. A correct source delays such answers; others must not keep their
- * followers busy.
- */
+/** Pauses if an empty answer came at once. A correct source long-polls; a faulty one must not cause a busy loop. */
 async function paced<T>(call: () => Promise<readonly [answer: T, count: number]>): Promise<T> {
   const begin = performance.now();
   const [answer, count] = await call();

@@ -90,6 +90,7 @@ export async function findForced(block: BitcoinBlock, chainId: bigint, pause: Pa
 export function addForced(draft: Draft, block: BitcoinBlock, found: readonly Bytes[]): void {
   if (found.length === 0) return;
   const [lastSlotRecord] = draft.list(SLOTS, { isReversed: true, limit: 1 });
+  // Each Bitcoin block has `DUE_PER_BLOCK` numbered slots. Transactions beyond those take the next blocks' slots.
   const firstSlot = Math.max(
     block.height * DUE_PER_BLOCK,
     lastSlotRecord ? Number(toInteger(decodeRlp(lastSlotRecord[1]) as Bytes)) : 0,

@@ -57,6 +57,7 @@ export async function sendForced({ bitcoin, call, feeRate }: SendOptions, raw: B
     transaction.finalize();
     return transaction;
   };
+  // Sign a reveal of a dummy output, only to measure its size.
   const revealFee = BigInt(rate * reveal("00".repeat(32), 0, CHANGE).vsize);
   const commit = await signPayment(call, output.address, CHANGE + revealFee, rate);
   const { id, outputs } = readTransaction(commit.bytes);

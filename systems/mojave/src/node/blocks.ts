@@ -95,6 +95,7 @@ export class SealedChain {
   }
 
   #add(number: bigint, encoded: Bytes, seal: Bytes, highest: bigint): void {
+    // A block's hash is that of its header, the first item in its RLP list.
     const hash = keccak256(splitRlpList(encoded)[0] ?? encoded);
     const sealer = this.#requireSealer(number, hash, seal);
     const present = this.#chain.reader.hashAt(number);

@@ -62,7 +62,7 @@ export class Follower {
     }
   }
 
-  /** Resolves with the source's height, as do the methods that add blocks: it may rise while a block waits. */
+  /** Resolves with the source's newest height. So do `#addBlocks` and `#addBlock`: it may rise while a block waits. */
   async #fetch(source: Source, from: bigint): Promise<bigint> {
     if (source.height !== undefined && source.height > from + MAX_SMALL_GAP) this.#fetching = source;
     try {
@@ -82,6 +82,7 @@ export class Follower {
   async #compareHead({ client }: Source, height: bigint): Promise<void> {
     const { blocks } = this.#options;
     const [newest] = blocks.has(height) ? (await client.blocks(height)).blocks : [];
+    // For a known height, `add` only compares the two, and throws if they differ.
     if (newest && blocks.has(height)) blocks.add(height, newest);
   }
 

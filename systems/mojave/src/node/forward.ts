@@ -15,10 +15,7 @@ type Clients = () => readonly Pick<FeedClient, "submit">[];
 /** How long a transaction may wait for a leader. It is longer than a Lease lasts. */
 const TIMEOUT_MS = 20_000;
 const RETRY_MS = 100;
-/**
- * If a source is silent for this long, the next one is asked too. That is safe, since a transaction that arrives twice
- * is mined only once.
- */
+/** If a source is silent this long, the next is asked too. A transaction that arrives twice is mined only once. */
 const STAGGER_MS = 1000;
 /** Maximum number of transactions in flight. Further ones are refused. */
 const MAX_WAITING = 10_000;
@@ -41,6 +38,7 @@ export class Forwarder {
   readonly #inFlight = new Map<string, Promise<SubmitResult>>();
   #openBatch: ForwardBatch | undefined;
   #batchesInFlight = 0;
+  /** Batches that wait for one of the `MAX_BATCHES_IN_FLIGHT` slots. A finished batch passes its slot on. */
   readonly #queue: (() => void)[] = [];
 
   constructor(clients: Clients) {

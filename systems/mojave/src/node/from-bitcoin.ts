@@ -38,7 +38,7 @@ const NO_SEQUENCER_ADDRESS =
 export const NO_COMMITMENT = "Bitcoin has no commitment of this rollup that is deep enough";
 
 export class BitcoinFollower {
-  /** Why the node does not have all settled blocks. Undefined if it does. */
+  /** Why the node lacks settled blocks (those whose commitment has enough confirmations). Undefined if it has all. */
   lag: string | undefined = "it is reading Bitcoin's blocks";
   /** Set once it runs. */
   checker: Checker | undefined;

@@ -46,8 +46,7 @@ export async function initialSync(options: InitialSyncOptions, signal: AbortSign
   const stop = () => Promise.all(clients.map((client) => client.stop()));
   signal.addEventListener("abort", stop, { once: true });
   let lastSource: FeedClient | undefined;
-  // Once a copy has begun, the genesis state is gone. From then on the node can't execute all blocks, and needs another
-  // copy if this one fails.
+  // A copy destroys the genesis state. So once one has begun and failed, only another copy can help.
   let hasCopyBegun = false;
   while (!signal.aborted && chain.head.number === 0n) {
     const others = clients.filter((client) => client !== lastSource);

@@ -94,6 +94,7 @@ export class MojaveNode {
   readonly #sources: Sources;
   readonly #following = new Set<Promise<void>>();
   readonly #forwarder: Forwarder;
+  /** The lowest priority fee to suggest to wallets. */
   readonly #tip = new MinimumTip();
   readonly #fromBitcoin: BitcoinFollower | undefined;
   #running: Promise<unknown> = Promise.resolve();
@@ -162,6 +163,7 @@ export class MojaveNode {
     return lagOf({ ...status, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
   }
 
+  /** What this node serves to other nodes that follow it. */
   get feed(): FeedSource {
     const { chain } = this.node;
     return {
@@ -176,6 +178,7 @@ export class MojaveNode {
     };
   }
 
+  /** The backend of JSON-RPC. Transactions are forwarded to the sequencers. */
   get service(): NodeService {
     const { service } = this.node;
     const add: NodeService["pool"]["add"] = async (raw, sender) => hashOrThrow(await this.#submit(raw, sender));
@@ -208,6 +211,7 @@ export class MojaveNode {
     const { seals } = await initialSync({ ...this.#options, chain: this.node.chain, records: this.#records }, signal);
     this.#blocks.resume();
     let checking: Promise<void> | undefined;
+    // Wait until the checker lets blocks be added, which may be before it has indexed all old ones.
     await new Promise<void>((mayFollow, reject) => {
       checking = this.#check(signal, mayFollow);
       checking.catch(reject);
@@ -219,7 +223,7 @@ export class MojaveNode {
   }
 
   async #check(signal: AbortSignal, mayFollow: () => void): Promise<void> {
-    // Nothing may pause between these two lines: the checker would miss a block that came meanwhile.
+    // Don't await between these two lines: the checker would miss a block that came meanwhile.
     const checker = await this.#options.openChecker?.(this.node, this.#records, signal, mayFollow);
     this.#blocks.checker = checker;
     mayFollow();

@@ -1,7 +1,4 @@
-/**
- * The state of a sequencer: for people, for `coracle status mojave`, and for programs that decide whether to replace
- * it.
- */
+/** A sequencer's status: for people, `coracle status mojave`, and programs that decide whether to replace it. */
 import type { BridgeHealth } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { bridgeHealth } from "../bridge/health.ts";

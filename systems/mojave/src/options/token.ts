@@ -20,7 +20,7 @@ export function readSecret(name: TokenName | "PRIVATE_KEY", env = process.env): 
   }
 }
 
-export const bearing = (token: string | undefined): Readonly<Record<string, string>> =>
+export const bearerHeader = (token: string | undefined): Readonly<Record<string, string>> =>
   token === undefined ? {} : { authorization: `Bearer ${token}` };
 
 const digest = (text: string): Buffer => createHash("sha256").update(text).digest();

@@ -35,7 +35,8 @@ export async function attemptProof(
   const use = <T>(work: () => Promise<T>) => provers.use(address, work, () => performance.now());
   // Check first that the prover answers: creating a witness can be much work, and useless without a prover.
   await use(() => ping(address, client, signal));
-  const witness = await witnesses.of(batch, signal, true).catch(async (error: unknown) => {
+  const mayRebuildState = true;
+  const witness = await witnesses.of(batch, signal, mayRebuildState).catch(async (error: unknown) => {
     await pause(WITNESS_PAUSE_MS, signal);
     throw error;
   });

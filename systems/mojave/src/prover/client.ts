@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { encodeRequest, JsonRpcError, type JsonRpcResponse, jsonRpc } from "@coracle/base/json-rpc";
 import { type Bytes, toQuantity } from "@coracle/evm";
 import { MojaveError, messageOf } from "../errors.ts";
-import { bearing } from "../options/token.ts";
+import { bearerHeader } from "../options/token.ts";
 import { calls, codes, jobIdOf, type ProofAnswer, type ProofInput } from "./protocol.ts";
 
 export interface ProverClientOptions {
@@ -46,6 +46,7 @@ export async function askForProof(
   const send = (body: Body, timeoutMs = REQUEST_TIMEOUT_MS) => call(address, { body, token, timeoutMs }, signal);
   const proofRequest = encodeRequest(calls.proof, [jobIdOf(witness)]);
   let { result, error } = await send(proofRequest);
+  // Send the witness only if the prover lacks the job or has failed it. A null result means "not ready yet".
   if (error?.code === codes.unknown || error?.code === codes.failed) {
     ({ error } = await send(ReadableStream.from(requestPieces(number, witness)), SEND_TIMEOUT_MS));
     result = null;
@@ -66,6 +67,7 @@ const PIECE_BYTES = 3 << 18;
 /** Yields the request in pieces. Creating it as a single text would block the leader's thread. */
 function* requestPieces(batchNumber: bigint, witness: Bytes): Generator<Uint8Array> {
   const input: ProofInput = { batchNumber: toQuantity(batchNumber), witness: "" };
+  // The witness is the request's last string, so its Base64 goes before the last quote.
   const requestText = encodeRequest(calls.send, [input]);
   const end = requestText.lastIndexOf('"');
   yield Buffer.from(requestText.slice(0, end));
@@ -80,7 +82,7 @@ async function call(
   signal: AbortSignal,
 ): Promise<JsonRpcResponse> {
   try {
-    const client = jsonRpc(address, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearing(token) });
+    const client = jsonRpc(address, { timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES, headers: bearerHeader(token) });
     const response = await client.send(body, signal);
     if (response.status === 200) return response;
     throw new MojaveError("unreachable", `status ${response.status}: ${response.error?.message}`);

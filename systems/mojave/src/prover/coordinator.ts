@@ -129,9 +129,9 @@ class ProofCoordinator {
       }
       number++;
       if (batch.number <= lastProven(records)) continue;
-      await witnesses.of(batch, signal, false).catch((error: unknown) => {
-        // The state before an earlier leader's batch may no longer be available. Its witness is then created when a
-        // prover is there.
+      const mayRebuildState = false;
+      await witnesses.of(batch, signal, mayRebuildState).catch((error: unknown) => {
+        // The state before an earlier leader's batch may be pruned. It is rebuilt only once a prover is there.
         if (!signal.aborted && codeOf(error) !== "unknown-state")
           logger.error("a witness can't be made", { batch: String(batch.number), reason: messageOf(error) });
       });

@@ -43,10 +43,7 @@ export class ProverPool {
   /** Whether any prover was found when names were last resolved. */
   isAnyKnown = false;
 
-  /**
-   * The prover with the least work among those that have not failed recently. Undefined if all are in backoff or none is
-   * known.
-   */
+  /** The least loaded prover that is not in backoff. Undefined if there is none. */
   async next(now: number): Promise<string | undefined> {
     const all = await this.#resolveAll();
     this.isAnyKnown = all.length > 0;

@@ -1,7 +1,4 @@
-/**
- * Makes a backup of a rollup from what is on Bitcoin. It is restored like any other, and the sequencers then go on after
- * the last commitment.
- */
+/** Rebuilds a rollup from Bitcoin as an ordinary backup. Once restored, sequencers go on after the last commitment. */
 import { addressOfKey, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
 import { readHead, writeBackup } from "../backup/copy.ts";
 import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
@@ -100,12 +97,12 @@ export async function rebuild(
   const { epoch, index } = positionIn(records, localRecordNames.recorded);
   const position = encodePosition({ epoch: Math.max(epoch, epochOf(chain.head)), index: index + 1 });
   const policy = policyIn(records);
-  // Validation against Bitcoin can't be switched off again, so the default for new rollups must not switch it on here.
+  // Checks can't be switched off again. So unless the rollup had them, override the default with 0 (off).
   const checksFrom = hasBackup || records.get(recordNames.activation) ? policy.checksFrom : 0;
   records.write([
     [localRecordNames.recorded, position],
     [localRecordNames.flushed, position],
-    // The backup may be from before the data was switched on.
+    // Publish block data from now on (0 is off): the backup may be from before that was switched on.
     policyChange({ ...policy, checksFrom, dataFrom: policy.dataFrom || 1 }),
   ]);
 }

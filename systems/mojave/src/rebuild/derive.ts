@@ -90,7 +90,7 @@ class ForcedIdIndex {
   }
 }
 
-/** A block that was committed in time stays valid, whatever the sequencers have left out since. */
+/** Has the checker admit a block as of its commitment: if that was in time, later censorship does not matter. */
 async function admit(
   { checker, allowsOverdue }: DeriveOptions,
   block: Block,

@@ -49,7 +49,7 @@ export class Checkpoints {
     const draft = join(this.#dir, "next");
     const heights = this.#heights;
     const { number } = await writeCopy({ dir: this.#chainDir, file: draft, blocks: 1 }, signal);
-    // A snapshot has replaced the chain meanwhile.
+    // `#heights` was replaced meanwhile, as when a snapshot replaces the chain. The copy may be stale.
     if (heights !== this.#heights) return;
     await rename(draft, this.fileOf(number));
     await this.#register(number);

@@ -69,10 +69,7 @@ const RLP_LIMITS = { maxDepth: 3, maxItems: 16 };
 
 const sealedFields = (content: Bytes, key: Bytes) => [Buffer.from("mojave commitment"), key, content];
 
-/**
- * `key` is the committer's public key, and `sequencersKey` is the private one. Throws `invalid` if the proof is too
- * large for Bitcoin.
- */
+/** `key` is the committer's public key; `sequencersKey` is private. Throws `invalid` if the proof is too large. */
 export function commitmentScript(commitment: Commitment, key: Bytes, sequencersKey: Bytes): Bytes {
   const { batch } = commitment;
   const content = contentOf(commitment);

@@ -20,10 +20,7 @@ import { CommitmentSubmitter } from "./submitter.ts";
 
 export interface CommitterOptions {
   readonly bitcoin: Bitcoin;
-  /**
-   * The number of confirmations that a commitment needs to count as settled, and that coins need before they may pay
-   * for one. Default: 6.
-   */
+  /** Confirmations before a commitment counts as settled, and before coins may pay for one. Default: 6. */
   readonly confirmations?: number;
   /** The highest fee rate allowed, in satoshis per virtual byte. Default: 200. */
   readonly maxFeeRate?: number;
@@ -89,7 +86,7 @@ async function recordProblem(problem: string | undefined, { records, record, log
   await record([[recordNames.settlementProblem, problem ? Buffer.from(problem) : undefined]]);
 }
 
-/** Waits for a Bitcoin node that does not answer. Any other error is a failure of the task. */
+/** Reports an error of the Bitcoin node as a problem, to be retried. Any other error fails the task. */
 function bitcoinErrorText(error: unknown): string {
   if (error instanceof BitcoinError) return error.message;
   throw error;

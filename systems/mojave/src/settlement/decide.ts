@@ -60,17 +60,12 @@ export interface SignDecision extends SignedInscription {
   readonly from: ChainEnd | undefined;
 }
 
-/**
- * A position on the commitment chain, with what is to be published there, and the pair that was signed for it before.
- */
+/** A position on the commitment chain, what to publish there, and the pair that was signed for it before. */
 interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
   readonly pair: CommitRevealPair | undefined;
 }
 
-/**
- * By how much to raise the fee rate. A replacement must pay the old fee, plus at least one satoshi for each of its own
- * virtual bytes.
- */
+/** By BIP 125, a replacement must pay the old fee plus at least one satoshi for each of its own virtual bytes. */
 const FEE_BUMP_FACTOR = 1.5;
 /** Bitcoin Core rejects a fee rate above 10,000 sat/vB as a mistake. */
 const MAX_REVEAL_FEE_RATE = 9_000;
@@ -133,10 +128,12 @@ function bumpFee(state: DecisionInput): Decision {
 function nextInscription(state: DecisionInput): Decision {
   const { pending, next: inscription, earlier, wallet, feeRate } = state;
   const { end } = pending;
+  // The script is in the witness, where a byte counts as a quarter of a virtual byte.
   if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
   const position = { inscription, from: end, pair: earlier };
   if (end && isCommitted(inscription, end, wallet))
     return signRevealOf(state, position, earlier?.commit, end, feeAtRate(feeRate)) ?? signNewCommit(state, position);
+  // If the chain ends in another commit, a new one can spend it only by its key path, which needs `leaf`.
   if (!end?.commits || end.leaf) return signPair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,

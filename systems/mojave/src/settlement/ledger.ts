@@ -1,9 +1,8 @@
 /**
- * What the committer knows from Bitcoin's blocks alone: its coins and the chain of its transactions.
- *
- * Each transaction spends the first output of the previous one. So there is only one such "commitment chain", whoever
- * signed its transactions and however often. Commits and reveals alternate on it. A span is the run of batches
- * that one commitment covers.
+ * The ledger of the committer, the leader's task that publishes batches on Bitcoin: its UTXOs ("coins") and its mined
+ * transactions, from Bitcoin's blocks alone. Each transaction spends the first output of the previous one, so there is
+ * only one such "commitment chain", whoever signed it and however often. Taproot commits and reveals alternate on it. A
+ * span is the run of batches that one commitment covers. A generation counts the rotations of the sequencers' key.
  */
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
@@ -26,7 +25,7 @@ export interface Coin extends Outpoint {
   readonly isCoinbase: boolean;
   /** The height of the block that spends it; 0 if it is unspent. */
   readonly spentAt: number;
-  /** The number of rotations before the key whose wallet has it. Default: 0. */
+  /** The generation of the key that owns it. Default: 0. */
   readonly generation?: number | undefined;
 }
 
@@ -72,13 +71,11 @@ export const usableCoins = ({ coins }: CommitterLedger, after: CommitmentProgres
 export interface LedgerContext {
   /** The scripts that pay the committer, by generation. Undefined if one is not known. */
   readonly wallets: readonly (Bytes | undefined)[];
-  /**
-   * Returns false for a batch that the rollup no longer has because an old backup was restored. Its number is then
-   * committed again.
-   */
+  /** False for a batch that the rollup has lost by restoring an old backup. Its number is then committed again. */
   readonly hasBatch: (batch: Batch) => boolean;
 }
 
+/** Applies new blocks and reorganisations. After one deeper than `KEPT_BLOCKS`, the ledger starts over. */
 export function follow(
   ledger: CommitterLedger,
   { undoneAbove, blocks, locator }: ChainUpdate,
@@ -127,6 +124,7 @@ function withTransaction(
   const receivedCoins = outputs.flatMap(({ value, script }, index) => {
     const generation = context.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
+    // Output 0 of a transaction on the commitment chain is the chain's end, not a separate coin.
     return (index > 0 || !mined) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
   });
   if (!mined && spent.length === 0 && receivedCoins.length === 0) return ledger;
@@ -140,10 +138,7 @@ function withTransaction(
   };
 }
 
-/**
- * The transaction as part of the commitment chain. Undefined if it does not belong to it. The first one must spend the
- * committer's coins.
- */
+/** The transaction as the next on the commitment chain, or undefined. The first must spend the committer's coins. */
 function nextMined(
   { minedTransactions }: CommitterLedger,
   { id, inputs, outputs }: BitcoinTransaction,

@@ -47,7 +47,7 @@ export class CommitmentPlanner {
   readonly #term: Term;
   readonly #wallet: Wallet;
   readonly #maxPartBytes: number;
-  /** The last answer, with all that it depends on. */
+  /** The last result of `next`, keyed by all that it depends on. */
   #cached: { readonly cacheKey: string; readonly inscription: Inscription | undefined } | undefined;
   /** The span of the last inscription. */
   #lastSpan: SpanData | undefined;
@@ -62,6 +62,7 @@ export class CommitmentPlanner {
   async next(end: CommitmentProgress, isWaiting: boolean): Promise<Inscription | undefined> {
     const { records } = this.#term;
     const policy = policyIn(records);
+    // A rollup that uses no feature of spans keeps the first version's format.
     if (policy.idleCommitMs === 0 && policy.dataFrom === 0 && !end.spanReveals) return this.single(end);
     const endHeight = records.get(recordNames.batchWanted);
     const inputs = [end.batch, end.upload?.id, end.upload?.done, isWaiting, lastProven(records), endHeight];
@@ -145,6 +146,7 @@ export class CommitmentPlanner {
     }
   }
 
+  /** Due if the span is full, an operator ended its batch, `idleCommitMs` has passed, or the rollup was not idle. */
   async #isDue({ first, batch }: SpanData): Promise<boolean> {
     const { records, signal } = this.#term;
     const endHeight = toInteger(records.get(recordNames.batchWanted) ?? EMPTY);

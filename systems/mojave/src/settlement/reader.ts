@@ -31,10 +31,7 @@ export interface RollupIdentity {
   /** The sequencers' first account. Undefined: the first to commit to a span of batches after `genesisHash`. */
   readonly sequencer: Address | undefined;
   readonly genesisHash?: Hash;
-  /**
-   * The id of the transaction with which the commitment chain begins. Needed only if a miner has put a copy of it
-   * before it.
-   */
+  /** The txid that begins the commitment chain. Needed only if a miner has put a copy of that reveal before it. */
   readonly firstReveal?: string | undefined;
 }
 

@@ -13,7 +13,7 @@ import { MojaveError } from "../errors.ts";
 
 export interface SpendableOutput extends Outpoint {
   readonly value: bigint;
-  /** For the output of a span's commit: its script, and the hash that the commit names. */
+  /** For the output of a span's commit: its scriptPubKey, and the leaf hash needed to spend it by the key path. */
   readonly commits?: Bytes | undefined;
   readonly leaf?: Bytes | undefined;
   /** The number of key rotations before the wallet that owns it; see `walletAt`. */
@@ -125,10 +125,7 @@ interface SignableInput extends SpendableOutput {
   readonly key: Bytes;
 }
 
-/**
- * `witness` is what will unlock each of the funds, with zeros in place of signatures. The first of the `scripts` gets all
- * coins.
- */
+/** Pays all `funds` minus the fee to the first script. `witness` is a placeholder for measuring each input's size. */
 function signInputs(
   funds: readonly SignableInput[],
   witness: readonly Bytes[],

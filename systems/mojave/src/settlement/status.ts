@@ -12,10 +12,7 @@ import { type CommitterLedger, decodeLedger, heightOf, usableCoins } from "./led
 export interface SettlementStatus {
   /** Bitcoin's height when the committer last checked; 0 if it never has. */
   readonly bitcoinHeight: number;
-  /**
-   * The numbers of the last batch with a proof, the last one in a block of Bitcoin, and the last one with enough
-   * confirmations.
-   */
+  /** The numbers of the last batch with a proof, the last in a Bitcoin block, and the last with all confirmations. */
   readonly proven: number;
   readonly committed: number;
   readonly settled: number;
@@ -37,10 +34,7 @@ export function recordedLedger(records: Records): CommitterLedger | undefined {
 const lastSettledBatch = (ledger: CommitterLedger): bigint =>
   ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height + 1 >= ledger.confirmations)?.batch ?? 0n;
 
-/**
- * The height of the last block of the rollup whose commitment has enough confirmations on Bitcoin. Undefined if there
- * is none.
- */
+/** The height of the last rollup block whose commitment has enough confirmations. Undefined if there is none. */
 export function settledHeight(records: Records): bigint | undefined {
   const ledger = recordedLedger(records);
   return ledger && batchOf(records, lastSettledBatch(ledger))?.last;

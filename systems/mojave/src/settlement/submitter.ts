@@ -1,6 +1,6 @@
 /**
- * The committer's driver: follows Bitcoin, records the commit and reveal transactions that `plan.ts` and `decide.ts`
- * choose, and broadcasts them. Lives for one term, or until the key is rotated.
+ * The driver of the committer, the leader's task that publishes batches on Bitcoin. It follows Bitcoin, records the
+ * commit and reveal pairs that `plan.ts` and `decide.ts` choose, and broadcasts them. Lives for one term and one key.
  */
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
@@ -42,9 +42,7 @@ const FUNDING_LOST_AFTER_BLOCKS = 100;
 const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
-/**
- * The records of span reveals duplicate the blocks' data, so they are deleted at this depth. They can be signed again.
- */
+/** Recorded reveals of spans duplicate block data, so they are deleted at this depth. They can be signed again. */
 const SPAN_REVEAL_KEPT_BLOCKS = 100;
 
 const FORMER_ROLLUP =
@@ -63,9 +61,7 @@ export class CommitmentSubmitter {
   readonly #planner: CommitmentPlanner;
   readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
-  /**
-   * The first unconfirmed transaction, and Bitcoin's height when it became the first or when its fee was last raised.
-   */
+  /** The oldest unconfirmed transaction, and Bitcoin's height when it became the oldest or its fee was bumped. */
   #firstUnconfirmed = { id: "", height: 0 };
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */

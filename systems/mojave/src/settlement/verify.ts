@@ -37,10 +37,7 @@ export interface Verification {
   readonly provers: readonly Address[];
   /** The valid commitments. Each covers the batches since the one before. */
   readonly commitments: readonly MinedCommitment[];
-  /**
-   * Commitments that were replaced because the sequencers committed to the same batches again, after an old backup was
-   * restored or blocks were rewritten.
-   */
+  /** Commitments superseded by later ones to the same batches, after a restore or a rewrite of blocks. */
   readonly replaced: readonly MinedCommitment[];
   /** Batches that begin below this height were checked only against each other, because the node has pruned them. */
   readonly firstHeight: bigint;

@@ -47,7 +47,7 @@ const GENESIS_COINS =
 
 export class Signer {
   readonly #options: SignerOptions;
-  /** Serializes reading and signing, so that a decision sees one state. */
+  /** A mutex for reading and signing, so that a decision sees one state. */
   readonly #serially = createSerialQueue();
   #node: MojaveNode | undefined;
   #cosigner: Cosigner | undefined;

@@ -1,7 +1,4 @@
-/**
- * Changes of users and roles, as the log applies them. They are refused for the same reasons as in etcd, and the
- * reasons are checked in the same order.
- */
+/** Applies the log's changes of users and roles. Refuses them for the same reasons as etcd, in the same order. */
 import type { Permission } from "../proto/auth.ts";
 import type { Message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
@@ -9,7 +6,7 @@ import type { Accounts } from "./accounts.ts";
 import type { accountCommands } from "./commands.ts";
 import { ROOT, type Role, type User } from "./records.ts";
 
-/** Events for parts that keep something derived from users and roles. */
+/** Tells caches of tokens and permissions about changes. */
 export interface AccountEvents {
   /** `token` is the hash of a token, with one character per byte. */
   signedIn(user: string, token: string): void;
@@ -73,7 +70,7 @@ export const accountAppliers: { readonly [N in Name]: Applier<N> } = {
   },
   userGrantRole({ accounts }, { user: name, role }, events) {
     const user = userOf(accounts, name);
-    if (role !== ROOT) roleOf(accounts, role);
+    if (role !== ROOT && !accounts.roles.has(role)) throw new Refused("role-not-found");
     if (user.roles.includes(role)) return;
     putUser(accounts, { ...user, roles: [...user.roles, role].sort(compareBytewise) });
     recordChange(accounts, events);
@@ -150,7 +147,7 @@ const withoutRole = (user: User, role: string): User => ({
   roles: user.roles.filter((each) => each !== role),
 });
 
-/** Whether the permission is for a key or a range that can contain one, and has a known type. */
+/** Whether it covers a key or a non-empty range, and its type is read (0), write (1) or both (2). */
 const isValidPermission = ({ key, rangeEnd, permType }: Permission): boolean =>
   key !== "" && (rangeEnd === "" || rangeEnd === "\0" || rangeEnd > key) && permType >= 0 && permType <= 2;
 

@@ -49,7 +49,7 @@ export interface AuthOptions {
   readonly wait?: (ms: number) => Promise<unknown>;
 }
 
-/** What a caller may use. The object stays the same for as long as the caller does. */
+/** The services with one caller's permission checks. Cached per user. */
 export interface CallerServices {
   readonly kv: Kv;
   readonly administration: Administration;
@@ -60,7 +60,7 @@ type GuardedServices = CallerServices & { readonly guard: CallerGuard };
 export interface Auth {
   /** For callers that have not signed in, or need not. */
   readonly anonymous: CallerServices;
-  /** Throws or rejects if the caller is refused. */
+  /** Identifies the caller and returns its services. Throws or rejects if the caller lacks the access `rule`. */
   enter(rule: RequiredAccess, caller: Caller): CallerServices | Promise<CallerServices>;
   /** Checks the password and resolves with a token. */
   authenticate(name: string, password: string, address: string, signal?: AbortSignal): Promise<string>;
@@ -68,6 +68,7 @@ export interface Auth {
   stop(): Promise<void>;
 }
 
+/** The check made on entry. For `content`, the services check each request themselves. */
 const permissionChecks = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
 /** Refused once users and roles exceed `MAX_ACCOUNTS_BYTES`. */
 const GROWING_COMMANDS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);

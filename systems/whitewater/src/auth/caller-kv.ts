@@ -38,10 +38,7 @@ const txnCheck: PermissionCheck<TxnRequest> = function* (access, leases, request
 export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): Kv {
   const { store } = guard;
 
-  /**
-   * Checks before reading, so that nobody can make this member work for nothing, and again afterwards if rights have
-   * changed meanwhile.
-   */
+  /** Authorizes before the read, to waste no work, and again after it if permissions have changed meanwhile. */
   async function read<Q, A>(
     authorize: PermissionCheck<Q>,
     request: Q,

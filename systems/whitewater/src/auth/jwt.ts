@@ -1,7 +1,4 @@
-/**
- * JSON Web Tokens (JWT) that contain the user's name. Any member with the key can verify them, so they need not be
- * stored or replicated.
- */
+/** JSON Web Tokens (JWT) with the user's name. Any member with the key can verify them, so none is stored. */
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { JWTPayload } from "jose";
@@ -53,6 +50,7 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
     return cached.untilMs > nowMs() ? cached.identity : undefined;
   };
 
+  // Sign and verify one token now, so that wrong keys are found at the start and not by the first client.
   if (signing !== undefined && (await find(await checkKeysWork(sign(signing, "root", 0)))) === undefined)
     throw unusableKeys("pub-key does not belong to priv-key");
   verifiedTokens.clear();
@@ -72,7 +70,7 @@ function claimsIn({ username, revision, exp }: JWTPayload): VerifiedToken | unde
   return { identity: { user: username, revision }, untilMs: (exp ?? Number.POSITIVE_INFINITY) * 1000 };
 }
 
-/** Signs one token at the start, so that a problem with the keys is found then and not by the first client. */
+/** Turns a failure to sign into a `config` error. */
 const checkKeysWork = (signed: Promise<string>): Promise<string> =>
   signed.catch((cause: unknown) => {
     throw unusableKeys(messageOf(cause), cause);

@@ -40,12 +40,10 @@ export class PasswordHasher {
     return Buffer.from(await this.#runTask<string>(password, { cost: this.#cost }));
   }
 
-  /**
-   * Checks a password. An empty password is never right, and neither is any for a user without one. The check takes
-   * equally long in these cases.
-   */
+  /** Checks a password. Always false if it is empty or the user has none, but takes equally long then. */
   async verify(password: string, hash: Uint8Array): Promise<boolean> {
     const text = Buffer.from(hash).toString();
+    // A missing or unusable hash is replaced by a dummy, so that the check takes as long.
     const isUsable = Number(BCRYPT_HASH.exec(text)?.[1]) <= MAX_COST;
     const compared = isUsable ? text : `$2b$${String(this.#cost).padStart(2, "0")}$${DUMMY_HASH}`;
     const isSame = await this.#runTask<boolean>(password.slice(0, MAX_PASSWORD_BYTES), { hash: compared });

@@ -10,10 +10,7 @@
 
 /** A page header has the page's number, its kind, its element count, and its overflow page count. */
 export const HEADER_BYTES = 16;
-/**
- * Header of an element. In a branch: where the key is, and the child's page. In a leaf: the kind, and where key and
- * value are.
- */
+/** An element's header. In a branch: the key's place and the child page. In a leaf: kind, key's and value's place. */
 export const ELEMENT_BYTES = 16;
 /** Header of a bucket that is stored as a value: its first page, and a counter that etcd does not use. */
 export const BUCKET_BYTES = 16;

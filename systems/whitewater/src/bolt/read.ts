@@ -41,7 +41,8 @@ const damaged = (why: string): WhitewaterError => new WhitewaterError("corrupt",
 /** Returns the valid meta page with the newer transaction; undefined if this is not a bbolt file. */
 export function readMeta(read: ReadAt): Meta | undefined {
   const first = decodeMeta(read(0, META_BYTES));
-  // If the first meta page is torn, the length of a page is unknown, so try all possible ones.
+  // If the first meta page is torn, the page size is unknown, so look for the second at each possible one.
+  // Powers of two, from 1 KiB to 16 MiB.
   const lengths = first === undefined ? Array.from({ length: 15 }, (_, power) => 1024 << power) : [first.pageBytes];
   for (const length of lengths) {
     const second = decodeMeta(read(length, META_BYTES));
@@ -127,6 +128,7 @@ interface Page {
 
 function pageAt({ read, pageBytes, pages }: File, number: number): Page {
   const outside = (): WhitewaterError => damaged(`page ${number} is not in the file`);
+  // Pages 0 and 1 are the meta pages.
   if (number < 2 || number >= pages) throw outside();
   const first = read(number * pageBytes, pageBytes);
   if (first.length < pageBytes) throw outside();

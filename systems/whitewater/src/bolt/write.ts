@@ -47,10 +47,7 @@ const MAX_EMPTY = 1 / 8;
 /** bbolt expects at least two children in each branch. */
 const MIN_CHILDREN = 2;
 
-/**
- * Yields the file's pages. While pages are only being measured, it yields empty buffers, so that the caller can let
- * other work run.
- */
+/** Yields the file's pages. While measuring, it yields empty buffers, so that the caller can let other work run. */
 export function* boltFile(items: () => Iterable<BucketItem>): Generator<Buffer, void, void> {
   let pages = FIRST_PAGE;
   let root = 0;

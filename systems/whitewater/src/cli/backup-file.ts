@@ -1,7 +1,4 @@
-/**
- * Streams the content of a backup file. The file may be a snapshot by etcd, a plain copy of etcd's database, or a
- * backup in the format of earlier versions of whitewater.
- */
+/** Verifies and reads a backup file: a snapshot of etcd, a plain copy of its database, or whitewater's old format. */
 import { createHash } from "node:crypto";
 import { closeSync, createReadStream, openSync, readSync } from "node:fs";
 import { stat } from "node:fs/promises";
@@ -16,10 +13,7 @@ import { framesOf } from "../store/frames.ts";
 const SUM_BYTES = 32;
 const SECTOR_BYTES = 512;
 
-/**
- * Checks whether the file is intact. Rejects with `usage` or `corrupt`. A plain copy of etcd's database has no
- * checksum, so only its length is checked.
- */
+/** Verifies the checksum, or the length of a plain database, which has none. Rejects with `usage` or `corrupt`. */
 export async function checkFile(file: string): Promise<void> {
   const { size } = await stat(file).catch((cause: unknown) => {
     throw new WhitewaterError("usage", `${file} can't be read: ${messageOf(cause)}`, { cause });
@@ -132,10 +126,7 @@ function withOpenFile<T>(file: string, use: (read: ReadAt) => T): T {
   }
 }
 
-/**
- * Reads synchronously. There are very many short reads, mostly from the system's cache, and this process has nothing
- * else to do.
- */
+/** Reads synchronously: there are very many short reads, mostly cached, and this process has nothing else to do. */
 const readingFrom =
   (descriptor: number): ReadAt =>
   (position, length) => {

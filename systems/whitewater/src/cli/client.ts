@@ -11,9 +11,9 @@ export interface Target {
   /** `http://host:port`, `https://host:port` or `host:port`. */
   readonly endpoints: readonly string[];
   readonly timeoutMs: number;
-  /** File with the CA of the servers' certificates. */
+  /** For `--cacert`: a file with the CA of the servers' certificates. Host names are verified. */
   readonly caFile?: string | undefined;
-  /** The members' own CA. As among members, the names in certificates are not compared, because pods move. */
+  /** Overrides `caFile` with the members' own CA, as PEM. Host names are not verified, because pods move. */
   readonly ca?: string | Buffer | undefined;
   /** The user that signs in; default: none. */
   readonly session?: Session | undefined;
@@ -32,10 +32,7 @@ export type { HttpResponse };
 /** Whether the request is idempotent, and so may be retried at another endpoint after a timeout. */
 const isIdempotent = ({ method = "GET", isRepeatable = method === "GET" }: HttpRequest): boolean => isRepeatable;
 
-/**
- * Rejects with `unreachable` if no endpoint can be reached, with `timeout` if no answer came, and otherwise with the
- * server's own code.
- */
+/** Rejects with `unreachable` if no endpoint is reached, with `timeout` if none answers, or with a server's code. */
 export async function sendRequest(target: Target, request: HttpRequest): Promise<HttpResponse> {
   let failure: unknown;
   for (const endpoint of target.endpoints) {

@@ -152,7 +152,7 @@ async function* messagesIn(call: ClientHttp2Stream): AsyncGenerator<Buffer, void
   if (length > 0) throw new WhitewaterError("malformed", "it ends within a message");
 }
 
-/** Returns the headers that contain gRPC's status. They come after the answer, or before it if the answer is empty. */
+/** Returns a getter for gRPC's status, which is in the trailers, or in the headers if the answer is empty. */
 function statusOf(call: ClientHttp2Stream): () => IncomingHttpHeaders {
   let status: IncomingHttpHeaders = {};
   const mergeHeaders = (headers: IncomingHttpHeaders): void => {

@@ -61,7 +61,7 @@ export async function* changesAfter(followed: FollowOptions): AsyncGenerator<Dra
   }
 }
 
-/** Yields the changes, and returns the last revision. */
+/** Yields the changes until `isOver` and etcd's revision at that time is reached. Returns the last revision. */
 export async function* watchChanges(
   client: Pick<EtcdClient, "answers" | "answer" | "signIn">,
   { revision: from, isOver }: Pick<FollowOptions, "revision" | "isOver">,
@@ -71,7 +71,9 @@ export async function* watchChanges(
   let last: RevisionPosition = { modRevision: from, sub: 0 };
   let lastFlush = { revision: from, atMs: performance.now() };
   let finalRevision = Number.POSITIVE_INFINITY;
-  for (let isComplete = true; last.modRevision < finalRevision || !isComplete; ) {
+  // etcd may split one revision over several responses ("fragments"). Never stop between them.
+  let isInFragment = false;
+  while (last.modRevision < finalRevision || isInFragment) {
     if (finalRevision === Number.POSITIVE_INFINITY && isOver()) {
       await client.signIn();
       finalRevision = await revisionOf(client);
@@ -82,7 +84,8 @@ export async function* watchChanges(
       yield { versions: [version] };
       last = version;
     }
-    isComplete = answer === undefined ? isComplete : !answer.fragment;
+    if (answer !== undefined) isInFragment = answer.fragment;
+    // Flush when the watch falls idle with unsent changes, and at the latest after `keepaliveMs`.
     const isIdle = answer === undefined && last.modRevision > lastFlush.revision;
     if (!isIdle && performance.now() - lastFlush.atMs < keepaliveMs) continue;
     yield {};
@@ -115,13 +118,15 @@ function openWatch(
   };
 }
 
+const PUT_EVENT = 0;
 type RevisionPosition = Pick<VersionRow, "modRevision" | "sub">;
 
 /** Converts a watch event. etcd sends a revision's changes in order, so counting them gives the sub-revision. */
 function versionOf({ type, kv }: ReturnType<typeof event.decode>, last: RevisionPosition): VersionRow {
   if (kv === undefined) throw new WhitewaterError("refused", "etcd reported a change without its key.");
   const sub = kv.modRevision === last.modRevision ? last.sub + 1 : 0;
-  if (type === 0) return { ...kv, sub };
+  if (type === PUT_EVENT) return { ...kv, sub };
+  // A deletion is stored as a tombstone: version 0, no value.
   return { ...kv, createRevision: 0, version: 0, value: Buffer.alloc(0), lease: 0n, sub };
 }
 

@@ -37,10 +37,7 @@ const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterError
 /** For live migration: passes the file's content through, and appends the changes made at the source since. */
 export type ChangeFollower = (file: AsyncIterable<Draft<BackupPart>>) => AsyncIterable<Draft<BackupPart>>;
 
-/**
- * Rejects if nothing was changed, or with code `unknown` if that is not certain. `timeoutMs`: how long the members may
- * be unreachable.
- */
+/** Rejects if nothing changed, or with `unknown` if in doubt. `timeoutMs`: how long members may be unreachable. */
 export async function restore(
   target: Target,
   file: string,

@@ -68,10 +68,7 @@ export function operatorIn(env: Environment): { readonly user: string; readonly 
   return { user: readFileSync(user!, "utf8").trim(), passwordFile: passwordFile! };
 }
 
-/**
- * Reads the password from a file, a variable or the terminal, but never from the command line, where everyone on the
- * machine could see it.
- */
+/** Reads the password from a file, a variable or the terminal; never from arguments, which other users can see. */
 export async function passwordOf(user: string, file: string | undefined, env: Environment): Promise<string> {
   if (file !== undefined) return readPassword(file);
   if (env.WHITEWATER_PASSWORD !== undefined) return env.WHITEWATER_PASSWORD;

@@ -86,10 +86,7 @@ export function goErrorText(error: unknown): string {
   return `rpc error: code = ${goNames[code] ?? "Unknown"} desc = ${message}`;
 }
 
-/**
- * Finds a method, for gRPC and the gateway alike. What the method may do depends on the caller. Returns undefined if
- * there is no such method. Throws or rejects if the caller is refused.
- */
+/** Finds a method, bound to the caller's permissions; undefined if unknown. Throws or rejects to refuse a caller. */
 export type MethodResolver = (path: string, caller: Caller) => Method | undefined | Promise<Method | undefined>;
 
 /** `client` is what is known about the call's connection. */
@@ -118,6 +115,7 @@ function handlerOf(
   return undefined;
 }
 
+/** Holds back the call's messages while its caller is being authenticated. */
 function bufferUntilResolved(
   call: ServerCall,
   admitted: Promise<Method | undefined>,

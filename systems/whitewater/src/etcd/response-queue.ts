@@ -24,7 +24,7 @@ interface Job {
   readonly release: () => void;
 }
 
-/** The scheduler (`steps.ts`) measures work in keys read. Encoding this many bytes costs about as much as one. */
+/** The scheduler (`steps.ts`) counts work in units of one key read. Encoding this many bytes costs one unit. */
 const BYTES_PER_KEY = 16;
 
 export class ResponseQueue {
@@ -57,6 +57,7 @@ export class ResponseQueue {
 
   /** Calls `action` when everything before it is written. */
   after(action: () => void): void {
+    // A job without chunks, which runs `action` when it is asked for its first.
     const next = (): IteratorResult<Buffer, void> => ({ done: true, value: action() });
     this.#push({ pieces: { next }, release: () => undefined });
   }
@@ -104,6 +105,7 @@ export class ResponseQueue {
       this.#jobs.shift()?.release();
       return 1;
     }
+    // An empty chunk is `PAUSE`: measuring work that has nothing to write yet.
     if (value.length === 0) return STEP_KEYS;
     this.#isFull = !this.#sink.write(value);
     return Math.min(STEP_KEYS, 1 + value.length / BYTES_PER_KEY);

@@ -39,7 +39,7 @@ import { watchMethods } from "./services/watch.ts";
 
 export interface ServeEtcdOptions {
   readonly kv: Kv;
-  /** Gives each caller the store as that caller may use it. */
+  /** Wraps `kv` in each caller's permission checks. */
   readonly auth: Auth;
   readonly raft: EtcdRaft;
   readonly host: string;
@@ -60,14 +60,10 @@ export interface ServeEtcdOptions {
   readonly limits?: Partial<Http2Limits>;
   /** Default 10 minutes, as in etcd. */
   readonly progressIntervalMs?: number;
-  /**
-   * If a client asked for a leader, its stream is ended after this long without one. Default 3 s, the time of three
-   * elections.
-   */
+  /** A stream with etcd's require-leader flag ends after this long without a leader. Default 3 s: three elections. */
   readonly leaderlessMs?: number;
   /** Checks Host and Origin of HTTP requests. Default: refuses other origins, and host names in public DNS. */
   readonly guard?: RequestGuard;
-  /** Counts calls. */
   readonly callStats?: CallStats;
   /** The metrics for Prometheus at `/metrics`. Default: the memory of this process. */
   readonly metrics?: () => Promise<string>;
@@ -87,6 +83,7 @@ export interface EtcdServer {
 }
 
 const MAX_DRAINING_CONNECTIONS = 100;
+/** How much larger than `maxRequestBytes` a gRPC message may be. */
 const OVERHEAD_BYTES = 512 * 1024;
 
 export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> {
@@ -123,7 +120,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     const connection = new ProtocolDetector(socket, prefaceTimeoutMs, (isHttp2, first) => {
       if (!isHttp2) return http1.take(socket, first, handlers.web);
       const connection = new Connection(socket, limits, budget, handlers);
-      socket.emit("data", first);
+      socket.emit("data", first); // Replay the bytes that the detector has read.
       return connection;
     });
     connections.add(connection);

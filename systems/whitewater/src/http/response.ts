@@ -39,10 +39,7 @@ const statusOfGrpc: Readonly<Record<number, number>> = {
   [grpc.unauthenticated]: 401,
 };
 
-/**
- * HTTP statuses for our own codes and those of Raft. If the request may still have taken effect, the status is 504, so
- * that nobody repeats it blindly.
- */
+/** HTTP statuses for our codes and Raft's. 504 means that it may have taken effect, so don't repeat it blindly. */
 const statusOfCode: Readonly<Partial<Record<WhitewaterErrorCode, number>>> = {
   "bad-request": 400,
   malformed: 400,

@@ -1,7 +1,4 @@
-/**
- * One listener for clients, probes and members. Members switch to Raft's protocol on it, so that a single port is
- * enough for everything.
- */
+/** The HTTP server, one port for clients, health probes and peers. Peers upgrade connections to Raft's protocol. */
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
@@ -39,7 +36,6 @@ export interface HttpOptions {
 
 export interface HttpServer {
   readonly port: number;
-  /** Number of requests under way. */
   requests(): number;
   stop(): Promise<void>;
 }
@@ -62,7 +58,7 @@ export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
 class Listener implements HttpServer {
   readonly #options: HttpOptions;
   readonly #server: Server;
-  /** Connections of members, which the HTTP server no longer manages. */
+  /** Peers' connections after the upgrade to Raft. Node's server no longer closes them, so `stop` does. */
   readonly #upgraded = new Set<Duplex>();
   readonly #runningRequests = new Set<AbortController>();
   #isStopping = false;
@@ -223,10 +219,7 @@ class Listener implements HttpServer {
   }
 }
 
-/**
- * How long a connection stays open after an error, so that the client can read the reason. Closing it at once, with
- * unread bytes, would reset it and lose the answer.
- */
+/** Time for the client to read an error. Closing at once, with unread input, would send RST and lose the answer. */
 const LINGER_MS = 1000;
 
 const PARSE_ERRORS: Readonly<Record<string, readonly [string, { readonly code: string; readonly message: string }]>> = {

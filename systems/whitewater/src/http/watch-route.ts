@@ -10,10 +10,7 @@ import { keyValueJson } from "./kv-routes.ts";
 import { failure, type RouteResponse } from "./response.ts";
 import { grouped } from "./row-groups.ts";
 
-/**
- * How many batches may wait for a slow client. The store keeps later ones in its history until the client has caught
- * up.
- */
+/** The back-pressure limit. Beyond it the watch pauses, and later catches up from the store's history. */
 const MAX_QUEUED_BATCHES = 8;
 
 export function watchKey(kv: Kv, call: RouteRequest): RouteResponse {
@@ -41,7 +38,7 @@ async function* watchLines(
   eventJson: (event: WatchEvent) => object,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  /** For each batch, the objects of its lines, in groups that are made when they are sent. */
+  /** The send queue. Each batch of events is converted to JSON objects lazily, a group at a time. */
   const batches: Iterator<readonly object[], void>[] = [];
   let unpin: (() => void) | undefined;
   let isOver = false;
@@ -57,6 +54,8 @@ async function* watchLines(
     finish({ type: "refused", message: refusals["answer-dropped"][1] });
   };
   const push = (events: LazyList<WatchEvent>): boolean => {
+    // Queued events keep old revisions in memory, even after a compaction. So register with the store until the queue
+    // is empty: if it needs that memory, it ends this watch by `abortSlowReader`.
     unpin ??= kv.pinRevisions(abortSlowReader);
     batches.push(objectsOf(events, eventJson));
     wake();
@@ -85,6 +84,7 @@ async function* watchLines(
         unpin?.();
         unpin = undefined;
         watcher.resume();
+        // `resume` may have queued events already.
         if (batches.length === 0) await new Promise<void>((resolve) => (wake = resolve));
       }
     }

@@ -31,10 +31,11 @@ const MAX_TXN_OPS = 128;
 /** Conditions and operations of a transaction and all that it contains. Each takes memory on every member. */
 export const MAX_NESTED_OPS = 16_384;
 
+/** A generator, so that `runInSlices` can spread the checks of a large transaction over event-loop turns. */
 export function* checkTxn(request: TxnRequest): Steps<void> {
   if (checkOps(request, MAX_TXN_OPS) > MAX_NESTED_OPS) throw refuse("too-many-ops");
   for (const ops of [request.success, request.failure])
-    if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* writesOf(ops);
+    if (ops.length > 1 || ops[0]?.requestTxn !== undefined) yield* checkDuplicateKeys(ops);
 }
 
 /** Returns the number of conditions and operations, including nested ones. */
@@ -54,7 +55,7 @@ function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: R
   return 1;
 }
 
-/** Generators yield their work in keys read (`steps.ts`). This many key comparisons cost as much as one read. */
+/** Each `yield` reports its cost to the scheduler (`steps.ts`). This many key comparisons cost 1, like a key read. */
 const COMPARISONS_PER_KEY = 32;
 
 interface Range {
@@ -75,16 +76,15 @@ const covers = ({ key, rangeEnd }: Range, put: string): boolean =>
   rangeEnd === "" ? put === key : put >= key && put < rangeEnd;
 
 /**
- * A transaction may put a key only once, and may not put a key that it deletes. Only one branch of a condition is
- * executed, so its two branches may overlap. As in etcd, a nested deletion is only compared with the puts that follow
- * it.
+ * Throws `duplicate-key` if a key is put twice, or both put and deleted; else returns the writes. The two branches of a
+ * transaction may overlap, since only one runs. As in etcd, a nested deletion is compared only with later puts.
  */
-function* writesOf(ops: readonly RequestOp[]): Steps<Writes> {
+function* checkDuplicateKeys(ops: readonly RequestOp[]): Steps<Writes> {
   const puts = new Set<string>();
   const deletions: Range[] = ops.flatMap(({ requestDeleteRange }) => requestDeleteRange ?? []);
   for (const { requestTxn } of ops) {
     if (requestTxn === undefined) continue;
-    const nested = yield* branchesOf(requestTxn);
+    const nested = yield* checkBranches(requestTxn);
     for (const put of nested.puts) {
       addPut(put, puts, deletions);
       yield 1 + deletions.length / COMPARISONS_PER_KEY;
@@ -100,19 +100,16 @@ function addPut(put: string, puts: Set<string>, deletions: readonly Range[]): vo
   puts.add(put);
 }
 
-function* branchesOf({ success, failure }: TxnRequest): Steps<Writes> {
-  const successWrites = yield* writesOf(success);
-  const failureWrites = yield* writesOf(failure);
+function* checkBranches({ success, failure }: TxnRequest): Steps<Writes> {
+  const successWrites = yield* checkDuplicateKeys(success);
+  const failureWrites = yield* checkDuplicateKeys(failure);
   return {
     puts: new Set([...successWrites.puts, ...failureWrites.puts]),
     deletions: [...successWrites.deletions, ...failureWrites.deletions],
   };
 }
 
-/**
- * Whether a transaction changes nothing, so that it needs no entry in the log. As in etcd, one that contains another
- * transaction does not count.
- */
+/** Whether it only reads, and so needs no log entry. As in etcd, a nested transaction counts as a write. */
 export const isReadOnly = ({ success, failure }: TxnRequest): boolean =>
   [...success, ...failure].every(({ requestRange }) => requestRange !== undefined);
 

@@ -176,6 +176,7 @@ function leaseMethods(
     leaseRevoke: (id, signal, authInfo) =>
       quota.admit(costOfRevocation(store, id), () => proposer.propose("leaseRevoke", { id }, { signal, authInfo })),
     async leaseKeepAlive(id) {
+      // A lagging member may not have applied the lease's grant yet.
       if (store.lease(id) === undefined) await proposer.barrier();
       const ttl = await renewals.add(id);
       return { header: header(), id, ttl };
@@ -195,7 +196,7 @@ function leaseMethods(
   };
 }
 
-/** Returns the request with every field. A decoded request already has them. */
+/** Fills in omitted fields by encoding and decoding the draft. With `encoded`, it was decoded already. */
 const withDefaults = <T>(type: Message<T>, draft: Draft<NoInfer<T>>, encoded?: Uint8Array): T =>
   encoded === undefined ? type.decode(type.encode(draft)) : (draft as T);
 

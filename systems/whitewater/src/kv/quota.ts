@@ -1,9 +1,9 @@
 /**
  * Keeps the store within its quota and within this member's memory, by refusing writes before they reach the log.
- *
- * What is in the log is applied whatever it costs, so members with different limits still hold the same data. A member
- * that runs short raises etcd's alarm NOSPACE. That goes through the log too, and from there on all members refuse the
- * same writes, until an operator has made room and disarms it.
+ * Entries in the log are always applied, so members with different limits still hold the same data. A member that runs
+ * short raises etcd's alarm NOSPACE through the log. All members then refuse the same writes, until an operator has
+ * made room and disarms it. `memory.store` limits the stored keys; `memory.peak` is a higher limit for tombstones and
+ * restores.
  */
 import { WhitewaterError } from "../errors.ts";
 import { rangeRequest } from "../proto/kv.ts";
@@ -31,7 +31,7 @@ const COUNT_REQUEST = { ...rangeRequest.decode(new Uint8Array()), countOnly: tru
 
 export class Quota {
   readonly #options: QuotaOptions;
-  /** What this member has admitted, and not yet applied. */
+  /** The total cost of the writes that this member has admitted, and not yet applied. */
   readonly #pending = { sizeBytes: 0, heapBytes: 0, bufferBytes: 0, deletedKeys: 0, ops: 0 };
   #hasGrown = false;
   #pendingAlarm: Promise<unknown> | undefined;
@@ -64,7 +64,7 @@ export class Quota {
     const addedBytes = inFlightHeapBytes(cost);
     if (pendingBytes > 0 && addedBytes > 0 && pendingBytes + addedBytes > this.#options.memory.pendingHeapBytes)
       throw refuse("too-many-requests");
-    // Deletions that are on their way can't delete more keys than there are, however much they overlap.
+    // Pending deletions may overlap, but together they can't delete more keys than exist.
     if (deletedKeys > 0)
       deletedKeys = Math.max(0, Math.min(deletedKeys, this.#options.store.liveKeys - this.#pending.deletedKeys));
     this.#adjustPending(cost, deletedKeys, 1);
@@ -120,8 +120,8 @@ export class Quota {
   }
 
   /**
-   * What counts against the store's limit. Some tombstones are free: a compaction keeps those of its own revision, so a
-   * store that was emptied could otherwise never take the write that makes the next revision.
+   * What counts against the store's limit. Some tombstones are free: a compaction keeps those of its own revision, so
+   * an emptied store could otherwise never take the write that makes the next revision.
    */
   #chargedFootprint(): Footprint {
     const { store, memory } = this.#options;
@@ -156,7 +156,7 @@ export class Quota {
     );
   }
 
-  /** A compaction may be about to free enough. */
+  /** Waits until a running compaction has freed its memory. If room is still short, raises NOSPACE and throws. */
   async #refuseIfStillShort(cost: WriteCost): Promise<void> {
     await this.#options.store.settled();
     const reason = this.#shortage(cost);

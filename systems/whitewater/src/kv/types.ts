@@ -117,10 +117,7 @@ export interface Kv {
    * are further keys, and `count` only counts those in the answer. Sort order and filters are ignored.
    */
   rangePart(request: RangeRequest, signal?: AbortSignal): Promise<RangeResult>;
-  /**
-   * `encoded` is the request as it arrived, so that it need not be encoded again for the log. Pass it only together
-   * with the request decoded from it.
-   */
+  /** `encoded` is the received bytes that `request` was decoded from. It spares encoding it again for the log. */
   put(request: Draft<PutRequest>, signal?: AbortSignal, encoded?: Uint8Array, authInfo?: AuthInfo): Promise<PutResult>;
   deleteRange(
     request: Draft<DeleteRangeRequest>,
@@ -148,17 +145,11 @@ export interface Kv {
   watch(options: WatchOptions, sink: WatchSink): Watcher;
   alarms(): readonly Alarm[];
   setAlarm(alarm: Alarm, isActive: boolean, signal?: AbortSignal): Promise<readonly Alarm[]>;
-  /**
-   * Hash of what is visible at `revision` (0: now), and of the history since the last compaction. It is the same on
-   * every member.
-   */
+  /** Hashes what is visible at `revision` (0: now) and the history since the last compaction. Equal on all members. */
   hash(
     revision: number,
   ): Promise<{ readonly hash: number; readonly revision: number; readonly compactRevision: number }>;
-  /**
-   * A complete copy of the store for a backup. As a file, `whitewater snapshot restore` reads it. Default: etcd's
-   * format.
-   */
+  /** A full backup, by default in etcd's format. `whitewater snapshot restore` reads it as a file. */
   snapshot(format?: BackupFormat): Backup;
   readonly restores: StagedRestores & { /** Call `tick` a few times a second. */ tick(): void };
   /**

@@ -1,6 +1,6 @@
 /**
- * The bootstrap loop: polls the other pods until this one belongs to a cluster. `formation.ts` and `rejoin.ts` make
- * the decisions.
+ * Polls the other pods until this one belongs to a cluster, as `formation.ts` and `rejoin.ts` decide. In wire names, a
+ * "seat" is a place as a member, the "roster" is the first members, and "standing" asks only for a pod's state.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
@@ -40,10 +40,7 @@ export interface BootstrapOptions {
   readonly onWaiting: (reason: string) => void;
 }
 
-/**
- * Resolves with the initial cluster once this disk belongs to it. Rejects with `wrong-cluster` if the peers have
- * formed another cluster.
- */
+/** Resolves with the initial cluster once this disk is in it. Rejects with `wrong-cluster` if peers formed another. */
 export async function bootstrap(options: BootstrapOptions, signal: AbortSignal): Promise<InitialCluster> {
   const { memberRecord } = options;
   await checkRejoin(options, signal);
@@ -98,10 +95,7 @@ async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Prom
   await memberRecord.renew();
 }
 
-/**
- * Whether the cluster says that this disk is no longer a member. Rejects with `wrong-cluster` if the peers have formed
- * another cluster.
- */
+/** Whether peers report this member as removed. Rejects with `wrong-cluster` if they have formed another cluster. */
 export async function isRemoved(options: BootstrapOptions, signal: AbortSignal): Promise<boolean> {
   const { memberRecord } = options;
   const { cluster } = memberRecord.record;
@@ -113,10 +107,7 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
   return decision.kind === "rejoin";
 }
 
-/**
- * Waits a moment for discovery's first answer. If there is none, go on: all members may be starting at once, like this
- * one.
- */
+/** Waits briefly for discovery's first answer, but goes on without one: all members may be starting at once. */
 async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
   for (let triesLeft = MAX_FIRST_ANSWER_MS / PAUSE_MS; triesLeft > 0 && locations.contacts().length === 0; triesLeft--)
     await delay(PAUSE_MS, undefined, { signal });
@@ -134,8 +125,7 @@ async function pollPods(
     founderNames.flatMap((name) => locations.addressesOf(name).map((address) => [address, name])),
   );
   const pollAddress = async (address: string): Promise<void> => {
-    // Only the reply proves which pod is at an address. So Paxos requests go only to addresses known to be a founding
-    // pod's.
+    // An address may lead to any pod. So send Paxos requests only to those known to be a founder's.
     const { at } = locations.self;
     const request = {
       from: memberRecord.identity,

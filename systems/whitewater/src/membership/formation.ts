@@ -1,6 +1,6 @@
 /**
- * Cluster bootstrap: decides whether a pod that is not a member yet forms a cluster, joins one or waits, from the
- * answers of all pods that can be reached.
+ * Cluster bootstrap: decides from the answers of all reachable pods whether this one forms a cluster, joins one or
+ * waits. Forming is Paxos among the first pods ("founders"); see `types.ts`. Each member is identified by its disk.
  */
 import { hasMember } from "./acceptor.ts";
 import {
@@ -75,8 +75,7 @@ function joinCluster(view: FormationView, cluster: InitialCluster, statuses: Rea
   const isRemoved = statuses.has("removed");
   const isMember = statuses.has("member") || hasMember(cluster, self.id);
   if (!isMember && !isRemoved) return { kind: "ask", ask: { kind: "join" } };
-  // Invariant 4 of `types.ts`: an answer from before this disk's last promise may come from a disk that no longer
-  // exists.
+  // Invariant 4 of `types.ts`: an answer from before this disk's last promise may be from a disk that is gone.
   if (asked.record !== record) return wait("asks again after its own promise");
   if (mayStillForm(view, cluster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
   if (isRemoved) return { kind: "renew" };

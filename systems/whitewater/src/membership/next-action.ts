@@ -60,10 +60,7 @@ function keepsQuorum({ members, self, isActive }: ReconcileView, removedId: stri
 const remove = (view: ReconcileView, { id, isLearner }: Member, reason: string): Action | undefined =>
   isLearner || keepsQuorum(view, id) ? { kind: "change", change: { kind: "remove", id }, reason } : undefined;
 
-/**
- * A pod that asks to join with a new disk has lost the old one. While the old member still answers, there are two
- * pods with the same name, and nothing is done.
- */
+/** Removes the old member of a pod that rejoins with a new disk, unless it still answers: two pods share a name. */
 function replaceLostDisk(view: ReconcileView): Action | undefined {
   for (const request of view.joinRequests) {
     const oldMember = view.members.find(({ name, id }) => name === request.name && id !== request.id);
@@ -103,7 +100,7 @@ function isScaledDown(view: ReconcileView, name: string): boolean {
       since !== undefined && view.now - since >= view.graceMs && !view.isActive(member.id) && member.id !== view.self
     );
   };
-  // If the pod is below the set's first ordinal, that ordinal was raised, so the pod is not wanted any more.
+  // Normally all pods from this ordinal up must be gone. Below the set's (raised) first ordinal, only this pod.
   const mayStay = (member: Member): boolean =>
     podOrdinal < 0 ? member.name !== name : ordinal(view, member) < podOrdinal;
   return view.members.every((member) => mayStay(member) || isGone(member));
@@ -132,6 +129,7 @@ function promote(view: ReconcileView): Action | undefined {
     .sort((a, b) => ordinal(view, a) - ordinal(view, b));
   if (!learner) return undefined;
   const voters = view.members.filter(isVoter);
+  // With the learner, a majority of the enlarged set of voters must be active.
   const active = voters.filter(({ id }) => id === view.self || view.isActive(id)).length + 1;
   if (active * 2 <= voters.length + 1) return undefined;
   return { kind: "change", change: { kind: "promote", id: learner.id }, reason: `${learner.name} has caught up` };

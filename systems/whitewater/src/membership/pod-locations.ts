@@ -39,7 +39,7 @@ export class PodLocations {
     if (this.#reported.size > MAX_REPORTED_PODS && oldest !== undefined) this.#reported.delete(oldest);
   }
 
-  /** Notes what a pod said about another one. What that one said itself takes precedence. */
+  /** Notes a location heard at second hand, unless one is already known for that pod. */
   noteIndirect(location: PodLocation): void {
     if (!this.#reported.has(location.name)) this.noteDirect(location);
   }

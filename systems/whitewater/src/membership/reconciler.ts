@@ -19,10 +19,7 @@ export interface ReconcilerOptions {
   readonly graceMs: number;
   readonly maxVoters: number;
   readonly ordinalOf: (name: string) => number | undefined;
-  /**
-   * Whether a pod that discovery lists counts as being there even while it is silent. Default: all do. A file that was
-   * written when this pod started goes on listing pods that were scaled away since.
-   */
+  /** Whether a listed pod counts as present while silent (default: yes). A file still lists pods scaled away. */
   readonly trustsListing?: ((name: string) => boolean) | undefined;
   readonly logger: Logger;
   /** Monotonic milliseconds. */
@@ -58,9 +55,7 @@ export class Reconciler {
     clearInterval(this.#timer);
   }
 
-  /**
-   * Notes that a pod asks to join or for another address; only the leader does this. Resolves after the next step.
-   */
+  /** On the leader: queues a pod's request to join or to change its address. Resolves after the next step. */
   requestJoin(identity: MemberIdentity): Promise<void> {
     this.#joinRequests.delete(identity.id);
     if (this.#joinRequests.size < MAX_JOIN_REQUESTS)
@@ -121,10 +116,7 @@ export class Reconciler {
       if (isGranted(identity) || now - at > JOIN_REQUEST_TTL_MS) this.#joinRequests.delete(id);
   }
 
-  /**
-   * Since when members have been missing. A file lists the pods that existed when this pod started. If a later one is
-   * missing there, that means nothing.
-   */
+  /** Since when each member is missing. A file lacks pods started after this one, so active members count as found. */
   #trackAbsence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
     if (role !== "leader" || discovery.staleMs() > MAX_DISCOVERY_AGE_MS) return new Map<string, number>();
     const activeMembers = discovery.source === "file" ? members.filter(({ id }) => this.#isActive(id)) : [];

@@ -29,10 +29,7 @@ export interface PodLocation {
   readonly name: string;
   /** `host:port`, with a host name if the pod has one. */
   readonly address: string;
-  /**
-   * The same address by IP. It works while DNS does not know the name yet, or still returns an old address. Left out if
-   * `address` already contains it.
-   */
+  /** `address` as IP and port, for while DNS lacks the name or is stale. Omitted if `address` is an IP already. */
   readonly at?: string;
 }
 
@@ -103,10 +100,7 @@ export interface PodReport {
 
 export const NO_BALLOT: Ballot = { round: 0, disk: "" };
 
-/**
- * Returns the action for this pod. Promises are asked only of the pods that form the first cluster; the others are
- * only asked for their state.
- */
+/** The action to send to the pod `name`. Only founders take part in Paxos; the others are asked for their state. */
 export const actionFor = (name: string, action: BootstrapAction, founderNames: readonly string[]): BootstrapAction =>
   action.kind === "join" || founderNames.includes(name) ? action : { kind: "standing" };
 

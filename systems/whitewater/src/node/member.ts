@@ -96,7 +96,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     graceMs: settings.removeAfter,
     maxVoters: settings.maxVoters,
     ordinalOf: options.relativeOrdinalOf,
-    // In a pod, the file is as old as the pod. An absent initial member has more likely failed, so it stays.
+    // A pod's peers file is never updated, so it lists pods that were scaled away. Trust it only for the founders.
     trustsListing:
       discovery.source === "file" && options.self.inKubernetes
         ? (name) => (options.relativeOrdinalOf(name) ?? 0) < settings.initialClusterSize
@@ -211,10 +211,7 @@ const raftOptions = (
 
 const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(":"));
 
-/**
- * Refuses unless every member's version supports users and roles. A member that does not answer may be of any version,
- * and a log entry can't be taken back.
- */
+/** Refuses unless all members support users and roles: a silent one may be old, and log entries can't be undone. */
 async function checkMembersSupportUsers(raft: Raft): Promise<void> {
   const outdated = await membersWithoutFeature(raft, "knows-users");
   if (outdated.length === 0) return;
@@ -261,7 +258,7 @@ async function forwardJoinRequest(
   });
 }
 
-/** Waits briefly for the step that may grant the request, so that the pod learns of it in the same answer. */
+/** Waits briefly for the reconciler to grant the request, so that the pod learns of it in the same answer. */
 async function requestJoinAndWait(reconciler: Reconciler, identity: MemberIdentity): Promise<void> {
   const controller = new AbortController();
   const timeout = delay(JOIN_TIMEOUT_MS, undefined, { signal: controller.signal, ref: false }).catch(() => undefined);

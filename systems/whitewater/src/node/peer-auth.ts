@@ -103,7 +103,7 @@ export class PeerAuth {
     );
   }
 
-  /** Only once, because a member that can't join asks again and again. */
+  /** Warns only once, because a member that can't join asks again and again. */
   #warn(): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;

@@ -1,4 +1,7 @@
-/** `whitewater server`: finds its peers, forms or joins the cluster, and serves clients. */
+/**
+ * `whitewater server`: opens the HTTP port, finds its peers, forms or joins the cluster, and runs this pod's member
+ * until the pod stops or the cluster removes it. An ordinal is a pod's number in its StatefulSet.
+ */
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
@@ -47,7 +50,7 @@ const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
 
 /** How often a member without a leader asks whether it has been removed. */
 const REMOVAL_POLL_MS = 1000;
-/** A pod whose readiness nobody has asked for in this time has no probe. */
+/** If readiness was not asked for in this time, the pod is taken to have no readiness probe. */
 const MAX_PROBE_AGE_MS = 120_000;
 
 export async function runServer(argv: readonly string[]): Promise<PodRuntime> {
@@ -75,6 +78,7 @@ class Server {
   readonly #logger: Logger;
   #http: HttpServer | undefined;
   #member: WhitewaterMember | undefined;
+  /** What the pod waits for until it is a member. Shown in the readiness probe and in refusals. */
   #waitsFor = "starts";
   #desiredReplicas: DesiredReplicas = unknownReplicas;
   #probedAtMs = Number.NEGATIVE_INFINITY;
@@ -275,10 +279,7 @@ class Server {
     });
   }
 
-  /**
-   * All pods that discovery finds now, besides the first ones. A file may be outdated, so never wait for pods that are
-   * only listed there.
-   */
+  /** The discovered pods besides the founders. None if discovery reads a file, which may list pods that are gone. */
   #otherPods(discovery: Pick<Discovery, "peers" | "source">): readonly string[] {
     if (discovery.source === "file") return [];
     const { name } = this.#self;
@@ -295,10 +296,7 @@ class Server {
     return leader && (locations.publicAddressOf(leader.name) ?? leader.address);
   }
 
-  /**
-   * Resolves when the cluster has removed this member. If that happened while the member was away, it has no leader,
-   * and learns of it only by asking.
-   */
+  /** Resolves once this member is removed. One that was removed while away has no leader, and must ask its peers. */
   async #untilRemoved(
     member: WhitewaterMember,
     bootstrapOptions: BootstrapOptions,
@@ -338,10 +336,7 @@ class Server {
     return ordinal === undefined ? undefined : ordinal - this.#firstOrdinal();
   }
 
-  /**
-   * If a member was removed although its pod is wanted, the cluster thought that it was lost. It joins again with an
-   * empty disk.
-   */
+  /** The cluster took this member for lost, but its pod is still wanted. So it restarts with an empty disk. */
   async #rejoinWithEmptyDisk(member: WhitewaterMember, memberRecord: MemberRecord, pod: PodRuntime): Promise<void> {
     this.#logger.warn("the cluster has removed this member");
     this.#member = undefined;
@@ -362,6 +357,7 @@ class Server {
       signal,
     );
     const nowMs = (): number => performance.now();
+    // Without a readiness probe, nothing else keeps a rolling restart from stopping all members too quickly.
     if (
       this.#self.inKubernetes &&
       nowMs() - this.#probedAtMs > MAX_PROBE_AGE_MS &&

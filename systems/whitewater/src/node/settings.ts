@@ -1,7 +1,4 @@
-/**
- * Every setting of `whitewater server`. A flag such as `--data-dir` takes precedence over the environment variable
- * `DATA_DIR`.
- */
+/** The settings of `whitewater server`. A flag such as `--data-dir` overrides its variable, such as `DATA_DIR`. */
 import { type ConfigOf, setting } from "@coracle/pod";
 import { MAX_COST } from "../auth/passwords.ts";
 

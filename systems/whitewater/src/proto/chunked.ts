@@ -7,10 +7,7 @@ import { type KeyValue, keyValue } from "./kv.ts";
 import type { FieldEntry, Message } from "./message.ts";
 import { encodeRows, sizeOfRow, varintSize, writeVarint } from "./rows.ts";
 
-/**
- * A list that yields the same items each time, and may make them only then. `undefined` stands for an item that was
- * looked at and left out, so that a long search can pause.
- */
+/** A repeatable iterable. It yields `undefined` for an item that is filtered out, so that a long search can pause. */
 export type LazyList<T> = Iterable<T | undefined>;
 
 /** Like `Draft`, but with `LazyList`s. */

@@ -90,6 +90,7 @@ export class Reader {
     for (let count = 0; count < 10; count++) {
       if (this.#offset >= end) throw malformed("it ends within a number");
       const byte = this.#input[this.#offset++]!;
+      // A tenth byte holds bit 63, the sign in two's complement.
       if (count === 9) return this.#readNegative(this.#offset - 10);
       value += (byte & 127) * scale;
       if (byte < 128) return value;

@@ -4,10 +4,7 @@
  */
 import type { FieldEntry, Message } from "./message.ts";
 
-/**
- * Remembers encoded ids. Those of the cluster and the member are in every answer, and arithmetic on bigints would cost
- * more than everything else in it.
- */
+/** A cache: cluster and member ids are in every answer, and bigint arithmetic would cost more than all the rest. */
 const encodedIds = new Map<bigint, Uint8Array>();
 const MAX_ENCODED_IDS = 256;
 

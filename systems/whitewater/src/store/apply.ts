@@ -103,6 +103,7 @@ const appliers: Appliers = {
     return renewed;
   },
   *leaseExpire(state, { leases }, events) {
+    // A lease that was renewed after the leader proposed this has another count, and survives.
     const expired = leases.flatMap(({ id, renewals }) => {
       const lease = state.leases.get(id);
       return lease?.renewals === renewals ? [lease] : [];
@@ -111,6 +112,7 @@ const appliers: Appliers = {
   },
   alarm(state, { action, memberId, alarm }) {
     const requestedAlarm = { memberId, alarm };
+    // As in etcd, 0 matches every alarm, or every member.
     const matchingAlarms = [...state.alarms.values()].filter(
       (active) => (alarm === 0 || active.alarm === alarm) && (memberId === 0n || active.memberId === memberId),
     );
@@ -162,7 +164,7 @@ const commandsByNumber: (readonly [CommandName, Message<unknown>])[] = [];
 for (const [name, [number, type]] of Object.entries(commands))
   commandsByNumber[number] = [name as CommandName, type as Message<unknown>];
 
-/** Returns the result, or `Steps` that lead to it. Neither throws: a malformed command is refused like any other. */
+/** Applies a command: a type byte, then protobuf. Returns its result, a `Refused`, or `Steps` leading to either. */
 export function applyCommand(state: State, command: Uint8Array, events: Events, allowance: RowAllowance): unknown {
   try {
     const authInfo = splitAuthInfo(command);

@@ -13,10 +13,7 @@ import { leaseRow, totals, versionRow } from "./records.ts";
 import { row } from "./staged-restore.ts";
 
 export const magic: Buffer = Buffer.from("WHITEWATER-1\n");
-/**
- * Used if there are users and roles. Versions that don't know them then refuse the whole snapshot, instead of opening
- * the store to everyone.
- */
+/** For snapshots with users and roles. Older versions refuse them, instead of opening the store to everyone. */
 export const magicWithAccounts: Buffer = Buffer.from("WHITEWATER-2\n");
 /** Larger than any frame that was ever written: the limit for requests is far lower. */
 const MAX_FRAME_BYTES = 512 * 1024 * 1024;

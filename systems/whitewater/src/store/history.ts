@@ -82,6 +82,7 @@ export class History {
     for (let blockIndex = 0; blockIndex < this.#blocks.length; blockIndex++) {
       const block = this.#blocks[blockIndex]!;
       if (block[0]!.modRevision > compactRevision) return;
+      // Unlink older versions, so that they can be collected as garbage.
       for (const version of block) if (version.modRevision <= compactRevision) version.previous = undefined;
       const dead = block.filter((version) => version.isDeadAt(compactRevision));
       if (dead.length === 0) {
@@ -99,10 +100,7 @@ export class History {
     }
   }
 
-  /**
-   * Merges the remaining revisions into the block before, if both fit into one. Returns the position of the last block
-   * that is done.
-   */
+  /** Replaces a block by `kept`, merged into the previous block if both fit. Returns the last finished index. */
   #replace(blockIndex: number, kept: KeyVersion[], gapBytes: number): number {
     const previousBlock = this.#blocks[blockIndex - 1];
     if (kept.length > 0 && (previousBlock === undefined || previousBlock.length + kept.length > BLOCK_LENGTH)) {

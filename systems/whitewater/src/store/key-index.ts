@@ -57,6 +57,7 @@ export class KeyIndex {
     const slot = this.#freeSlots.pop() ?? this.#newSlot();
     buckets[position] = slot + 1;
     buckets[position + 1] = hash;
+    // Each bucket takes two array elements, so this is a load factor of one half.
     if (++this.#counts[table]! * 4 > buckets.length) this.#tables[table] = doubleTable(buckets);
     return slot;
   }

@@ -47,11 +47,9 @@ export class Keyspace implements Footprint {
     return visibleAt(this.#index.get(key), revision);
   }
 
-  /**
-   * Yields the keys from `key` up to `rangeEnd` that exist at `revision`, in order. Between two pieces, keys may be
-   * added and removed, and history may be freed up to `revision`.
-   */
+  /** Yields a range's keys at `revision`, in order. Between chunks, writes and compaction up to `revision` may run. */
   *pieces(key: string, rangeEnd: string, revision: number): Generator<RangeChunk, void, void> {
+    // In etcd, the range end "\0" means all keys from `key` on.
     const end = rangeEnd === "\0" ? undefined : rangeEnd;
     for (let from: string | undefined = key; from !== undefined; ) {
       const found: KeyVersion[] = [];
@@ -99,10 +97,7 @@ export class Keyspace implements Footprint {
     return this.#link(this.#index.slotOf(key), tombstone);
   }
 
-  /**
-   * Ends the transaction and returns its changes, all of which belong to one revision. Without changes, the revision
-   * stays the same.
-   */
+  /** Ends the transaction and returns its changes, which share one revision. Without changes there is no new one. */
   commit(): readonly KeyVersion[] {
     const changes = this.#changes;
     if (changes.length === 0) return changes;
@@ -144,6 +139,7 @@ export class Keyspace implements Footprint {
     );
   }
 
+  /** Makes `version` the newest of its key, and adds it to the history and the totals. */
   #link(slot: number, version: KeyVersion): KeyVersion {
     const previous = this.#index.at(slot);
     this.#index.set(slot, version);

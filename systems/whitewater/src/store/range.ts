@@ -81,9 +81,9 @@ export function checkRevision(keyspace: Keyspace, revision: number, current: num
 function collector(request: RangeRequest) {
   const found: KeyVersion[] = [];
   let count = 0;
-  // As in etcd, a sort target without a sort order does not count here, although `sortAsRequested` then sorts by it. So
-  // only the keys within the limit are sorted.
+  // As in etcd, a sort target without an order applies the limit first, and sorts only the keys within it.
   const needsAllKeys = (request.sortOrder !== 0 && !isKeyOrder(request)) || hasFilter(request);
+  // One more than the limit shows whether there are `more`.
   const max = request.limit > 0 && !needsAllKeys ? request.limit + 1 : Number.POSITIVE_INFINITY;
   const visit = (version: KeyVersion): void => {
     count++;

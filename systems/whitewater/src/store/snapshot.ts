@@ -145,7 +145,7 @@ export async function read(chunks: AsyncIterable<Uint8Array>): Promise<{ state: 
     index = part.totals?.index ?? index;
     load(state, part);
     loadAccounts(state.accounts, part);
-    for (const _ of loadStagedRestore(state, part));
+    for (const _ of loadStagedRestore(state, part)); // Runs the generator to its end.
   }
   return { state, index };
 }

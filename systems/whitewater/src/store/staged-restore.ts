@@ -133,10 +133,7 @@ export function* finish(
   return state.finishedRestore;
 }
 
-/**
- * Cancels the restore, but only if it has at most `parts` parts. A member that believes the client is dead may be
- * wrong, if more parts have arrived.
- */
+/** Cancels the restore, unless it has more than `parts` parts: then its client is not dead after all. */
 export function drop(state: State, { id, parts }: { readonly id: string; readonly parts: number }): number {
   const { stagedRestore } = state;
   if (stagedRestore?.id === id && stagedRestore.parts <= parts) state.stagedRestore = undefined;

@@ -5,7 +5,7 @@
  * shares one queue. So the more there is, the longer each part takes, but no turn gets longer.
  */
 
-/** Yields now and then the number of keys that it has touched since the last time. */
+/** A generator that yields its cost since the last `yield`, in keys touched. Any `yield` may pause the work. */
 export type Steps<T> = Generator<number, T, void>;
 
 /** Maximum number of keys that one step may touch. */

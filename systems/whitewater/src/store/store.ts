@@ -48,10 +48,11 @@ class ReplicatedStore implements Store {
   #applyTurns = 0;
   #state: State = emptyState();
   #applied = 0;
+  /** Set while entries are being applied over several turns of the event loop. */
   #applying: Promise<unknown> | undefined;
   /** Set while a snapshot is being loaded after the old keys were freed to make room for it. */
   #loading: Promise<unknown> | undefined;
-  /** The memory of keyspaces that were replaced, with all that was freed in them. */
+  /** The total memory that replaced keyspaces ever held. It counts towards `freed`. */
   #retiredFootprint = NO_FOOTPRINT;
 
   constructor(options: StoreOptions) {
@@ -240,6 +241,7 @@ class ReplicatedStore implements Store {
     for (const listener of this.#accountListeners) emit(listener);
   }
 
+  /** Applies the entries, and reports their changes to listeners in batches. See `steps.ts` for the generators. */
   *#applyAll(entries: readonly Entry[]): Steps<readonly unknown[]> {
     const results: unknown[] = [];
     let changed: KeyVersion[] = [];
@@ -252,6 +254,7 @@ class ReplicatedStore implements Store {
     const oldCompactRevision = keys.compactRevision;
     const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
+      // Raft's own entries, such as a new leader's first, have no command.
       const outcome = command.length === 0 ? undefined : applyCommand(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) notifyChanged();
@@ -265,6 +268,7 @@ class ReplicatedStore implements Store {
       this.#applied = index;
     }
     notifyChanged();
+    // A restore among the entries has replaced the whole keyspace.
     if (this.#state.keys !== keys) {
       this.#retire(keys);
       this.#notify((listener) => listener.restored());

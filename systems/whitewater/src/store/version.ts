@@ -22,10 +22,7 @@ export class KeyVersion implements KeyValue {
   start: number;
   length: number;
   previous: KeyVersion | undefined;
-  /**
-   * The revision of the key's next change; 0 if there is none. Not a link, or a slow reader of this revision would keep
-   * all later ones in memory.
-   */
+  /** The revision of the key's next change, or 0. A link would let a slow reader keep all later versions in memory. */
   supersededAt: number;
 
   constructor(
@@ -59,7 +56,7 @@ export class KeyVersion implements KeyValue {
     return this.slab.subarray(this.start, this.start + this.length);
   }
 
-  /** Allowed only before readers can see this revision. */
+  /** Renumbers a restored key. Allowed only before readers can see this version. */
   moveTo(revision: number): void {
     this.createRevision = revision;
     this.modRevision = revision;
@@ -85,10 +82,7 @@ export class KeyVersion implements KeyValue {
   }
 }
 
-/**
- * Returns what a reader gets: the revision without the store's own fields. Its value stays valid wherever the store
- * moves its copy.
- */
+/** A copy for readers, without the store's own fields. Its value stays valid if the store moves its bytes. */
 export const rowOf = (version: KeyVersion): KeyValue => ({
   key: version.key,
   createRevision: version.createRevision,

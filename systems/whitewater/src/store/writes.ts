@@ -1,7 +1,4 @@
-/**
- * Put, DeleteRange and Txn within an open transaction. All checks come before the first change, so a request that fails
- * has changed nothing.
- */
+/** Put, DeleteRange and Txn. All checks come before the first change, so a failed request has changed nothing. */
 
 import type { DeleteRangeRequest, KeyValue, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import { Refused } from "../refused.ts";
@@ -44,6 +41,7 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
   let deleted = 0;
   const remove = (version: KeyVersion): void => {
     removeKey(state, version);
+    // Copy only the first rows: copies of very many would take more memory than the store does.
     if (prevKv) prevKvs.push(deleted < STEP_KEYS ? rowOf(version) : version);
     deleted++;
   };
@@ -111,11 +109,9 @@ function* selectedOps(request: TxnRequest, branches: Branches): Generator<Reques
   }
 }
 
-/**
- * If several things are wrong, reports the same one as etcd. In a transaction, etcd checks a put's key before its
- * lease; outside of one, the lease comes first.
- */
+/** Checks in etcd's order, to report the same error: a put's key before its lease, the reverse of `checkPut`. */
 function checkSelectedOps(state: State, request: TxnRequest, branches: Branches): void {
+  // The lowest key from which an earlier operation deletes everything.
   let deletedFrom: string | undefined;
   for (const { requestPut, requestDeleteRange: deletion } of selectedOps(request, branches)) {
     if (deletion?.rangeEnd === "\0" && (deletedFrom === undefined || deletion.key < deletedFrom))
@@ -162,7 +158,7 @@ function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
   return { header: { revision: now() }, succeeded: branches.get(request) === true, responses };
 }
 
-/** A put that keeps its value is short, but copies that value all the same. */
+/** A put with `ignoreValue` is a short request, but copies the old value. */
 const copiedBytes = ({ keys }: State, { requestPut }: RequestOp): number =>
   requestPut?.ignoreValue === true ? (keys.get(requestPut.key, keys.openRevision)?.length ?? 0) : 0;
 

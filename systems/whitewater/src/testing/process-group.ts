@@ -1,7 +1,4 @@
-/**
- * Runs members as separate processes on loopback, with a file for discovery, so that tests can kill, pause, wipe and
- * measure them.
- */
+/** For tests: runs members as processes on loopback, discovered by a file, to kill, pause, wipe and measure them. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { mkdir, rm, writeFile } from "node:fs/promises";
@@ -39,7 +36,6 @@ export interface MemberProcess {
   readonly child: ChildProcess;
   /** Sends the signal. Resolves once the process is gone, with its exit code, or with null after a signal. */
   kill(signal: NodeJS.Signals): Promise<number | null>;
-  /** Everything that the process has written. */
   output(): string;
 }
 
@@ -58,7 +54,6 @@ export class ProcessGroup implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** The members that are running. */
   get members(): readonly MemberProcess[] {
     return [...this.#members.values()];
   }

@@ -28,10 +28,7 @@ export async function block(environment: Environment, { height }: AtHeight) {
   return (await wholeBlock(environment, await heightFrom(environment, height)))?.item ?? NO_BLOCK;
 }
 
-/**
- * Returns the height of the block with this hash. The index also contains transactions, whose hashes must not match
- * here.
- */
+/** The height of the block with this hash. The index also has transactions, whose hashes must not match here. */
 async function heightOf({ index, blocks }: Environment, hash: Uint8Array): Promise<number | undefined> {
   const position = index.find(hash);
   const decided = position && (await blocks.decided(position.height));
@@ -131,7 +128,8 @@ function changes(before: ValidatorSet, after: ValidatorSet) {
 }
 
 export async function validators(environment: Environment, { height, ...paging }: AtHeight & Paging) {
-  const blockHeight = await heightFrom(environment, height, 1);
+  const blocksAhead = 1; // The next block's validators are known already.
+  const blockHeight = await heightFrom(environment, height, blocksAhead);
   const members = membersInOrder(await validatorsAt(environment, blockHeight));
   const page = pageOf(members, paging);
   return {

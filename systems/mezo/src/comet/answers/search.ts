@@ -31,8 +31,7 @@ export async function searchTransactions(
   requireNoProof(prove);
   const query = parseQuery(text);
   const foundByHash = positionByHash(environment, query);
-  // The hash was already compared. It must not be compared again as text, because it may be written in upper or lower
-  // case.
+  // The hash has matched already. Don't compare it again as text, which may be in either case.
   const otherConditions = foundByHash
     ? query.filter(({ tag, operator }) => operator !== "=" || !HASH_TAGS.includes(tag))
     : query;
@@ -59,10 +58,7 @@ export async function searchTransactions(
   return { txs, total_count: String(found.length) };
 }
 
-/**
- * If the query contains hashes, returns the position of the transaction that has them all, or nothing if there is none.
- * Returns undefined if the query contains no hash.
- */
+/** The position of the transaction with all the query's hashes, as a list of one or none. Undefined without hashes. */
 function positionByHash(environment: Environment, query: Query): readonly TxPosition[] | undefined {
   const hashes = query.filter(({ tag, operator }) => operator === "=" && HASH_TAGS.includes(tag));
   if (hashes.length === 0) return undefined;

@@ -53,7 +53,7 @@ function requireKey(publicKey: Hash): void {
   try {
     if (!ed25519.Point.fromBytes(publicKey).isSmallOrder()) return;
   } catch {
-    // Use the same message for all errors, see below.
+    // Not a point of the curve: refused below.
   }
   refuse(`${toHex(publicKey)} is no public key of Ed25519`);
 }

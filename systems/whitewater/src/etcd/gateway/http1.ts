@@ -34,7 +34,7 @@ export class Http1Server {
     this.#server.emit("listening");
   }
 
-  /** `first` was already read from the socket. */
+  /** Hands a socket to Node's server. `first` is the bytes already read from it; `open` gets each request. */
   take(socket: Duplex, first: Buffer, open: (exchange: Exchange) => void): LimitedConnection {
     const connection = new Http1Connection(socket, new ConnectionBudget(this.#budget), open);
     this.#connections.set(socket, connection);
@@ -167,6 +167,7 @@ class Http1Exchange implements Exchange {
     if (this.isClosed) return;
     this.#unsentBytes += bytes;
     this.#connection.budget.charge(bytes);
+    // Negative bytes have been sent.
     if (bytes < 0) this.#connection.transferredBytes -= bytes;
   }
 

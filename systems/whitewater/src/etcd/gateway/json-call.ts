@@ -57,10 +57,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     });
   }
 
-  /**
-   * If a method takes one request but several arrive, the first one counts, as in etcd's gateway. No request at all
-   * counts as an empty one.
-   */
+  /** As in etcd's gateway, a unary method ignores all requests after the first. `ended` sends `{}` if there is none. */
   #deliverRequest(value: unknown): void {
     if ((this.#isUnary && this.#hasRequest) || this.#hasEnded) return;
     this.#hasRequest = true;
@@ -128,6 +125,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   /** Sends the response of a unary call, or refuses the call if the client's unread responses leave no memory for it. */
   respond(message: Buffer): void {
     if (this.isClosed) return;
+    // Reserve and release at once, only to check that the response fits the budget.
     try {
       this.#exchange.beginWork();
       this.#exchange.reserve(JSON_MEMORY_FACTOR * message.length);

@@ -62,6 +62,7 @@ export class Call extends Stream<CallHandler> {
         this.end(grpc.unimplemented, "grpc: Decompressor is not installed for the message's encoding");
       else if (length > this.connection.limits.maxMessageBytes) this.#tooLarge(length);
       else this.#neededBytes = PREFIX_BYTES + length;
+      // Unless the message is empty or refused, it is consumed by a later call.
       if (this.#neededBytes > PREFIX_BYTES) return bytes;
     }
     const needed = this.#neededBytes;
@@ -75,10 +76,7 @@ export class Call extends Stream<CallHandler> {
     else super.inputEnded();
   }
 
-  /**
-   * Sends a message, which may consist of parts. Returns false if it was queued but no more should be sent until
-   * `drained`.
-   */
+  /** Sends a message, given in parts. Returns false for back-pressure: it is queued, but wait for `drained`. */
   send(...parts: readonly Buffer[]): boolean {
     if (this.isClosed || this.finalFrame !== undefined) return true;
     if (this.#responseQueue?.isBusy === true)
@@ -90,7 +88,7 @@ export class Call extends Stream<CallHandler> {
     return this.hasRoom();
   }
 
-  /** Like `send`. */
+  /** Like `send`, for a response that is encoded in chunks as the client reads. */
   sendLong(large: LargeResponse): boolean {
     if (this.isClosed || this.finalFrame !== undefined) return true;
     this.#responseQueue ??= new ResponseQueue({
@@ -124,7 +122,7 @@ export class Call extends Stream<CallHandler> {
       this.#respondInParts(message);
       return;
     }
-    this.outcome = 0;
+    this.outcome = grpc.ok;
     this.sendNow(unaryResponse(this.id, message), size);
     this.close();
   }
@@ -135,7 +133,7 @@ export class Call extends Stream<CallHandler> {
       return;
     }
     this.send(message);
-    this.end(0, "");
+    this.end(grpc.ok, "");
   }
 
   end(status: number, message: string): void {

@@ -1,10 +1,9 @@
 /**
- * One client's connection: the part of HTTP/2 (RFC 9113) that gRPC uses.
- *
- * Written for speed, because Node's own module takes more time per call than the store, Raft and the disk together.
- * There is no object per frame, a unary answer is one buffer, and all answers of a turn are sent with one write. There
- * are limits on the memory buffered for a client (`ConnectionBudget`), and on how much useless work it can cause
- * (`ControlFrameLimiter`).
+ * One client's connection: the part of HTTP/2 (RFC 9113) that gRPC uses. It parses frames, does flow control, and makes
+ * a `Call` or a `WebStream` of each request. Node's own module takes more time per call than the store, Raft and the
+ * disk together. Here there is no object per frame, a unary answer is one buffer, and all answers of an event-loop turn
+ * share one write. `ConnectionBudget` limits the memory buffered for a client, and `ControlFrameLimiter` (a token
+ * bucket) limits frames that do no useful work.
  */
 import type { Duplex } from "node:stream";
 import { type HeaderBlock, HeaderBlocks, unpadded } from "./blocks.ts";
@@ -67,7 +66,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   readonly #controlFrames = new ControlFrameLimiter();
   /** Number of calls that were cancelled while work on them was under way. */
   #cancelledInFlight = 0;
-  /** Whether a call was told to wait until there is room. */
+  /** Set by `isCongested`: a call has met back-pressure, so all calls are resumed when the socket drains. */
   #hasBlockedCalls = false;
   #unparsed: Buffer | undefined;
   #hasPreface = false;
@@ -240,10 +239,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (endsStream(flags)) call?.endedByClient();
   }
 
-  /**
-   * Gives the client new window once half of it is used. For a call that has ended, only the connection's window
-   * matters.
-   */
+  /** Sends WINDOW_UPDATE once half of a window is used: the connection's, and the call's unless that has ended. */
   #replenishWindows(call: Stream | undefined, bytes: number): void {
     this.#unacknowledgedBytes += bytes;
     if (this.#unacknowledgedBytes >= CONNECTION_WINDOW / 2) {
@@ -329,11 +325,10 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #resetByClient(stream: number, payload: Buffer): void {
-    readUint32Payload(payload);
+    readUint32Payload(payload); // Only checks the frame's size.
     if (stream === 0 || stream > this.#lastStreamId) throw new ConnectionError(http2Error.protocol);
     const call = this.#calls.get(stream);
-    // Cancelling a stream that was already answered is free: etcd's clients do that for each lease that they renew
-    // once.
+    // Cancelling an answered stream costs no token: etcd's clients do that after each one-off lease renewal.
     if (call?.hasAnswered !== true) this.#controlFrames.spend();
     if (call === undefined) return;
     this.#calls.delete(stream);
@@ -346,6 +341,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     if (stream !== 0) throw new ConnectionError(http2Error.protocol);
     this.#controlFrames.spend();
     if ((flags & flag.ack) !== 0) return;
+    // Each setting has 6 bytes.
     if (payload.length % 6 !== 0) throw new ConnectionError(http2Error.frameSize);
     this.#setInitialWindow(initialWindowOf(payload) ?? this.#initialWindow);
     this.write(frame(frameType.settings, flag.ack, 0, Buffer.alloc(0)));

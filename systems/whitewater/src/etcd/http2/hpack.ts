@@ -1,7 +1,4 @@
-/**
- * HPACK (RFC 7541). Reads the compressed headers that clients send. Our own headers are written uncompressed, which
- * needs no state.
- */
+/** HPACK (RFC 7541). Decodes clients' compressed headers. Ours are sent uncompressed, which needs no state. */
 import { HpackError } from "./hpack-error.ts";
 import { decodeHuffman } from "./huffman.ts";
 
@@ -139,10 +136,7 @@ export class HpackDecoder {
   }
 }
 
-/**
- * Encodes headers without compression, and so that the peer does not add them to its table. Names and values must be
- * short.
- */
+/** Encodes headers as literals that the peer does not add to its table. Names and values must be short. */
 export function encodeHeaders(headers: readonly Header[]): Buffer {
   return Buffer.concat(headers.flatMap(([name, value]) => [Buffer.from([0]), encodeString(name), encodeString(value)]));
 }

@@ -1,7 +1,4 @@
-/**
- * One HTTP/2 stream: a request and its response, whatever they contain. Handles flow-control windows, buffered data,
- * and the end of the stream.
- */
+/** The base class of an HTTP/2 stream (one request and its response): flow control, send queue and closing. */
 import { grpc, refuse } from "../../refusals.ts";
 import { FRAME_BYTES, frameType, HEAD_BYTES, writeHead } from "./frames.ts";
 import type { Http2Limits } from "./limits.ts";
@@ -12,7 +9,7 @@ export interface StreamConnection {
   sendWindow: number;
   /** Whether the client must read before more is sent. */
   readonly isCongested: boolean;
-  /** Whether this many more bytes may be kept for this client. */
+  /** Whether the client's memory budget allows this many more bytes. */
   hasRoomFor(bytes: number): boolean;
   write(bytes: Buffer): void;
   /** Like `write`, but for a frame that belongs to a call's answer. */
@@ -74,7 +71,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     connection.charge(this.#overheadBytes);
   }
 
-  /** Whether anything was sent for it. */
+  /** Whether response headers were sent. */
   get hasAnswered(): boolean {
     return this.hasSentHeaders;
   }
@@ -91,12 +88,12 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.handler?.ended();
   }
 
-  /** Call this when work on the answer begins. That work continues even if the client cancels. */
+  /** Call this when work on the answer begins. Until `endWork`, the stream counts against limits even if cancelled. */
   beginWork(): void {
     this.#isWorking = true;
   }
 
-  /** Throws WhitewaterError `answers-unread`. */
+  /** Charges bytes to the client's memory budget until `endWork`. Throws WhitewaterError `answers-unread`. */
   reserve(bytes: number): void {
     if (!this.connection.hasRoomFor(bytes)) throw refuse("answers-unread");
     this.#reservedBytes += bytes;

@@ -73,7 +73,7 @@ export async function firstInQueue(kv: Kv, name: string, signal?: AbortSignal) {
   return { holder: kvs[0], header };
 }
 
-/** Changes or deletes the key if it is still the one that was created at `rev`. */
+/** Puts `value`, or without one deletes the key, provided that the key is still the one created at `rev`. */
 export async function changeIfOwner(
   kv: Kv,
   { key, rev, lease }: { readonly key: string; readonly rev: number; readonly lease: bigint },

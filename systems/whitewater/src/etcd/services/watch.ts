@@ -35,7 +35,7 @@ class WatchStream implements CallHandler {
   readonly #call: ServerCall;
   readonly #sharedEvents: SharedEvents;
   readonly #watches = new Map<bigint, OpenWatch>();
-  /** Ids of watches that ended because of a compaction. As in etcd, each stays taken until the client cancels it. */
+  /** Ids of watches that a compaction has ended. As in etcd, each stays taken until the client cancels it. */
   readonly #compactedIds = new Set<bigint>();
   #nextId = 0n;
   #progressTimer: NodeJS.Timeout | undefined;
@@ -83,6 +83,7 @@ class WatchStream implements CallHandler {
       this.#send({ watchId: NO_WATCH, created: true, canceled: true, cancelReason });
       return;
     }
+    // With id 0, the client leaves the choice to the server.
     const watchId = request.watchId === 0n ? this.#freshId() : request.watchId;
     this.#send({ watchId, created: true });
     this.#watches.set(watchId, this.#begin(watchId, request));
@@ -144,6 +145,7 @@ class WatchStream implements CallHandler {
     };
   }
 
+  /** Sends events, whose encoding all watches share. Returns false for back-pressure, like `#manyEvents`. */
   #events(watchId: bigint, events: readonly WatchEvent[], revision: number): boolean {
     const encoded = this.#sharedEvents.encode(events);
     if (encoded === undefined) return this.#manyEvents(watchId, events, revision);

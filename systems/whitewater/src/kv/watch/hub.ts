@@ -1,7 +1,7 @@
 /**
- * All watches of this member. Watches that are up to date are notified of changes as they are applied. Those that start
- * in the past, or whose reader was slow, read the store's history in limited steps until they are up to date. Nothing
- * is buffered for a slow reader. The generators yield the work done, in keys, to the scheduler of `steps.ts`.
+ * Delivers changes to all watches of this member. A watch is `current` (notified as changes are applied), `behind` (it
+ * reads the store's history in limited steps to catch up) or `paused` (its client is slow, and nothing is buffered for
+ * it). The generators yield a cost, in keys, so that `steps.ts` can spread the work over event-loop turns.
  */
 import type { LazyList } from "../../proto/chunked.ts";
 import type { Changes } from "../../store/history.ts";
@@ -28,6 +28,7 @@ export class WatchHub {
   readonly #currentWatches = new WatchesByKey();
   readonly #laggingWatches = new Set<WatchState>();
   #isCatchingUp = false;
+  /** Shares a large revision's index among the watches that catch up on it. */
   #lastLargeRevision: WeakRef<LargeRevision> | undefined;
   #keyBytes = 0;
   /** Changes that not all watches have received yet. */
@@ -65,10 +66,11 @@ export class WatchHub {
   changed(versions: readonly KeyVersion[]): void {
     if (this.#currentWatches.isEmpty && this.#pendingNotifications.length === 0) return;
     this.#pendingNotifications.push(versions);
+    // With more than one in the queue, `#notifyAll` is already running.
     if (this.#pendingNotifications.length === 1) void runInSlices(this.#notifyAll());
   }
 
-  /** Call this when the state was replaced. Every watch continues from where it was, or is told that it can't. */
+  /** Call this when the state was replaced. Each watch resumes at its revision, or ends as compacted. */
   restored(): void {
     for (const watch of this.#watches) if (watch.state !== "paused") this.#markBehind(watch);
   }
@@ -153,10 +155,7 @@ export class WatchHub {
     else if (!sink.manyEvents(events, this.#store.revision)) this.#pause(watch);
   }
 
-  /**
-   * Reports changes in order, with a limited amount of work in each turn of the event loop. One revision may change
-   * very many keys, and very many clients may watch one key.
-   */
+  /** Reports changes in order, in slices: a revision may change very many keys, and a key may have many watches. */
   *#notifyAll(): Steps<void> {
     for (
       let versions = this.#pendingNotifications[0];
@@ -171,6 +170,7 @@ export class WatchHub {
   *#notify(versions: readonly KeyVersion[]): Steps<void> {
     const watchesWithEvents = new Set<WatchState>();
     let workInKeys = 0;
+    // Nothing is buffered for a very large batch: its watches fall behind, and read it from the history.
     let eventsLeft = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
     for (const version of versions) {
       const change = new Change(version, version.previous, this.#store.compactRevision);
