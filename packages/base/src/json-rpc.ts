@@ -68,7 +68,7 @@ async function post(
   const request = new AbortController();
   const abort = (): void => request.abort();
   const timer = setTimeout(abort, timeoutMs).unref();
-  // Many calls may share one signal.
+  // Many calls may share one signal, so turn off Node's warning about too many listeners.
   if (signal) setMaxListeners(0, signal);
   signal?.addEventListener("abort", abort);
   try {
@@ -86,7 +86,7 @@ async function post(
   }
 }
 
-/** `fetch` refuses a URL with a password, and shows the whole URL in its error. */
+/** Moves credentials into a header: `fetch` refuses a URL with a password, and shows that URL in its error. */
 function authorized(url: string | URL, options: JsonRpcOptions): { target: URL; headers: Record<string, string> } {
   const target = new URL(url);
   const { username, password } = target;

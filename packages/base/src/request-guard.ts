@@ -39,10 +39,7 @@ export interface RefusedRequest {
 
 export type RequestGuard = (request: GuardedRequest) => RefusedRequest | undefined;
 
-/**
- * Returns a function that tells why a request must not be served, or undefined if it may be. Call it before anything
- * else.
- */
+/** Returns a function that says why a request must be refused, or undefined. Call it before handling the request. */
 export function requestGuard({ env = process.env, hosts = [], origins = [] }: RequestGuardOptions = {}): RequestGuard {
   const isOwnHost = hostRule([...hosts, ...splitList(env.ALLOWED_HOSTS)], env);
   const isAllowedOrigin = originRule([...origins, ...splitList(env.ALLOWED_ORIGINS)]);
@@ -97,10 +94,7 @@ function refuseUnknownOrigin(
   };
 }
 
-/**
- * The content types that a page may send anywhere without a preflight request (Fetch standard, "CORS-safelisted
- * request-header").
- */
+/** Content types that need no preflight request (Fetch standard, "CORS-safelisted request-header"). */
 const CORS_SAFELISTED_TYPES = /^\s*(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
 
 /**
@@ -125,9 +119,7 @@ function authorityOf(headers: IncomingHttpHeaders): string | undefined {
   return typeof authority === "string" ? authority : headers.host;
 }
 
-/**
- * Compares names and ports. A proxy in front may have ended TLS, so the scheme is used only to find the default port.
- */
+/** Compares names and ports. A proxy may have terminated TLS, so the scheme only gives the default port. */
 function isSameOrigin(origin: string, authority: string | undefined): boolean {
   const [, scheme, originAuthority] = /^(https?):\/\/([^/]+)$/.exec(origin) ?? [];
   if (originAuthority === undefined || authority === undefined) return false;

@@ -26,10 +26,7 @@ export async function applyAll(deployment: SystemDeployment, report: (name: stri
   }
 }
 
-/**
- * Lets the server check every object whose namespace and kind don't depend on the others. So most mistakes are found before anything
- * changes.
- */
+/** Finds most mistakes before anything changes. Skips objects whose namespace or kind these manifests create. */
 async function dryRun(deployment: SystemDeployment): Promise<void> {
   const created = new Set(
     deployment.items.filter(({ object }) => object.kind === "Namespace").map(({ object }) => object.metadata.name),
@@ -70,8 +67,7 @@ async function apply(
   { object, resource, namespace }: DeployedObject,
   dry: boolean,
 ): Promise<void> {
-  // With strict field validation, a misspelt field causes an error that names it. `force` is set because `up` owns the
-  // fields that it applies.
+  // Strict validation names a misspelt field. `force` is set because `up` owns the fields that it applies.
   const path = resourcePath(resource, namespace, object.metadata.name);
   const query = new URLSearchParams({
     fieldManager: FIELD_MANAGER,

@@ -60,8 +60,7 @@ async function userConfig(context: string): Promise<KubeConfig> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
   config.loadFromDefault();
-  // After `eval "$(coracle env)"`, KUBECONFIG only contains the embedded cluster. So another context must be in the
-  // user's own kubeconfig.
+  // After `eval "$(coracle env)"`, KUBECONFIG has only the embedded cluster, so look in the user's own file.
   if (
     isPrepared(coracleHome()) &&
     !config.getContexts().some(({ name }) => name === context) &&

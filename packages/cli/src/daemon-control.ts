@@ -65,10 +65,7 @@ async function startDaemon(home: Home, options: StartOptions): Promise<"started"
   }
 }
 
-/**
- * Waits for whatever comes first: the message that the cluster is ready, the end of the process, or the time limit. The
- * process writes to the log from `logStart` on.
- */
+/** Waits for the ready message, the process's exit, or the timeout. Its log begins at byte `logStart`. */
 function waitUntilStarted(child: ChildProcess, home: Home, logStart: number): Promise<"started" | "in-use"> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(async () => {

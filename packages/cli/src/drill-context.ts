@@ -1,6 +1,4 @@
-/**
- * Gives a drill (a fault-injection run) access to a running system: the Kubernetes API, exec in pods, and their ports.
- */
+/** Gives a drill (a fault-injection run) access to a running system: the API, exec in pods, and their ports. */
 
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -56,7 +54,7 @@ export async function openDrillContext(
   };
 }
 
-/** The members' workload as it runs. */
+/** The live StatefulSet or Deployment of the members: a built-in system's first StatefulSet, else by `workloadOf`. */
 async function membersWorkload(
   deployment: SystemDeployment,
   { context }: ClusterRef,

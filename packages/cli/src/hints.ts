@@ -20,8 +20,8 @@ export function coracleCommand({ dir }: Home, env: Variables = process.env, cwd 
 }
 
 /**
- * True for a checkout on the PATH and for a global installation. npx also puts the folder of links on its PATH, but it
- * is not on that of the user's shell.
+ * Whether the user's shell finds `coracle`: a checkout on the PATH, or a global installation. Under npx (`npm_command`
+ * is set), links on the PATH don't count, since the user's shell lacks them.
  */
 function isOnPath({ PATH = "", npm_command }: Variables): boolean {
   const folders = PATH.split(delimiter);
@@ -39,10 +39,7 @@ function isOurs(link: string): boolean {
   }
 }
 
-/**
- * How to call the command from the current folder, if that is a checkout or belongs to a project that has the package
- * installed.
- */
+/** `./coracle` in the root of a checkout, `npx coracle` in a project that has the package, else undefined. */
 function localCommand(cwd: string): string | undefined {
   if (cwd === workspaceRoot) return "./coracle";
   const [project] = /^.*(?=\/node_modules\/coracle\/)/.exec(workspaceRoot) ?? [];

@@ -1,6 +1,4 @@
-/**
- * Reads Kubernetes objects from a file, from a folder of files, or from a folder with a kustomization that lists them.
- */
+/** Reads Kubernetes objects from a file, a folder of files, or a folder with a kustomization that lists them. */
 
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -27,10 +25,7 @@ interface Kustomization {
   readonly [other: string]: unknown;
 }
 
-/**
- * Rejects with CliError if something is not a Kubernetes object. The message names the file and, for bad YAML, the
- * line.
- */
+/** Rejects with CliError for anything but Kubernetes objects, naming the file and, for bad YAML, the line. */
 export async function readManifests(path: string): Promise<Manifest[]> {
   const objects = await objectsAt(path);
   if (objects.length === 0)
@@ -38,7 +33,7 @@ export async function readManifests(path: string): Promise<Manifest[]> {
   return objects;
 }
 
-/** Files that lie beside manifests when the folder has settings or a drill. */
+/** Node.js project files that may lie beside the manifests, for a drill's settings or module. They are skipped. */
 const NODE_PROJECT_FILES = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
 
 async function objectsAt(path: string): Promise<Manifest[]> {

@@ -49,8 +49,7 @@ export async function execInPod(
         const end = (): void => socket.terminate();
         if (signal?.aborted) end();
         signal?.addEventListener("abort", end);
-        // If the connection closes without a status, the container has ended, and the command with it. After a status,
-        // this has no effect.
+        // A close without a status means that the container has ended. After a status, `finish` has no effect.
         socket.on("close", () => {
           signal?.removeEventListener("abort", end);
           finish({ status: "Failure", details: KILLED });
@@ -161,7 +160,7 @@ export async function forwardPorts(
     void forward(config, { namespace, pod, port, socket });
   };
   const listenerOf = (pod: string): Server => {
-    // A listener that fails keeps the port 0.
+    // Errors are ignored: `portOf` then keeps returning 0.
     const server =
       listeners.get(pod) ??
       createServer(accept(pod))

@@ -28,10 +28,7 @@ function wantedReplicas(object: StatefulSet | Deploy | DaemonSet, status: Record
 export const podPending = (pod: Pod): string | undefined =>
   isPodReady(pod) || pod.status?.phase === "Succeeded" ? undefined : `pod/${pod.metadata?.name} to be ready`;
 
-/**
- * What the Service is still waiting for: at least one ready endpoint. Undefined if it has one, or if it selects no
- * pods.
- */
+/** What the Service still waits for. Undefined once it has a ready endpoint, or if it has no selector. */
 export function servicePending(service: Service, slices: readonly EndpointSlice[]): string | undefined {
   const name = `service/${service.metadata?.name}`;
   if (!service.spec?.selector) return undefined;
@@ -63,7 +60,7 @@ const MAX_RESTARTS = 3;
 
 /** Why waiting for this pod is pointless. Undefined if it may still start. */
 export function podFatalReason(pod: Pod): string | undefined {
-  // A controller would replace it.
+  // A failed pod that has an owner is not fatal: its controller replaces it.
   if (pod.status?.phase === "Failed" && !pod.metadata?.ownerReferences?.length)
     return `pod ${pod.metadata?.name} has failed`;
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];

@@ -1,7 +1,4 @@
-/**
- * The summary of a system, shown after `up` and by `status`: its pods with their roles, addresses to connect to, and
- * commands to try next.
- */
+/** What `up` and `status` show about a system: its pods and their roles, its addresses, and commands to try next. */
 
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
@@ -101,11 +98,11 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   };
 }
 
-/** While nobody leads, a hint for the leader would name any pod, even another program's. */
+/** Drops hints with `{leader}` while nobody leads: `fillIn` would name the first pod, even another program's. */
 export const usableHints = (hints: readonly string[], hasLeader: boolean | undefined): readonly string[] =>
   hints.filter((line) => hasLeader !== false || !line.includes("{leader}"));
 
-/** Each pod has its own view of the bridge. Good news from one must not hide bad news from another. */
+/** Merges the pods' views of the bridge: the most waiting transfers, the largest shortfall, and all problems. */
 export function worstBridgeHealth(pods: readonly Pick<PodSummary, "details">[]): BridgeHealth | undefined {
   const views = pods.flatMap(({ details }) => (details?.bridge as BridgeHealth | undefined) ?? []);
   const [busiest] = views.toSorted((a, b) => b.waiting - a.waiting);
@@ -172,7 +169,7 @@ async function ingressAddresses(deployment: SystemDeployment): Promise<ServiceAd
   });
 }
 
-/** Operators delete objects of the manifests, such as the Service of a validator that has left. */
+/** Skips objects that an operator has deleted, such as the Service of a validator that has left. */
 async function getExisting<T>(deployment: SystemDeployment, items: readonly DeployedObject[]): Promise<T[]> {
   const found = await Promise.all(items.map((item) => getCurrent<T>(deployment, item).catch(ignoring("not-found"))));
   return found.filter((object) => object !== undefined);

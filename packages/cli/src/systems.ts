@@ -1,7 +1,4 @@
-/**
- * The information about a system that `coracle up NAME` needs: its manifests, and the settings for the summary in its
- * package.json.
- */
+/** Finds a system by name or path: its manifests, and its settings under `coracle` in its package.json. */
 import { existsSync } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -19,14 +16,11 @@ export interface System {
   readonly manifests: string;
   /** The same, for a user's own manifests. Unlike `name`, it is an absolute path. */
   readonly folder?: string;
-  /** Only for a user's own folder that has settings. */
+  /** How to reach and drill a user's own service; only if its folder has a package.json that says so. */
   readonly service?: ServiceSettings;
   readonly role?: RoleRule;
   readonly details?: DetailsRule;
-  /**
-   * Hints that are shown after `up`, for a shell that `coracle env` prepared. For the placeholders, see hints.ts and
-   * summary.ts.
-   */
+  /** Hints shown after `up`, for a shell that `coracle env` prepared. Placeholders: see hints.ts and summary.ts. */
   readonly tryNext: readonly string[];
   /**
    * Hints for any other shell, which only use kubectl. They are shown for other clusters, and if another program uses
@@ -43,10 +37,7 @@ export interface System {
   readonly drill?: string;
   /** The command for a switchover. It runs in the leader's pod. ` --to POD` is appended if the user names a pod. */
   readonly switchover?: readonly string[];
-  /**
-   * The file of the module that creates and restores backups, for systems in which each pod has a copy of the data; see
-   * `BackupModule`.
-   */
+  /** The file of the `BackupModule`, for systems in which each pod has a copy of the data. */
   readonly backup?: string;
   /** The claims with data that no backup has, by the start of their names, and what to say before deleting them. */
   readonly irreplaceable?: { readonly claims: string; readonly warning: string };
@@ -68,10 +59,7 @@ export interface BridgeRule {
 
 const systemsDir = join(workspaceRoot, "systems");
 
-/**
- * Finds a system by name, or uses the manifests at a path. Rejects with CliError and a list of the known systems if
- * there is neither.
- */
+/** If `nameOrPath` is neither a system nor a path, rejects with CliError and a list of the known systems. */
 export async function findSystem(nameOrPath: string, variant?: string): Promise<System> {
   const packageFile = join(systemsDir, nameOrPath, "package.json");
   const text = /^[a-z0-9-]+$/.test(nameOrPath) ? await readFile(packageFile, "utf8").catch(() => undefined) : undefined;

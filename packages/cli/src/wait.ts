@@ -39,10 +39,7 @@ export interface WaitOptions {
   readonly isEmbedded?: boolean;
 }
 
-/**
- * Rejects with CliError if the time is over or a pod can't start. The message contains the pods' events and last log
- * lines.
- */
+/** Rejects with CliError, including the pods' events and last log lines, on a timeout or if a pod can't start. */
 export async function waitUntilServing(deployment: SystemDeployment, options: WaitOptions): Promise<void> {
   const { timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
@@ -68,6 +65,7 @@ async function waitFor(
   giveUp: (reason: string) => Promise<void>,
 ): Promise<void> {
   let last: string | undefined;
+  // The watched containers' states as one string, and when it last changed. It must hold still for SETTLE_MS.
   let settling = { containers: "", since: 0 };
   const checkJobs = followJobs(deployment, report);
   const isUsersOwn = deployment.system.bin === undefined;
@@ -132,5 +130,4 @@ async function servicePendingNow(deployment: SystemDeployment, item: DeployedObj
   return servicePending(item.object as Service, items);
 }
 
-/** The reason why one of the pods can't start, if there is one. */
 const firstFatalReason = (pods: readonly Pod[]): string | undefined => pods.map(podFatalReason).find(Boolean);

@@ -98,9 +98,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   }
 }
 
-/** What all parts of a cluster use. */
 interface ClusterCore {
-  /** The folder of the cluster. */
   readonly dir: string;
   readonly clock: Clock;
   readonly plan: AddressPlan;
@@ -111,7 +109,8 @@ interface ClusterCore {
 
 async function openCore({ dir: wantedDir, net, isolation }: ResolvedOptions, undo: UndoStack): Promise<ClusterCore> {
   const clock = systemClock;
-  // The reaper is dismissed last, so that it also finishes a stop that is interrupted.
+  // The reaper is a process that cleans up a temporary cluster if this one dies. It is dismissed last, so that it also
+  // finishes a stop that is interrupted.
   let dismissReaper: (() => Promise<void>) | undefined;
   undo.push(() => dismissReaper?.());
   const isSingle = await isSingleAddress();
@@ -138,6 +137,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   const injection = openFaultInjection({ registry, clock, plan, dir: join(dir, "live/faults") });
   const images = { system: workspacePrograms(options.workspace), extra: options.images };
   const apiServer = { host: plan.apiServer, port: API_PORT };
+  // A copy that the kubelet keeps. Its port changes below, if the API server can also listen on 443.
   const apiForPods = { ...apiServer };
   const { issueToken } = tokens;
   const kubelet = openKubelet(options, core, { images, injection, issueToken, apiServer: apiForPods }, undo);
@@ -176,8 +176,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   });
   undo.push(() => controllers.stop());
   const faults = await injection.start(kubelet);
-  // Faults must be cleared before anything else ends: paused pods can't end, and clients of an API that hangs would
-  // wait.
+  // Clear faults before anything else stops: paused pods can't end, and clients of a hanging API would wait.
   undo.push(() => injection.stop());
   const { host, port } = reach(apiServer.host, apiServer.port) ?? apiServer;
   const url = `https://${host}:${port}`;

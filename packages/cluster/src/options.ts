@@ -110,10 +110,7 @@ const programFields: Readonly<Record<string, readonly [form: string, check: (val
   files: ["a folder, with its whole path", (value) => typeof value === "string" && isAbsolute(value)],
 };
 
-/**
- * Checks a program from the config file. People write this file by hand, so errors are reported here, before a pod
- * fails because of them.
- */
+/** Programs come from a hand-written config file, so mistakes are reported here, before a pod fails on them. */
 function checkProgram(image: string, program: Program): void {
   const refuse = (what: string): never => {
     throw new ClusterError("bad-option", `images: ${image}: ${what}.`);

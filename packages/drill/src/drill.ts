@@ -50,12 +50,10 @@ export interface DrillOptions {
   readonly progress?: (progress: DrillProgress) => void;
 }
 
-/** The prefix of the keys, which no other drill has. */
+/** A key prefix that is unique to this drill. */
 const prefixOf = (startedAt: string, seed: number): string => `drill:${Date.parse(startedAt).toString(36)}:${seed}`;
 
-/**
- * Rejects with DrillError or KubeError if the drill can't be finished. Violated guarantees are listed in the report.
- */
+/** Rejects with DrillError or KubeError if the drill can't be finished. The report lists violated guarantees. */
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   if (options.faults.includes("heavy") && !options.plugin.heavy)
     throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);

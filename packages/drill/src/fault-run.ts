@@ -77,7 +77,7 @@ export class FaultRun {
     await this.#sleep(QUIET_MS);
   }
 
-  /** Waits until the system is ready for the first fault. */
+  /** Waits until the system has settled, before the first fault. */
   async begin(): Promise<void> {
     await this.#wait(() => missingReadyPods(this.#members.pods(), 1));
     await this.#waitUntilSettled(this.#options.startTimeoutMs).catch((error: unknown) => {
@@ -161,6 +161,7 @@ export class FaultRun {
     return injection;
   }
 
+  /** Throws if writes go on although the leader should be cut off. */
   #checkPartition(since: number): void {
     if (writesContinue(this.#recorder.writeTimes, since, this.#recorder.now()))
       throw new DrillError(
@@ -248,6 +249,7 @@ export class FaultRun {
     return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
   }
 
+  /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
   #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs): Promise<void> {
     return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, log: this.#log });
   }

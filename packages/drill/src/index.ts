@@ -1,7 +1,7 @@
 /**
  * Drills: put faults and load on a live system, and check whether it kept its promises. A system provides a client, its
- * operations, and the sequential object that it claims to be (`DrillPlugin`). The faults are Kubernetes' own, so a
- * drill runs on any cluster.
+ * operations, and a model of how a single server would answer them (`DrillPlugin`). The faults are Kubernetes' own, so
+ * a drill runs on any cluster.
  *
  * ```ts
  * const faults = ["kill", "partition"];
@@ -10,8 +10,8 @@
  * await writeFile("drill.html", pageOf(report));
  * ```
  *
- * `serviceDrill` makes the plug-in from the name of a protocol, or from two functions. A system that is not such an
- * object provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`). Backups have their contract here too
+ * `serviceDrill` makes the plug-in from the name of a protocol, or from `read` and `write`. A system without such a
+ * model provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`). Backups have their contract here too
  * (`BackupModule`).
  */
 

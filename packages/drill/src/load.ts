@@ -71,7 +71,7 @@ export function operationPicker<In>(
   });
   const total = shares.reduce((sum, { share }) => sum + share, 0);
   if (!(total > 0)) throw new DrillError("bad-plan", "The mix of operations is empty.");
-  // Recovery is measured by writes, so the drill would call the system broken.
+  // Recovery is measured by writes, so without any the drill would call the system broken.
   if (!shares.some(({ operation, share }) => operation.isWrite && share > 0)) {
     const writes = Object.keys(operations).filter((name) => operations[name]?.isWrite);
     throw new DrillError("bad-plan", `The mix of operations has no write. Add one of: ${writes.join(", ")}.`);

@@ -1,6 +1,6 @@
 /**
- * Draws throughput over time as inline SVG: writes and reads stacked, failures and lost writes as ticks below, and each fault as a line
- * from its injection to the first write after it.
+ * Draws throughput over time as inline SVG: writes and reads stacked, failures and lost writes as ticks below, and each
+ * fault as a band from its injection to the first write after it.
  */
 import type { TimeSlice } from "./recorder.ts";
 import { SLICE_MS } from "./recorder.ts";

@@ -1,7 +1,7 @@
 /**
- * The plug-in that a system provides for fault-injection tests (drills): a client, its operations, and the sequential
- * model for the linearizability check. The system's package.json names the module (`coracle.drill`), which exports this
- * as `drill`.
+ * The plug-in that a system provides for fault-injection tests (drills): a client, its operations, and a model of how a
+ * single server would answer them, for the linearizability check. The system's package.json names the module
+ * (`coracle.drill`), which exports this as `drill`.
  */
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { HeavyRequest } from "./heavy.ts";
@@ -32,7 +32,7 @@ export interface Access {
 }
 
 export type Outcome<Out> =
-  /** `shard` has answered. Faults hit the leader of shard 0, so downtime is measured on that shard's writes. */
+  /** `shard` is the shard that answered. Faults hit the leader of shard 0, so downtime is measured on its writes. */
   | { readonly kind: "done"; readonly output: Out; readonly shard?: number | undefined }
   /** The operation certainly has no effect, now or later. */
   | { readonly kind: "refused"; readonly reason: string }
@@ -113,9 +113,7 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * acknowledged write, if only the read at the end can't be explained.
    */
   lostWrites?(history: readonly Operation<In, Out>[]): readonly { write: Operation<In, Out>; found: unknown }[];
-  /**
-   * A client that reads back at the end should wait for slow answers: a key that it can't read counts as a violation.
-   */
+  /** For `read-back`, the client should wait for slow answers: a key that it can't read counts as a violation. */
   connect(access: Access, purpose?: "read-back"): DrillClient<In, Out>;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;

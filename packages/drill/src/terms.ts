@@ -14,6 +14,7 @@ import { reasonOf } from "./wait.ts";
 
 export interface Term {
   readonly holder: string;
+  /** The term's number; named after a Lease's `leaseTransitions`. */
   readonly transitions: number;
   readonly atMs: number;
 }
@@ -59,7 +60,6 @@ class TermLog implements TermTracker {
   after = (transitions: number) => this.#terms.find((term) => term.transitions > transitions);
   stop = () => this.#end.abort();
 
-  /** Calls `check` again and again until `stop`. */
   async repeat(everyMs: number, check: () => unknown): Promise<void> {
     for (;;) {
       await delay(everyMs);
@@ -133,7 +133,7 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
   const onLease = ({ spec }: Lease): void => {
     // client-go's holders are the pod's name, an underscore and a random id.
     const [holder] = (spec?.holderIdentity ?? "").split("_");
-    // Not every program counts transitions.
+    // The holder is part of the key, since not every program increments `leaseTransitions`.
     const term = `${spec?.holderIdentity} ${spec?.leaseTransitions}`;
     log.holder = holder || undefined;
     if (!holder || term === last) return;
@@ -179,7 +179,7 @@ function leaderQueryOf(
     const isLeader = async ({ name }: Member) => {
       const { code, output } = await context.exec(name, container, rule.command);
       if (!NOT_RUN.includes(code)) return code === 0;
-      // Container runtimes put a long chain of their own causes first.
+      // Keep only the end of the message: container runtimes put a long chain of causes first.
       throw new DrillError("bad-plan", `it could not be run: ${output.split("exec: ").at(-1)?.trim() || code}`);
     };
     return { description: `in which \`${rule.command.join(" ")}\` exits with 0`, everyMs: 250, isLeader };

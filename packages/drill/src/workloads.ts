@@ -78,7 +78,7 @@ export async function deleteClaims(
   { metadata, spec }: Pod,
   isWiped: (claim: string) => boolean = () => true,
 ): Promise<{ readonly names: readonly string[]; renewed(): Promise<void> }> {
-  // A StatefulSet names its claims after the pod. Others are shared, or the user's own.
+  // Only claims named after the pod come from a volumeClaimTemplate. Others are shared, or the user's own.
   const names = (spec?.volumes ?? [])
     .flatMap(({ persistentVolumeClaim: claim }) => claim?.claimName ?? [])
     .filter((name) => name.endsWith(`-${metadata?.name}`) && isWiped(name));

@@ -70,10 +70,7 @@ export interface RaftLimits {
    */
   readonly snapshotBytes: number;
   readonly snapshotEntries: number;
-  /**
-   * Entries kept although a snapshot covers them, so that a follower that was briefly away catches up by log; default
-   * 10 000.
-   */
+  /** Entries kept behind a snapshot, so that a follower that was briefly away needs no snapshot; default 10 000. */
   readonly retainEntries: number;
   /**
    * How many more entries a leader keeps for a member that is being sent a snapshot or reads the log from behind, default
@@ -219,10 +216,7 @@ function checkedBootstrap(members: readonly Omit<Member, "isLearner">[], id: str
   return sorted.map(({ id, name, address }) => ({ id, name, address, isLearner: false }));
 }
 
-/**
- * Merges `given` over `defaults`. An explicit undefined counts as absent. An unknown key or a number that is not
- * positive is refused.
- */
+/** Merges `given` over `defaults`, skipping undefined. Refuses unknown keys and numbers that are not positive. */
 function resolveNumbers<T extends object>(defaults: T, given: Partial<T> | undefined, what: string): T {
   const resolved = { ...defaults };
   for (const [key, value] of Object.entries(given ?? {})) {

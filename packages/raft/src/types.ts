@@ -100,10 +100,7 @@ export interface Raft {
    * effect; `indeterminate` if it may still have one.
    */
   propose(command: Uint8Array, signal?: AbortSignal): Promise<unknown>;
-  /**
-   * Resolves when a read of the local state is linearizable (ReadIndex, asked of the leader; concurrent calls share a
-   * round).
-   */
+  /** Resolves when a local read is linearizable (ReadIndex, asked of the leader; concurrent calls share a round). */
   readBarrier(signal?: AbortSignal): Promise<void>;
   /**
    * Changes the membership. Only one change at a time, and only if it can't cost the quorum: `unsafe` says what would
@@ -122,6 +119,7 @@ export interface Raft {
    * answers.
    */
   request(id: string, method: string, payload: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
+  /** The error with which `propose` would reject at once: this member is stopped, failed, removed or out of disk. */
   refusal(): RaftError | undefined;
   status(): RaftStatus;
   /** Calls `listener` with the current state, and whenever role, term, leader or membership changes. */

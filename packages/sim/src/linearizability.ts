@@ -19,7 +19,7 @@ export interface Operation<In, Out> {
   readonly output: Out | undefined;
 }
 
-/** A sequential object. `print` must return a different text for each different `State`. */
+/** How a single copy of the object behaves, one operation at a time. `print` must give each `State` its own text. */
 export interface Model<State, In, Out> {
   readonly initial: State;
   /**
@@ -87,9 +87,7 @@ function prefixOf<In, Out>(operations: readonly Operation<In, Out>[], end: numbe
 interface Event<In, Out> {
   readonly id: number;
   readonly operation: Operation<In, Out>;
-  /**
-   * The return that belongs to this call; undefined for an operation that never returned, and for returns themselves.
-   */
+  /** This call's return event. Undefined if the operation never returned, and in return events. */
   readonly end: Event<In, Out> | undefined;
   readonly isCall: boolean;
   readonly time: number;
@@ -97,6 +95,10 @@ interface Event<In, Out> {
   next: Event<In, Out> | undefined;
 }
 
+/**
+ * Backtracking search. Takes any call before the first remaining return that the model accepts as the next operation,
+ * removes it from the list, and starts again at the head. `stack` holds these choices, and `linearized` their bits.
+ */
 function hasLinearization<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,

@@ -12,7 +12,7 @@ export interface NetworkFaults {
   readonly maxDelayMs: number;
 }
 
-/** `replay` keeps each link's last sessions, and the first messages of each. */
+/** A session is a link's messages from one with `isOpening` to the next. This much is kept for `replay`. */
 const MAX_SESSIONS = 256;
 const MAX_SESSION_MESSAGES = 64;
 

@@ -120,7 +120,7 @@ export class RegisterClients<Target> {
     );
   }
 
-  /** Sends a request over a client's own connection. The result is undefined if no answer comes. */
+  /** Sends a request with 0.1 to 5 ms of latency each way. The result is undefined after the timeout. */
   #call<R>(request: (answer: (result: R) => void) => void, done: (result: R | undefined) => void): void {
     let isDone = false;
     this.#pendingRequests++;

@@ -129,7 +129,7 @@ function roundUp(value: number): number {
 function timesOf(startMs: number, lengthMs: number, width: number): number[] {
   const step = (tickSeconds.find((each) => (each * 1_000 * width) / lengthMs >= PIXELS_PER_TIME) ?? 7_200) * 1_000;
   const first = Math.ceil(startMs / step) * step;
-  // The last time would be cut off at the edge.
+  // No tick exactly at the end: its label would be cut off.
   return Array.from({ length: Math.ceil((startMs + lengthMs - first) / step) }, (_, n) => first + n * step);
 }
 

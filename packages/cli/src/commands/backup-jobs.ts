@@ -1,7 +1,4 @@
-/**
- * Creates and restores backups with jobs that are made from the system's own CronJob, because its pods have access to
- * the volume.
- */
+/** Backs up and restores with Jobs made from the system's own CronJob, whose pods can reach the backup volume. */
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BackupContext } from "@coracle/drill";
@@ -45,7 +42,7 @@ export function jobBackups({ name, restore: rules }: System, options: OptionValu
   };
   return {
     save: (context) => run(context, { title: `Back up ${name}`, verb: "backup" }),
-    // Only the job sees the volume with the backups.
+    // The name can't be checked here: only the job sees the volume with the backups.
     find: async (from) => ({
       name: from,
       restore: (context) => run(context, { title: `Restore ${name} from ${from}`, verb: "restore", from }),

@@ -30,7 +30,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   const deletesData = options.deleteData === true;
   using kube = await connect(call);
   const system = await findSystem(name, options.variant as string | undefined);
-  // Keys count as data: if a chain is kept, its keys are needed.
+  // Generated objects hold a chain's keys, which are needed as long as its data is kept.
   const generated = deletesData ? await existingGeneratedObjects(system, call) : [];
   const deployment = await planDeployment(kube, system, generated);
   const listed = deployment.items.filter(({ object }) => deletesData || !DATA_KINDS.has(object.kind)).reverse();
@@ -58,10 +58,7 @@ async function warnOfLoss({ name, irreplaceable }: System, toDelete: readonly De
   throw usageError("Nothing was deleted. Without --delete-data, the keys and the data stay.");
 }
 
-/**
- * The claims that StatefulSets created from their templates. They are not in any manifest, and remain when the set is
- * deleted.
- */
+/** The claims that StatefulSets made from their templates. No manifest has them, and they outlive their set. */
 async function claimsOf(deployment: SystemDeployment): Promise<DeployedObject[]> {
   const found = ofKind(deployment, "StatefulSet").map(async ({ object, namespace }) => {
     const { spec } = object as StatefulSet;

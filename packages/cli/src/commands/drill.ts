@@ -51,7 +51,7 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   const { home, context, options, output } = call;
   const system = await findSystem(name);
   const plugin = await drillPluginOf(system);
-  // Wrong options are refused before anything else happens, so that the record of the last drill stays.
+  // This checks the options. It comes first, so that a typo does not overwrite the record of the last drill.
   const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
   using kube = await connect(call);
   const abort = new AbortController();
@@ -145,10 +145,7 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
   };
 }
 
-/**
- * Runs `run` as a single step. If the user interrupts it, the error says so. `show` adds details to the last line, on
- * terminals only.
- */
+/** Runs `run` as one step, with its own error if interrupted. On a terminal, `show` adds details to the last line. */
 async function runInterruptibly<T>(
   { signal, record }: DrillRun,
   title: string,

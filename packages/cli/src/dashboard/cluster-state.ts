@@ -82,7 +82,7 @@ export class ClusterState {
     for (const each of [this.#pods, this.#sets, this.#events, this.#policies, this.#faults]) each?.stop();
   }
 
-  /** A watch may have been interrupted for a moment only. So ask for a pod, until the server answers. */
+  /** An interrupted watch need not mean an outage, so probe the API, and keep probing until it answers. */
   async #checkConnection(): Promise<void> {
     if (this.#isChecking || this.#isStopped) return;
     this.#isChecking = true;

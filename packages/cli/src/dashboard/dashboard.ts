@@ -20,7 +20,7 @@ export class Dashboard {
   readonly #kube: KubeClient;
   readonly #logKube: KubeClient;
   readonly #builtIn: readonly Group[];
-  /** The five systems, and the users' folders. */
+  /** The built-in systems, and the folders of manifests that the user has applied. */
   #systems: readonly Group[];
   readonly #state: ClusterState;
   readonly #views = new Map<string, View>();

@@ -1,7 +1,4 @@
-/**
- * Follows the progress file of a system's newest drill (fault-injection run), whether the dashboard or a terminal
- * started it.
- */
+/** Tails the progress file of a system's newest drill (fault-injection run), started here or in a terminal. */
 import { open, stat } from "node:fs/promises";
 import { isAlive, type ProcessIdentity } from "@coracle/cluster/identity";
 import type { DrillRow } from "./protocol.ts";
@@ -27,7 +24,7 @@ export class DrillRecordWatcher {
   }
 
   start(): void {
-    // While nobody looked, the file may have been replaced twice, and have the same inode again. So read all of it.
+    // -1 forces a full read: while stopped, the file may have been replaced twice and got its old inode back.
     this.#inode = -1;
     this.#timer ??= setInterval(() => void this.#check(), POLL_MS);
   }

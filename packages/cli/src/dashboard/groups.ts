@@ -31,7 +31,10 @@ export async function systemGroups(kube: KubeClient): Promise<readonly Group[]> 
   return groups.filter((group) => group !== undefined);
 }
 
-/** The users' folders that have settings. Their ids are their paths. */
+/**
+ * One group per folder of manifests that the user has applied, with the path as its id. Folders without `service`
+ * settings in a package.json are left out, so their pods are grouped by namespace.
+ */
 export async function folderGroups(kube: KubeClient, home: Home): Promise<readonly Group[]> {
   const groups = await Promise.all((await knownFolders(home)).map((folder) => groupOf(kube, folder)));
   return groups.flatMap((group) => (group?.deployment?.system.service ? group : []));
@@ -65,7 +68,7 @@ export interface GroupPods {
   readonly pods: readonly Pod[];
 }
 
-/** The groups that have pods, by id. Systems come first. Pods whose work is done are left out. */
+/** The groups that have pods, by id, systems first. Succeeded pods are left out. */
 export function membersOf(pods: readonly Pod[], systems: readonly Group[]): ReadonlyMap<string, GroupPods> {
   const found = new Map<string, { readonly group: Group; readonly pods: Pod[] }>();
   for (const group of systems) found.set(group.id, { group, pods: [] });

@@ -28,7 +28,7 @@ export interface ManyRows {
   readonly pod: PodRow;
   readonly fault: FaultRow;
   readonly mark: DrillFaultRow;
-  /** The operations of one second of the drill, in tenths. The key ends with the number of the second. */
+  /** One second of the drill, as ten counts of 100 ms each. The key ends with the number of the second. */
   readonly second: readonly Counts[];
 }
 

@@ -1,4 +1,4 @@
-/** The dashboard's live view of one group of pods. While no page shows it, it costs nothing. */
+/** Feeds one group's pods, faults, logs and events to the open dashboard pages. Idle while no page shows it. */
 import type { Writable } from "node:stream";
 import type { KubeClient } from "@coracle/kube";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
@@ -26,7 +26,7 @@ export interface ViewOptions extends ClusterAccess {
   readonly group: Group;
   readonly state: ClusterState;
   readonly clusterRef: ClusterRef;
-  /** Another client, because logs need many connections. */
+  /** A separate client for logs, which need many connections. */
   readonly logKube: KubeClient;
 }
 
@@ -90,7 +90,6 @@ export class View {
     });
   }
 
-  /** Call this when something has changed on the cluster. */
   update(pods: readonly Pod[], groups: readonly GroupRow[]): void {
     this.#pods = pods;
     this.#desiredPods = groups.find(({ id }) => id === this.group.id)?.pods ?? 0;
@@ -146,6 +145,7 @@ export class View {
     const rows: Record<string, unknown> = { health: problem ? { state: "ill", text: problem } : health };
     for (const pod of pods) rows[`pod/${pod.namespace}/${pod.name}`] = pod;
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;
+    // A row that is set to null is removed from the pages.
     const gone = this.#publishedKeys.filter((key) => !(key in rows)).map((key) => [key, null] as const);
     this.#publishedKeys = Object.keys(rows);
     this.#feed.put({ ...rows, ...Object.fromEntries(gone) });

@@ -121,7 +121,7 @@ function nodeFacts(node: Node, pods: readonly Pod[]): NodeFacts {
 const isOfCloud = ({ spec }: Node): boolean => CLOUD.test(spec?.providerID ?? "");
 const hasAddress = ({ status }: Service): boolean => (status?.loadBalancer?.ingress ?? []).length > 0;
 
-/** Undefined if DNS has another Service, as on OpenShift. */
+/** The number of ready DNS pods. Undefined if there is no Service kube-dns, as on OpenShift. */
 async function dnsEndpoints(kube: KubeClient, services: readonly Service[] | undefined): Promise<number | undefined> {
   const isDns = ({ metadata }: Service): boolean =>
     metadata?.namespace === "kube-system" && metadata.name === "kube-dns";

@@ -19,7 +19,7 @@ const BALANCERS = /metallb|svclb|kube-vip|cloud-controller|load-balancer-control
 const ofKindIn = ({ items }: Pick<SystemFacts, "items">, kind: string): readonly DeployedObject[] =>
   items.filter(({ object }) => object.kind === kind);
 
-/** The names of the systems that have such an object. */
+/** The names of the systems with an object of that kind for which `fits` holds, joined by commas; "" if none. */
 const systemsWith = (
   { systems }: ClusterFacts,
   kind: string,

@@ -67,7 +67,7 @@ async function status({ home, options }: Invocation): Promise<string> {
   ].join("\n");
 }
 
-/** Puts the stand-in for docker on the PATH, or takes it away. Guides evaluate this without quotes, so as one line. */
+/** Shell code that adds the docker stand-in to PATH, or removes it. One line, since guides `eval` it unquoted. */
 function dockerEnv({ options }: Invocation): string {
   const folder = quoted(standInFolder("docker"));
   const others = `PATH="$(printf %s "$PATH" | tr : '\\n' | grep -vxF ${folder} | paste -sd: -)"`;
@@ -135,7 +135,7 @@ export const minikube: StandIn = {
     { words: "dashboard", uses: ["url"], run: dashboard },
     { words: "service", uses: ["url", "namespace", "nodes", "https"], run: service },
     { words: "docker-env", uses: ["unset"], run: async (call) => dockerEnv(call) },
-    // The program on the PATH does this itself, unless an option comes first.
+    // The `minikube` script on the PATH runs kubectl itself; this is reached only if an option comes first.
     { words: "kubectl", run: () => Promise.reject(new CliError("kubectl comes first: minikube kubectl -- get pods")) },
     { words: "image load", run: ({ home, words }) => describeImages(home, words) },
     {

@@ -42,16 +42,14 @@ export interface ApiServerOptions {
   readonly host?: string | undefined;
   /** Default 6443; 0 chooses a free port. */
   readonly port?: number | undefined;
-  /** A second port, which is used only if this user may and it is free. Clients in pods expect 443. */
+  /** A second port, skipped if it is taken or needs privileges. Clients in pods expect 443. */
   readonly secondPort?: number | undefined;
   readonly limits?: Partial<ConnectionLimits> | undefined;
   /** Serves exec, attach and port-forward. If absent, those requests are refused. */
   readonly podStreams?: PodStreamHandler | undefined;
   /** Called before an authorized request is served, unless it upgrades its connection. */
   readonly faults?: RequestFaults | undefined;
-  /**
-   * Called with errors that are the server's own fault. Clients see them as InternalError. By default they are printed.
-   */
+  /** Receives the server's own errors, which clients see as InternalError. Default: `console.error`. */
   readonly report?: ((error: unknown) => void) | undefined;
 }
 
@@ -149,6 +147,7 @@ async function serve(context: ApiContext, request: IncomingMessage, response: Se
     const user = authenticate(request, info.path, context.tokens, context.rbac);
     authorize(context.rbac, user, info);
     const call: ApiCall = { request, response, info, user };
+    // An injected fault may delay the request, or handle it itself and resolve with false.
     const fault = context.faults?.intercept(call);
     if (fault === undefined || (await fault)) await route(context, call);
   } catch (error) {
@@ -174,7 +173,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
   });
 }
 
-/** Undefined if the port can't be used. The connections are those of `server`. */
+/** Hands the port's connections to `server`. Undefined if the port can't be used. */
 function listenOnSecondPort(server: Server, host: string, port: number): Promise<NetServer | undefined> {
   const secondServer = createNetServer((socket) => server.emit("connection", socket));
   secondServer.maxConnections = server.maxConnections;

@@ -84,10 +84,7 @@ export const isNamespaceTerminating = (error: unknown): boolean =>
   isStatus(error, "Forbidden") &&
   (error.details?.causes?.some(({ reason }) => reason === "NamespaceTerminating") ?? false);
 
-/**
- * A field's text does not match its type, such as a quantity or a time. The caller, who knows the kind, turns this into
- * a BadRequest.
- */
+/** A malformed field, such as a quantity or a time. The caller, who knows the kind, turns it into a BadRequest. */
 export class DecodeError extends Error {
   override readonly name = "DecodeError";
 }

@@ -151,18 +151,17 @@ export function createEventRecorder({ registry, clock }: EventRecorderOptions): 
     const existingName = names.get(key);
     if (existingName && (await incrementCount(registry, existingName, occurrence, now))) return;
     sequence += 1n;
+    // Kubernetes' suffix is the time in nanoseconds, in hex. `sequence` fills the digits below a millisecond.
     const name = `${occurrence.about.name}.${(BigInt(now) * 1_000_000n + (sequence % 1_000_000n)).toString(16)}`;
     names.set(key, name);
     await registry.create("events", newEvent(occurrence, name, now));
   }
 
-  /** Waits for the earlier occurrences of the same event. */
   function enqueue(occurrence: Occurrence, now: number): Promise<void> {
     const key = eventKey(occurrence);
     const written = (lastWrites.get(key) ?? Promise.resolve())
       .then(() => write(key, occurrence, now))
-      // Ignore errors: a namespace that is being deleted, or a full disk, must not fail the operation that was
-      // reported.
+      // A terminating namespace or a full disk must not fail the operation that the event reports.
       .catch(() => undefined)
       .then(() => {
         if (lastWrites.get(key) === written) lastWrites.delete(key);

@@ -1,7 +1,6 @@
 /**
- * Describes what is wrong with a JSON text in the words of Go's encoding/json, which users of Kubernetes know. V8's own
- * messages do not always say where the error is, so the text is scanned again. This happens only when a request is
- * refused.
+ * A JSON scanner for two things that JSON.parse does not offer: syntax errors in the words of Go's encoding/json, which
+ * users of Kubernetes know (V8's do not always say where the error is), and fields that occur twice.
  */
 
 /** The error in `text`, which must be invalid JSON. */
@@ -16,10 +15,7 @@ export function jsonSyntaxError(text: string): string {
   return "invalid JSON";
 }
 
-/**
- * Paths of the fields that occur twice in an object of `text`, which must be valid JSON. JSON.parse silently keeps the
- * last one.
- */
+/** Paths of the fields that occur twice in `text`, which must be valid JSON. JSON.parse silently keeps the last. */
 export function duplicateFields(text: string): readonly string[] {
   const scanner = new Scanner(text);
   scanner.document();
@@ -163,7 +159,6 @@ class Scanner {
     return this.#text[this.#offset];
   }
 
-  /** The next character that is not white space. */
   #peekAfterSpace(): string | undefined {
     while (" \t\r\n".includes(this.#peek() ?? "x")) this.#offset += 1;
     return this.#peek();

@@ -18,17 +18,11 @@ function load(): typeof import("re2js") {
   return library;
 }
 
-/**
- * The maximum number of instructions in a compiled pattern; each costs memory and time. Patterns of real definitions
- * stay below 1,000.
- */
+/** The most instructions in a compiled pattern; each costs memory and time. Real patterns stay below 1,000. */
 const MAX_PROGRAM_SIZE = 50_000;
 /** How many compiled patterns are cached. Beyond this, the oldest is dropped. */
 const MAX_PROGRAMS = 1_000;
-/**
- * How many states a compiled pattern may cache from the texts it has matched. With more, it is dropped and compiled
- * again when needed.
- */
+/** A pattern's DFA grows with the texts it matches. Beyond this many states, it is evicted and compiled anew. */
 const MAX_STATES = 5_000;
 
 const programs = new Map<string, RE2JS>();

@@ -32,10 +32,7 @@ const PATTERN = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?(?:([eE])([+-]?\d{1,2})|([nu
 
 const divideUp = (value: bigint, by: bigint) => (value + by - 1n) / by;
 
-/**
- * The quantity in billionths of its unit, or undefined if the text is not a quantity. A number is read as its decimal
- * text.
- */
+/** The quantity in billionths of its unit; undefined if it is malformed. A number is read as its decimal text. */
 export function parseQuantity(quantity: string | number): bigint | undefined {
   const match = PATTERN.exec(String(quantity));
   if (!match) return undefined;

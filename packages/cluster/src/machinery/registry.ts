@@ -115,7 +115,7 @@ export class StorageRegistry implements ApiRegistry {
     return this.#admission.create(info, namespace, body, options);
   }
 
-  /** Waits only for the default account, and only if the namespace exists. */
+  /** A pod in a new namespace waits until the controller has created the ServiceAccount `default` there. */
   async #awaitDefaultAccount(namespace: string, { spec }: ApiObject): Promise<void> {
     const wanted = spec?.serviceAccountName ?? spec?.serviceAccount ?? "default";
     if (wanted === "default" && this.#storage.latest("namespaces", "", namespace))
@@ -253,7 +253,7 @@ export class StorageRegistry implements ApiRegistry {
     await this.#admission.remove(this.#resourceToDelete(resource, namespace, name), namespace, name, options);
   }
 
-  /** The version in which the object is stored. Its conversion webhook may be gone already. */
+  /** Deletes in the API version in which the object is stored, since its conversion webhook may be gone already. */
   #resourceToDelete(key: string, namespace: string, name: string): ResourceInfo {
     const resource = this.#catalogue.require(key);
     if (!resource.converter) return resource;

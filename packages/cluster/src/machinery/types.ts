@@ -86,10 +86,7 @@ export interface ResourceTypes {
   "faults.faults.coracle.dev": Fault;
 }
 
-/**
- * A resource with a static type. Custom resources use any other text of the form `plural.group`, and the type
- * `ApiObject`.
- */
+/** A resource with a static type. Custom resources use any other `plural.group`, and the type `ApiObject`. */
 export type ResourceName = keyof ResourceTypes;
 
 type Resource<R extends string> = R extends ResourceName ? ResourceTypes[R] : ApiObject;
@@ -181,9 +178,7 @@ export interface Registry {
 export interface Clock {
   /** Milliseconds since the epoch. */
   now(): number;
-  /**
-   * Calls `callback` once after `ms` and returns a function that cancels this. The timer never keeps the process alive.
-   */
+  /** Calls `callback` once after `ms`, and returns a function that cancels it. Never keeps the process alive. */
   after(ms: number, callback: () => void): () => void;
 }
 

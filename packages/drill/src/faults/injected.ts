@@ -144,7 +144,7 @@ type InjectedName = keyof typeof EMBEDDED_FAULTS;
 
 export const injectedNames = Object.keys(EMBEDDED_FAULTS) as readonly InjectedName[];
 
-/** What one of these faults injects, without the pods that it affects: scenarios choose those themselves. */
+/** A fault's spec without its target pods, which scenarios choose themselves. */
 export const injectedSpec = (name: InjectedName): Readonly<Record<string, unknown>> => EMBEDDED_FAULTS[name].spec;
 
 export const injectedFaults = Object.fromEntries(

@@ -131,8 +131,9 @@ async function restrict(
 }
 
 /**
- * The embedded cluster enforces policies inside Node.js programs, where it also delays data. It accepts a policy for any
- * pod, but refuses a delay that would have no effect, and says why. So ask it for the shortest delay.
+ * Throws `impossible` if a policy would not cut these pods off. The embedded cluster enforces policies only in Node.js
+ * programs, yet accepts them for any pod. A network delay has the same limit but is refused, so a 1 ms delay is the
+ * test.
  */
 async function checkCuttable(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
   if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))

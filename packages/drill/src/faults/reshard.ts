@@ -36,7 +36,7 @@ export const reshard: Fault = {
     const { shards: plugin } = input.plugin;
     if (!plugin) throw new DrillError("impossible", "this system has no shards");
     const report = await readShards(input.context.kube, plugin.rule, input.pods());
-    // A drill must not change what clients have to speak.
+    // A drill must not create the first shard: clients would then need the Redis Cluster protocol.
     if (!report?.layout)
       throw new DrillError("impossible", "there are no shards yet. Begin with: coracle scale SYSTEM --shards 1");
     const before = report.layout.shards;
@@ -80,7 +80,7 @@ class Resharding {
     } finally {
       await stopCounting();
     }
-    // The last attack may have come after the last move, so that nothing has waited for its victim yet.
+    // If the last attack came after the last migration, nothing has waited for its victim to recover yet.
     await wait(() => plugin.unsettled(context.access, pods().length));
     this.#lostKeys = await verifyAndDeleteKeys();
   }
@@ -122,7 +122,7 @@ class Resharding {
       for (let attacksLeft = ATTACKS_PER_STEP; attacksLeft > 0 && !isScaled; attacksLeft--)
         await this.#attackNext(() => isScaled);
     };
-    // Both must have ended before anything else happens: an attack is undone only by its own loop.
+    // Wait for both even if one fails, since only `attacking` heals the attack that is in force.
     for (const result of await Promise.allSettled([scaling, attacking()]))
       if (result.status === "rejected") throw result.reason;
   }

@@ -34,6 +34,7 @@ export async function runScenarios(options: ScenarioOptions): Promise<ScenarioRe
   const startedAt = new Date().toISOString();
   const random = new Random(seed);
   const results: ScenarioResult[] = [];
+  // Records the result, and resolves with whether later scenarios can still run.
   const run = async (scenario: string, runScenario: () => Promise<ScenarioVerdict>): Promise<boolean> => {
     const beganMs = performance.now();
     const { gaveUp = false, ...verdict } = await runOrSkip(runScenario);
@@ -103,7 +104,6 @@ function contextOf(options: ScenarioOptions, random: Random, log: (line: string)
   };
 }
 
-/** Formats the results for people. */
 export function scenarioSummary(report: ScenarioReport): string {
   const { system, cluster, seed, results } = report;
   const lines = results.flatMap((result) => [

@@ -90,7 +90,7 @@ export interface RpcMember {
 const answerOf = <T>({ name, call }: RpcMember, method: string, params: readonly unknown[]) =>
   call<T>(method, ...params).catch((error: unknown) => Promise.reject(unreachable(name, error)));
 
-/** For use in a wait: names a member of an EVM chain that lacks a block. Rejects with `unreachable` for a silent one. */
+/** Says which member of an EVM chain is below `height`, if any. Rejects with `unreachable` if one is silent. */
 export async function findLaggingMember(members: readonly RpcMember[], height: number): Promise<string | undefined> {
   const heights = await Promise.all(members.map((member) => answerOf<string>(member, "eth_blockNumber", [])));
   const lagging = members.find((_, n) => Number(heights[n] ?? 0) < height);

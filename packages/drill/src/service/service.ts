@@ -35,7 +35,7 @@ const PROBE_TIMEOUT_MS = 5000;
 /** Throws `bad-plan` if the client lacks a function, or nothing says who leads. */
 export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, ServiceInput, RegisterOutput> {
   const { client, port, container } = options;
-  // A module serves all connections, so a `close` of its own is not called.
+  // All connections share the user's module, so `functionsOf` leaves out any `close` that it exports.
   const protocol: Protocol = typeof client === "string" ? protocols[client] : { open: () => functionsOf(client) };
   const capabilities = protocol.open(options);
   if (!capabilities.read || !(capabilities.write ?? capabilities.add))
@@ -91,7 +91,7 @@ function functionsOf({ read, write, add, isLeader, isInSync }: ServiceClient): C
   };
 }
 
-/** Stays with one member until a call fails. Then goes to the one that leads, or to the next if all of them serve. */
+/** A client that keeps one member until a call fails, then moves to the leader (or to the next, if all serve). */
 function clientOf(
   { isServedByAll }: Protocol,
   access: Access,
@@ -114,6 +114,7 @@ function clientOf(
     throw new DrillError("not-settled", `${member.name} does not lead`);
   };
   const perform = async (key: string, input: ServiceInput): Promise<Outcome<RegisterOutput>> => {
+    // A failure before the operation is sent means that it did not happen; after that, it may have.
     let kind: "refused" | "unknown" = "refused";
     try {
       const current = session ?? (await open());

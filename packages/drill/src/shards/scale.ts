@@ -43,7 +43,7 @@ export async function scaleShards(
   const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
   const { shards } = request;
   const replicas = shards * members;
-  // While the coordinator does not know how many pods are needed, a shard without pods may still have slots.
+  // `minReplicas` is 0 while the coordinator can't tell; a shard without pods may then still have slots.
   if (before.layout === null || before.minReplicas > 0)
     await deleteUnusedLeases(context, rule, members, Math.max(workload.replicas, before.minReplicas));
   const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
@@ -140,7 +140,7 @@ async function forceConfigMapRefresh(context: ScaleContext, members: number, sha
     await kube.patch(resources.pods, metadata?.name ?? "", patch, { namespace }).catch(ifFound);
 }
 
-/** A member that still had the old setting would go back to it if it became the coordinator. */
+/** What to wait for until all of shard 0 has the new setting. A lagging member would undo it as coordinator. */
 async function laggingMember(context: ScaleContext, rule: ShardsRule, members: number, shards: number) {
   for (const pod of await firstShard(context, members)) {
     const report = await askForShards(context.kube, rule, pod);
@@ -150,8 +150,8 @@ async function laggingMember(context: ScaleContext, rule: ShardsRule, members: n
 }
 
 /**
- * Deletes the Leases of shards that have neither slots nor pods. If such a shard's claims are deleted later, its Lease
- * would keep it from starting anew, because it names data that no disk has.
+ * Deletes the Leases of shards that have neither slots nor pods. If such a shard's volumes were deleted later, its
+ * Lease would name data that no disk has, and keep the shard from starting anew.
  */
 async function deleteUnusedLeases(context: ScaleContext, { lease }: ShardsRule, members: number, replicas: number) {
   const { kube, namespace } = context;

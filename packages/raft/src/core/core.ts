@@ -132,7 +132,7 @@ export class Core {
     return this.#node.log.slice(from, to, maxBytes);
   }
 
-  /** For checks only: callers must not change it. */
+  /** The whole state, which callers must not change. */
   get state(): Node {
     return this.#node;
   }
@@ -203,6 +203,7 @@ const MESSAGE_HANDLERS: Handlers<Message, [from: string]> = {
   "timeout-now": (step) => {
     if (mayCampaign(step.node) && !isSlow(step.node)) campaign(step, false, true);
   },
+  // Its only purpose is its later term, which `onMessage` has already adopted.
   stale: () => {},
   removed: (step, _, from) => {
     const { node } = step;
@@ -226,6 +227,7 @@ function onMessage(step: Step, from: string, message: Message): void {
     send(step, from, { type: "removed", term: node.term });
     return;
   }
+  // While a leader is heard from, requests for votes are ignored (thesis, 4.2.3).
   if (message.type === "vote" && message.term > node.term && !message.isTransfer && isSticky(node)) return;
   if (message.term < node.term) {
     onStale(step, from, message);
@@ -272,6 +274,7 @@ function onPeerDown({ node }: Step, id: string): void {
   if (node.role === "follower" && node.leader === id) onLeaderLost(node);
 }
 
+/** Asks the driver to save term and vote, if this step has changed them. */
 function persist({ node, out }: Step): void {
   const { term, vote, persisted } = node;
   if (term === persisted.term && vote === persisted.vote) return;

@@ -39,7 +39,7 @@ export function onLeaderLost(node: Node): void {
   node.timeout = Math.min(node.timeout, earlyTimeout);
 }
 
-/** With `isPre`, only asks whether an election would be won; otherwise holds one. */
+/** Starts a pre-vote (`isPre`) or an election. With `isTransfer`, voters answer even if they still have a leader. */
 export function campaign(step: Step, isPre: boolean, isTransfer: boolean): void {
   const { node } = step;
   const { id } = node.config;
@@ -74,14 +74,12 @@ export function isSticky({ role, leader, elapsed, hasLostLeader, config }: Node)
   return leader !== undefined && elapsed < config.electionTicks && !hasLostLeader;
 }
 
-/**
- * Answers a request to vote. Its term is this member's or later; that of a pre-vote may be one that nobody has entered.
- */
+/** Answers a request to vote. Its term is this member's or later; a pre-vote's may be one that nobody has entered. */
 export function onVote(step: Step, from: string, vote: Vote): void {
   const { node } = step;
   const { isPre, term } = vote;
   if (isPre && isCompetingCandidate(node, from, vote)) {
-    // It may have ignored the first request, if it still had a leader then.
+    // Ask the competitor again instead of answering: it ignored the first request if it still had a leader then.
     requestVote(step, from, true, false);
     return;
   }

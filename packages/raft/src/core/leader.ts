@@ -1,6 +1,4 @@
-/**
- * The leader's term: how it begins and ends, what it appends, and when an entry is committed (sections 5.3, 5.4.2, 6).
- */
+/** The leader: how its term begins and ends, what it appends, and when an entry commits (sections 5.3, 5.4.2, 6). */
 
 import { sizeOf } from "./log.ts";
 import { hasQuorum, memberOf, quorumValue } from "./membership.ts";
@@ -72,10 +70,7 @@ export function appendAsLeader(step: Step, leading: LeaderState, entries: readon
   replicateToAll(step, leading, false);
 }
 
-/**
- * Section 5.4.2: an entry of an older term is never committed because a majority holds it, but only by committing a
- * later entry of this term.
- */
+/** Section 5.4.2: a majority commits only entries of the current term. Older entries are committed with them. */
 export function advanceCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { log, config } = node;
@@ -98,10 +93,7 @@ function afterCommit(step: Step, leading: LeaderState): void {
   if (hasLeft) leave(step, leading);
 }
 
-/**
- * Thesis 4.2.2: a removed leader leads until its removal is committed. It then tells the best successor to hold an
- * election.
- */
+/** Thesis 4.2.2: a removed leader leads until its removal commits, then tells the best successor to campaign. */
 function leave(step: Step, leading: LeaderState): void {
   const { node } = step;
   const transferee = bestTransferee(node, leading);
@@ -146,6 +138,7 @@ export function onAppendReply(step: Step, leading: LeaderState, from: string, ma
     peer.probe();
   }
   if (peer.acknowledged(match)) advanceCommit(step, leading);
+  // Committing its own removal makes a leader step down.
   if (step.node.leading !== leading) return;
   replicate(step, leading, from, peer, false);
   continueTransfer(step, leading);

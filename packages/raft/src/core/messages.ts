@@ -9,7 +9,7 @@ export interface Vote {
   readonly type: "vote";
   readonly term: number;
   readonly isPre: boolean;
-  /** Whether the leader itself asked for this election, so that stickiness does not apply. */
+  /** Whether the leader itself asked for this election, so that voters answer although they still have a leader. */
   readonly isTransfer: boolean;
   readonly lastIndex: number;
   readonly lastTerm: number;

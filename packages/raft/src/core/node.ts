@@ -135,7 +135,6 @@ export function mayCampaign({ config, log, commit }: Node): boolean {
 export const committedMembership = ({ log, commit }: Node): Membership =>
   log.membershipAt(Math.max(commit, log.base.index));
 
-/** Whether the removal of this id is committed. */
 export const isRemovalCommitted = (node: Node, id: string): boolean => committedMembership(node).removed.includes(id);
 
 /** Appends entries to the log and to the batch, and removes those that they replace. Call it at most once per step. */
@@ -150,22 +149,19 @@ export function appendEntries({ node, out }: Step, entries: readonly LogEntry[])
   out.append = { write, entries };
 }
 
-/**
- * Truncates the log after `index`. Writes that began earlier no longer count for the removed indexes, since other
- * entries will take their place.
- */
+/** Pending writes no longer count for the removed indexes, since other entries will take their place. */
 function truncateLog(node: Node, index: number): void {
   node.log.truncateAfter(index);
   node.durable = Math.min(node.durable, index);
   for (const write of node.writes) write.last = Math.min(write.last, index);
 }
 
-/** Commits up to `index`, and has the state machine apply what is also durable here. */
 export function commitTo(step: Step, index: number): void {
   step.node.commit = Math.max(step.node.commit, index);
   releaseCommitted(step);
 }
 
+/** Asks the driver to apply the entries that are both committed and durable on this member. */
 export function releaseCommitted({ node, out }: Step): void {
   const through = Math.min(node.commit, node.durable);
   if (through <= node.applyRequested) return;

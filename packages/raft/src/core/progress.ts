@@ -75,10 +75,7 @@ export class Progress {
     return true;
   }
 
-  /**
-   * Notes that the append at `prevIndex` did not match, so that the next one starts at `next`. Returns false if the
-   * rejection is outdated.
-   */
+  /** The append at `prevIndex` did not match, so probe from `next`. Returns false if the rejection is outdated. */
   rejected(prevIndex: number, next: number): boolean {
     if (this.state === "snapshot") return false;
     if (this.state === "replicate" ? prevIndex <= this.match : prevIndex !== this.next - 1) return false;

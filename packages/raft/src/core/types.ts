@@ -44,10 +44,7 @@ export interface SnapshotMeta extends Position {
 
 export interface CoreConfig {
   readonly id: string;
-  /**
-   * Ticks without a leader before an election. The actual number is drawn anew each time, from this up to but excluding
-   * twice this.
-   */
+  /** Ticks without a leader before an election. The actual timeout is drawn anew each time from [this, 2 × this). */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /** A leader hands over once it has applied nothing for this many ticks, although committed entries wait. */
@@ -89,36 +86,24 @@ export interface ApplyProgress {
 }
 
 export type Input =
-  /** Without `progress`, all that the core asked for counts as applied. */
+  /** Without `progress`, every entry that the core has asked to apply counts as applied. */
   | { readonly type: "tick"; readonly progress?: ApplyProgress }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
-  /**
-   * Commands given together share an append. Answered by `accepted` or `refused`. Also refused if `term` is given but
-   * is not the current one.
-   */
+  /** Appends the commands together. Answered by `accepted`, or `refused` (also if `term` is given and outdated). */
   | { readonly type: "propose"; readonly commands: readonly Uint8Array[]; readonly term?: number }
   | { readonly type: "change"; readonly change: MemberChange }
-  /**
-   * Transfers leadership to the named voter, or to the best one. Done when another member leads; otherwise answered by
-   * `transferFailed`.
-   */
+  /** Hands over to this voter, or the best one. Ends when another member leads, or with `transferFailed`. */
   | { readonly type: "transfer"; readonly to: string | undefined }
   /** Answered later by `reads` or `lostReads`, or at once by `refused`. */
   | { readonly type: "read"; readonly id: number }
   /** The append with this number, and all before it, are durable. */
   | { readonly type: "durable"; readonly write: number }
-  /**
-   * A connection to a peer came up, so messages sent earlier may be lost; or it ended, as it does when the peer's
-   * process dies.
-   */
+  /** A connection came up (earlier messages may be lost), or ended (as it does when the peer's process dies). */
   | { readonly type: "peer-up"; readonly id: string }
   | { readonly type: "peer-down"; readonly id: string }
   /** The peer's process runs, but its event loop is blocked. */
   | { readonly type: "peer-busy"; readonly id: string }
-  /**
-   * A snapshot sent by the leader of `term` is complete, checked and durable here. The batch sets `install` if it is to
-   * be used.
-   */
+  /** A snapshot from the leader of `term` is complete, checked and durable. The batch sets `install` to use it. */
   | { readonly type: "snapshot"; readonly from: string; readonly term: number; readonly meta: SnapshotMeta }
   /** How the sending of a snapshot ended. */
   | { readonly type: "snapshot-sent"; readonly to: string; readonly index: number; readonly isInstalled: boolean }
@@ -140,15 +125,9 @@ export interface Refusal {
  */
 export interface Batch {
   readonly hardState: HardState | undefined;
-  /**
-   * Replace log and state with the snapshot that was passed in. The log then begins after it, and none of the earlier
-   * entries count.
-   */
+  /** Replace log and state with the received snapshot. The log then begins after it, without any earlier entry. */
   readonly install: SnapshotMeta | undefined;
-  /**
-   * Write these entries. If the first one's index is already in the log, it and everything after it are replaced.
-   * Answer with `durable`.
-   */
+  /** Write these entries, replacing the log from the first one's index on. Answer with `durable`. */
   readonly append: { readonly write: number; readonly entries: readonly LogEntry[] } | undefined;
   readonly sends: readonly { readonly to: string; readonly message: Message }[];
   /** Send the newest snapshot to these members. Answer with `snapshot-sent` for each. */

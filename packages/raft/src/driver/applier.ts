@@ -71,7 +71,7 @@ export class Applier {
     await this.#running;
   }
 
-  /** Does at once what can be done in one turn, and the rest later, turn by turn. */
+  /** Applies one batch synchronously, and the rest in later turns of the event loop. */
   #applyPending(): void {
     if (this.#running || this.#isStopped) return;
     try {

@@ -13,6 +13,7 @@ const EMPTY_KIND = 0;
 const COMMAND_KIND = 1;
 const MEMBERSHIP_KIND = 2;
 
+/** Leaves the first `headBytes` bytes free, for the caller's header. */
 export function encodeEntries(entries: readonly LogEntry[], headBytes = 0): Buffer {
   const contents = entries.map(contentOf);
   let size = headBytes + 4;

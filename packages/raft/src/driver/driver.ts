@@ -1,4 +1,4 @@
-/** A running Raft member: wires the pure core to disk, network and state machine. */
+/** A running Raft member: feeds inputs to the pure core, and carries out its effects on disk, network and state. */
 import type { Duplex } from "node:stream";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
@@ -74,6 +74,7 @@ export class RaftDriver implements OpenRaft {
       fail: (error) =>
         this.#fail(new RaftError("failed", `the state machine failed: ${String(error)}`, { cause: error })),
     });
+    // The 48 random bits tell this process's proposals from all others in the log.
     this.#proposals = new Proposals(limits, Math.floor(random() * 2 ** 48));
     this.#forwarder = new Forwarder(
       { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint },
@@ -143,8 +144,7 @@ export class RaftDriver implements OpenRaft {
     this.#rejectPending(new RaftError("stopped", "this member was stopped"));
     this.#peers.stop();
     await this.#exchange.stop(() => this.#endpoint.stop());
-    // The step under way may be waiting for room on a full disk. Only closing the storage ends that wait, so don't
-    // await this yet.
+    // Not awaited yet: the running step may be waiting for disk space, and only closing the storage ends that wait.
     const halted = this.#stepper.halt();
     await this.#applier.stop();
     await this.#storage.close();
@@ -295,16 +295,14 @@ export class RaftDriver implements OpenRaft {
     this.#proposals.expire(performance.now() - this.#settings.timing.requestMs);
   }
 
+  /** A new term, vote or snapshot must be durable before the batch is performed. Entries alone need not be. */
   #persist({ hardState, install, append }: Batch): Promise<void> | undefined {
     if (hardState?.vote === this.#settings.id) this.#settings.metrics.campaigned?.(hardState.term);
     if (!hardState && !install) return undefined;
     return this.#install(install).then(() => this.#storage.append(hardState, install, append?.entries ?? []));
   }
 
-  /**
-   * Moves the snapshot into place first; the log then records that it begins after it. If a crash comes in between, the
-   * next start notices.
-   */
+  /** The snapshot is moved into place before the log records it. The next start notices a crash in between. */
   async #install(meta: SnapshotMeta | undefined): Promise<void> {
     if (meta && this.#incomingSnapshotPath !== undefined) await this.#snapshots.adopt(this.#incomingSnapshotPath, meta);
   }
@@ -322,6 +320,7 @@ export class RaftDriver implements OpenRaft {
     if (batch.isChanged) this.#onStatusChanged();
   }
 
+  /** `isDurable`: `#persist` has already written the entries, together with the term, vote or snapshot. */
   #append({ write, entries }: NonNullable<Batch["append"]>, isDurable: boolean): void {
     if (isDurable) {
       this.#submit({ type: "durable", write });

@@ -91,10 +91,7 @@ export class Forwarder {
     else if (error.code !== "indeterminate") this.#proposals.refuse(proposals, term, error);
   }
 
-  /**
-   * Accepts a follower's proposals, if this member leads in the term that the follower names. Rejects if they were
-   * certainly not accepted.
-   */
+  /** Accepts a follower's proposals if this member leads in the term they name. A rejection means: not appended. */
   async acceptForwarded(payload: Uint8Array): Promise<Uint8Array> {
     const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
     const term = bytes.readUIntBE(0, TERM_BYTES);

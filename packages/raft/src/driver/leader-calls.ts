@@ -1,7 +1,4 @@
-/**
- * Calls that the leader's core answers: reads, changes of membership, and transfers. If this member leads, they are
- * made here; otherwise they are forwarded.
- */
+/** Reads, membership changes and leadership transfers: run here if this member leads, else forwarded to the leader. */
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { Batch } from "../core/types.ts";
@@ -74,7 +71,7 @@ export class LeaderCalls {
   }
 
   async changeAsLeader(change: MemberChange): Promise<number> {
-    // A new leader may change nothing before it has committed an entry of its own term. A read waits for just that.
+    // A new leader must commit an entry of its own term before any change. A ReadIndex request waits for that commit.
     if (this.#core.termAt(this.#core.commit) !== this.#core.term) await this.readIndexAsLeader();
     const { index, term } = await this.#submitToCore({ type: "change", change });
     await this.#withTimeout(this.#applier.waitFor(index), "indeterminate", "the change was not committed in time");

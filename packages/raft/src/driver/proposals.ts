@@ -38,7 +38,7 @@ export interface ProposalLimits {
 
 export class Proposals {
   readonly #limits: ProposalLimits;
-  /** Distinguishes this process's proposals from those of all other members and earlier processes. */
+  /** 48 random bits that tell this process's proposals from those of other members and earlier processes. */
   readonly #origin: number;
   readonly #pending = new Map<number, Proposal>();
   #waiting: Proposal[] = [];
@@ -46,7 +46,6 @@ export class Proposals {
   #nextNumber = 1;
   #appliedTerm = 0;
 
-  /** `origin` is 48 random bits. */
   constructor(limits: ProposalLimits, origin: number) {
     this.#limits = limits;
     this.#origin = origin;
@@ -96,15 +95,11 @@ export class Proposals {
     return this.#waiting.splice(0, count).filter((proposal) => this.#pending.has(proposal.number));
   }
 
-  /** Marks the proposals as sent to the leader of `term`. */
   sent(proposals: readonly Proposal[], term: number): void {
     for (const proposal of proposals) proposal.term = term;
   }
 
-  /**
-   * Queues proposals again that the leader of `term` did not take. Those that have since been sent to another leader
-   * are left alone.
-   */
+  /** Requeues proposals that the leader of `term` did not take, unless they have since gone to another leader. */
   putBack(proposals: readonly Proposal[], term: number): void {
     const unanswered = this.#sentIn(proposals, term);
     for (const proposal of unanswered) proposal.term = undefined;

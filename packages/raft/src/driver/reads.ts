@@ -90,10 +90,7 @@ export class ReadBarriers {
   }
 }
 
-/**
- * Returns the promise, and calls `giveUp` if the signal aborts before it settles. Removes its listener afterwards,
- * because the signal may live longer.
- */
+/** Calls `giveUp` if `signal` aborts before `promise` settles. Removes its listener, as the signal may live on. */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined, giveUp: () => void): Promise<T> {
   if (!signal) return promise;
   if (signal.aborted) giveUp();

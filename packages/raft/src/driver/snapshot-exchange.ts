@@ -44,10 +44,7 @@ export class SnapshotExchange {
     this.#logger = logger;
   }
 
-  /**
-   * Sends the newest snapshot. Resolves with the index that the follower now has; undefined if it did not install it.
-   * Never rejects.
-   */
+  /** Sends the newest snapshot. Resolves with its index, or undefined if it was not installed. Never rejects. */
   async send(endpoint: WireEndpoint, to: string): Promise<number | undefined> {
     const snapshot = this.#store.newest;
     if (!snapshot) return undefined;
@@ -116,10 +113,7 @@ export class SnapshotExchange {
     throw new RaftError("invalid", "a malformed offer of a snapshot");
   }
 
-  /**
-   * Aborts the snapshots that are being sent, and waits for the one that is coming in. `closeStreams` must close its
-   * stream.
-   */
+  /** Aborts outgoing snapshots, and waits for the incoming one, whose stream `closeStreams` must close. */
   async stop(closeStreams: () => Promise<void>): Promise<void> {
     this.#abort.abort(new RaftError("stopped", "this member was stopped"));
     await closeStreams();

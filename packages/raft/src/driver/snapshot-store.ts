@@ -1,4 +1,4 @@
-/** Keeps the newest snapshot in the folder, and the one that is being received. */
+/** A member's snapshot files: the newest snapshot, and a `.part` file for one that is being received. */
 import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { codeOf } from "@coracle/base";
@@ -93,10 +93,7 @@ export class SnapshotStore {
     }
   }
 
-  /**
-   * Checks the received snapshot. Rejects with `corrupt` or `wrong-cluster`, and removes the file then, so that the
-   * next attempt starts from the beginning.
-   */
+  /** Rejects with `corrupt` or `wrong-cluster`, and then removes the file, so that the next attempt starts afresh. */
   async check(path: string): Promise<SnapshotMeta> {
     try {
       const { meta } = await this.#describe(path);

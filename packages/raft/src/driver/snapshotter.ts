@@ -1,7 +1,4 @@
-/**
- * Writes a snapshot when the log has grown enough since the last one, and then drops the log before it, except for a
- * tail.
- */
+/** Writes a snapshot when the log has grown enough, then compacts the log, keeping a tail for lagging followers. */
 import type { Core } from "../core/core.ts";
 import { sizeOf } from "../core/log.ts";
 import type { LogEntry } from "../core/types.ts";
@@ -87,7 +84,7 @@ export class Snapshotter {
       logger.info({ index, sizeBytes }, "wrote a snapshot");
     } catch (error) {
       if (error instanceof RaftError && error.code === "stopped") return;
-      this.#bytesSinceSnapshot = Infinity;
+      this.#bytesSinceSnapshot = Infinity; // stays due
       // Retry without waiting for a write: on a full disk there may be none until the snapshot has made room.
       this.#retryTimer = setTimeout(() => {
         this.#retryTimer = undefined;

@@ -1,12 +1,11 @@
 /**
- * Hard state and entries on disk, in one write-ahead log. Later records replace earlier ones. Its records:
+ * Hard state (term and vote) and entries on disk, in one write-ahead log. Later records replace earlier ones:
  *
  *     hard state     1 | JSON
  *     entries        2 | first index u48 | entries      replaces everything from the first index on
  *     base           3 | JSON of position and membership    the log begins anew after an installed snapshot
  *
- * Compaction writes the hard state again before it drops segments, so that the remaining log always contains the newest
- * one.
+ * Compaction writes the hard state again before it drops segments, so that the newest one is never dropped.
  */
 import { join } from "node:path";
 import { messageOf } from "@coracle/base";

@@ -33,10 +33,7 @@ const isPublic = (path: string): boolean => publicPaths.includes(path);
 
 const unauthorized = () => new StatusError("Unauthorized", "Unauthorized");
 
-/**
- * The token comes from the Authorization header, or from the WebSocket subprotocol, since browsers can't set that
- * header.
- */
+/** From the Authorization header ("" for another scheme), or the WebSocket subprotocol, as browsers can't set it. */
 function bearerToken(headers: IncomingHttpHeaders): string | undefined {
   const { authorization } = headers;
   if (authorization !== undefined) {

@@ -1,7 +1,4 @@
-/**
- * The RBAC authorizer. Bindings are indexed by subject whenever they change, so a decision only reads those of the
- * user.
- */
+/** The RBAC authorizer. Bindings are indexed by subject as they change, so a decision reads only the user's own. */
 import type { PolicyRule, RoleRef, Subject } from "kubernetes-types/rbac/v1.js";
 import type { Registry } from "../../machinery/types.ts";
 import type { Attributes, Authorizer, Decision } from "./attributes.ts";
@@ -26,10 +23,7 @@ export interface ResolvedRules {
 export interface Rbac extends Authorizer {
   /** The rules of `user` that apply in `namespace` or everywhere. */
   rulesFor(user: UserInfo, namespace: string): ResolvedRules;
-  /**
-   * The rules of the role that a binding in `namespace` refers to (`""` for cluster role bindings). Undefined if the
-   * role does not exist.
-   */
+  /** The rules of the role that a binding in `namespace` (`""` if cluster-wide) names. Undefined without that role. */
   rulesOf(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined;
   stop(): void;
 }

@@ -20,10 +20,7 @@ export interface Tokens {
   readonly adminToken: string;
   /** Rejects with NotFound if the account or the pod does not exist. */
   issueToken(request: TokenRequest): Promise<IssuedToken>;
-  /**
-   * The user of a token that is meant for one of `audiences` (default: the API server). Undefined if the token is
-   * invalid.
-   */
+  /** The token's user. Undefined if it is invalid, or meant for none of `audiences` (default: the API server). */
   authenticate(token: string, audiences?: readonly string[]): AuthenticatedToken | undefined;
 }
 

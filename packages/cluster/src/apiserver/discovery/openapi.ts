@@ -69,10 +69,7 @@ const index = (groups: readonly ServedGroup[]) => {
   return { paths: Object.fromEntries(apiPaths.map((apiPath) => [apiPath, entry(apiPath)])) };
 };
 
-/**
- * The operations on collections and single objects. This is enough for kubectl to find kinds and the options of
- * patches.
- */
+/** The operations on collections and objects: enough for kubectl to find the kinds and the options of a patch. */
 function pathsOf(resources: readonly ResourceDescriptor[], format: 2 | 3) {
   const responses = { "200": { description: "OK" } };
   const parameters = ["dryRun", "fieldManager", "fieldValidation", "force"].map((name) => queryParameter(name, format));

@@ -51,10 +51,7 @@ export function typesFor(readType: ReadType, modulePaths: readonly string[]): Re
 /** The type of every object's metadata. */
 export const OBJECT_META = `${MACHINERY}apis/meta/v1/ObjectMeta`;
 
-/**
- * OpenAPI ignores everything beside a $ref. So the reference is put in an `allOf`, which can have a description beside
- * it.
- */
+/** OpenAPI ignores the siblings of a $ref, so it is wrapped in `allOf`, which can have a description beside it. */
 export const referenceTo = (modulePath: string): Schema => ({ allOf: [plainReference(modulePath)], default: {} });
 
 const plainReference = (modulePath: string): Schema => ({ $ref: `${COMPONENT_PREFIX}${componentName(modulePath)}` });
@@ -62,10 +59,7 @@ const plainReference = (modulePath: string): Schema => ({ $ref: `${COMPONENT_PRE
 const modulePathOfKind = ({ group, version, kind }: ResourceDescriptor): string =>
   ["kubernetes-models", group, version, kind].filter(Boolean).join("/");
 
-/**
- * Converts `kubernetes-models/apps/v1/Deployment` to `io.k8s.api.apps.v1.Deployment`. `kubectl explain` shows the last
- * part.
- */
+/** `kubernetes-models/apps/v1/Deployment` becomes `io.k8s.api.apps.v1.Deployment`; kubectl shows the last part. */
 function componentName(modulePath: string): string {
   if (modulePath.startsWith(MACHINERY))
     return `io.k8s.apimachinery.pkg.${modulePath.slice(MACHINERY.length).replaceAll("/", ".")}`;

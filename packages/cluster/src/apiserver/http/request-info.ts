@@ -1,7 +1,4 @@
-/**
- * Interprets a request's method and URL as Kubernetes does. Pure. It runs for every request, so it uses no regular
- * expressions.
- */
+/** Parses a request's method and URL as Kubernetes does. Pure, and without regexes, since it runs for every request. */
 import { StatusError } from "../../machinery/errors.ts";
 
 export interface RequestInfo {
@@ -101,9 +98,6 @@ function verbOf(method: string, name: string, query: URLSearchParams): string {
   return verb === "delete" ? "deletecollection" : verb;
 }
 
-/**
- * Reads a boolean in the query as Kubernetes does: false if it is missing, `0` or `false`, otherwise true. The Python
- * client writes `True`.
- */
+/** As in Kubernetes, true unless it is missing, `0` or `false` in any case (the Python client writes `True`). */
 export const isTrue = (value: string | null): boolean =>
   value !== null && value !== "0" && value.toLowerCase() !== "false";

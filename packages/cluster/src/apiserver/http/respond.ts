@@ -61,9 +61,7 @@ function sendPieces(response: ServerResponse, pieces: readonly Buffer[], sizeByt
   response.end();
 }
 
-/**
- * Sends a Status for any error. Errors other than StatusError are the server's fault, and are sent as internal errors.
- */
+/** Sends a Status for any error. Anything but a StatusError is the server's fault, and becomes InternalError. */
 export function sendError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
   const status = asStatusError(error);
   const retryAfter = status.details?.retryAfterSeconds;

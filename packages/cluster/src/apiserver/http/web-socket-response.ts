@@ -19,7 +19,7 @@ const MAX_MESSAGE_BYTES = 4096;
 const TOKEN_PROTOCOL = "base64url.bearer.authorization.k8s.io.";
 const BASE64_PROTOCOL = "base64.binary.k8s.io";
 
-/** The protocol is switched when the handler begins to answer. Before that, errors can be reported over HTTP. */
+/** Stands in for a ServerResponse. It upgrades on the first write or flush; until then, errors can go over HTTP. */
 class WebSocketResponse extends Writable {
   statusCode = 200;
   readonly #upgrade: Upgrade;

@@ -10,10 +10,7 @@ import { JsonBoundError, parseJsonText } from "../../machinery/json-text.ts";
  */
 const MAX_NESTING = 250;
 const MAX_ALIASES = 100;
-/**
- * The maximum number of values that a document may have after its aliases are expanded. No text of the maximum size has
- * more without aliases.
- */
+/** The most values after aliases are expanded. Without aliases, even the largest allowed body has no more. */
 const MAX_VALUES = 2_000_000;
 
 class YamlTextError extends Error {
@@ -88,10 +85,7 @@ function hasMoreValues(root: unknown, limit: number): boolean {
   return false;
 }
 
-/**
- * The indentation of a line, and the markers that begin lists and mappings in it. 300 markers are enough to exceed any
- * limit.
- */
+/** A line's indentation and its list and mapping markers. 300 markers are enough to exceed MAX_NESTING. */
 const INDICATORS = /^( *)((?:[-?:][ \t]+){0,300})/;
 
 /** Estimates the depth, but never too low: it also counts brackets in strings, and treats lines of text as mappings. */

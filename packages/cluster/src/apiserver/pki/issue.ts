@@ -35,7 +35,7 @@ const DAY_SECONDS = 24 * 3600;
 const AUTHORITY_SECONDS = 3650 * DAY_SECONDS;
 const SERVING_SECONDS = 825 * DAY_SECONDS;
 
-/** The bits of the key usage extension. The highest bit is digitalSignature. */
+/** Key usage bits; the highest is digitalSignature. `der.bits` is also told the number of trailing zero bits. */
 const usages = { sign: 0b1000_0000, signCertificates: 0b1000_0110 };
 
 interface Request {
@@ -93,10 +93,7 @@ export function issueClientPair(authority: KeyedCertificate, subject: string): K
   return { certificatePem, keyPem: privateKey.export({ type: "pkcs8", format: "pem" }).toString() };
 }
 
-/**
- * Issues a client certificate for the key and name of a signing request. `subject` is in DER, or a common name. Returns
- * PEM.
- */
+/** Issues a client certificate in PEM for a signing request. `subject` is a name in DER, or a common name. */
 export function issueClientCertificate(
   authority: KeyedCertificate,
   { subject, publicKey }: { readonly subject: Buffer | string; readonly publicKey: KeyObject },
@@ -148,10 +145,7 @@ function alternativeName(host: string): Buffer {
   return der.tagged(0x82, Buffer.from(host));
 }
 
-/**
- * The identifier of a public key, which helps clients to build chains. It is made by the first method of RFC 5280,
- * section 4.2.1.2, but over the whole encoded key.
- */
+/** A key identifier (RFC 5280, 4.2.1.2), which helps clients to build chains: a truncated hash of the encoded key. */
 const keyId = (publicKey: KeyObject): Buffer =>
   createHash("sha256")
     .update(publicKey.export({ type: "spki", format: "der" }))

@@ -39,10 +39,7 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
   sendJson(response, 201, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 });
 };
 
-/**
- * Returns the options for the deletion. Marking the pod changes its resourceVersion, so a precondition on it is
- * updated.
- */
+/** Marks the pod as disrupted. Returns `options`, with a resourceVersion precondition moved past that write. */
 async function markEvicted(
   context: EvictionContext,
   pod: Stored<Pod>,

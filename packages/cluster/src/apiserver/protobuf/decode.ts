@@ -62,10 +62,7 @@ function addField(object: JsonObject, field: WireField, raw: RawField, depth: nu
   else if (field.isNullable || !isZero(value)) object[field.name] = value;
 }
 
-/**
- * An entry of a map is a message with the fields key (1) and value (2). Each of them is absent if it has its zero
- * value.
- */
+/** A map entry is a message with the fields key (1) and value (2). Either is absent if it has its zero value. */
 function addEntry(object: JsonObject, field: WireField, entry: Buffer, depth: number): void {
   const map = (object[field.name] ?? {}) as JsonObject;
   object[field.name] = map;

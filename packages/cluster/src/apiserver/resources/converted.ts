@@ -1,7 +1,4 @@
-/**
- * Serves a kind in a second version. Its objects are stored in another version, and converted when they are read or
- * written. Tables show the stored version.
- */
+/** Serves a kind in a second API version, converting on each read and write. Tables show the stored version. */
 
 import type { WriteResult } from "../../machinery/api-registry.ts";
 import type { ResourceDescriptor } from "../../machinery/descriptor.ts";
@@ -76,7 +73,7 @@ const watcher =
   ({ group, version, kind }: Names, { toServed }: Conversion): ResourceHandler =>
   (context, call, resource) => {
     const form = responseFormatOf(context, call.request, call.info.query, resource);
-    // The object of a bookmark only has a version, so it can't be converted.
+    // An object without a name is a bookmark, which has only a resourceVersion and can't be converted.
     const convert = (object: StoredObject): object =>
       object.metadata.name === undefined
         ? { kind, apiVersion: `${group}/${version}`, metadata: object.metadata }

@@ -81,6 +81,7 @@ function tables(context: ApiContext, query: URLSearchParams, resource: ResourceD
     events() {
       let isFirst = true;
       return (object) => {
+        // An object without a name is a bookmark, which becomes an empty table.
         if (object.metadata.name === undefined)
           return renderTable(printer, [], object.metadata, { ...options(), hasHeaders: false });
         const table = one(object, isFirst);

@@ -112,7 +112,7 @@ async function patch(context: ApiContext, call: ApiCall, resource: ResourceDescr
 const hasVersion = (body: unknown): boolean =>
   isObject(body) && (body as ApiObject).metadata?.resourceVersion !== undefined;
 
-/** The same patch, for this version of the object alone. */
+/** Adds `resourceVersion` to the patch, so that it fails with Conflict if the object has changed. */
 function withVersionPrecondition(type: PatchType, body: unknown, resourceVersion: string): unknown {
   if (type === "json")
     return [...(body as unknown[]), { op: "replace", path: "/metadata/resourceVersion", value: resourceVersion }];

@@ -40,7 +40,7 @@ export function serveWatch(
     onAbort(context.stopping, () => response.end()),
   );
   const expire = () => {
-    // Changes of custom resources may still wait for a conversion. Whoever resumed after them would never see them.
+    // No bookmark for custom resources: a client resuming from it would miss changes that still await conversion.
     if (options.allowBookmarks && !resource.isCustom) stream.bookmark(context.registry.resourceVersion);
     response.end();
   };
@@ -50,10 +50,7 @@ export function serveWatch(
   });
 }
 
-/**
- * If the requested version is too old, the error is sent inside the stream, where clients expect it. Other errors are
- * ordinary responses.
- */
+/** Expired (the version is too old) is sent inside the stream, where clients expect it. Other errors are thrown. */
 function subscribe(
   context: ApiContext,
   stream: WatchStream,

@@ -1,4 +1,7 @@
-/** The HorizontalPodAutoscaler controller. */
+/**
+ * The HorizontalPodAutoscaler (HPA) controller: scales workloads by what their pods use. It is the only controller that
+ * runs at fixed intervals, since usage changes without an event.
+ */
 
 import { lookup } from "@coracle/base";
 import type { HorizontalPodAutoscalerStatus, MetricSpec } from "kubernetes-types/autoscaling/v2.js";
@@ -27,10 +30,6 @@ interface Evaluation {
   readonly report: StatusReporter;
 }
 
-/**
- * Scales workloads according to what their pods use. This is the only controller that runs at fixed intervals, since
- * usage changes without an event.
- */
 export function autoscalerController(context: ControllerContext): Controller {
   const autoscaler = new Autoscaler(context);
   return { name: NAME, watches: [watchHpas], reconcile: (key) => autoscaler.reconcile(key) };
@@ -102,10 +101,7 @@ class Autoscaler {
       .map(({ metadata }) => `${namespace}/${metadata.name}`);
   }
 
-  /**
-   * As in Kubernetes, the number of replicas at the first check counts as a recommendation. So the stabilization window
-   * applies from the beginning.
-   */
+  /** As in Kubernetes, the first replica count is a recommendation, so that stabilization applies from the start. */
   #initHistory(key: string, replicas: number): void {
     const recommendations = [{ atMs: this.#context.clock.now(), replicas }];
     if (!this.#histories.has(key)) this.#histories.set(key, { recommendations, changes: [] });

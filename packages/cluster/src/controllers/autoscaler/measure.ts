@@ -1,7 +1,4 @@
-/**
- * Computes how many replicas one metric asks for, from what the pods use. This is the arithmetic of Kubernetes'
- * horizontal pod autoscaler. Pure.
- */
+/** How many replicas one metric asks for, by the arithmetic of Kubernetes' horizontal pod autoscaler. Pure. */
 import { lookup } from "@coracle/base";
 import type { MetricSpec, MetricStatus } from "kubernetes-types/autoscaling/v2.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -35,7 +32,7 @@ export const isMeasured = (measurement: Measurement): measurement is Measured =>
 const TOLERANCE = 0.1;
 
 interface ResourceUnit {
-  /** In the same unit as `requested`. */
+  /** In the same unit as `value`: millicores or bytes. */
   used(usage: readonly ContainerUsage[]): number;
   value(quantity: string): number;
   format(value: number): string;
@@ -138,8 +135,7 @@ function byUtilization(
     samples.reduce((sum, { pod }) => sum + (requestOf(pod, resource, unit) ?? 0), 0);
   const current = Math.floor((used / requested(measured)) * 100);
   const averageValue = unit.format(used / measured.length);
-  // When shrinking, pods without data are assumed to use all of their request, or the target utilization if that is
-  // higher.
+  // When shrinking, pods without data count as using their whole request, or the target utilization if higher.
   const assumedShareOfRequest = Math.max(100, utilization) / 100;
   const ratioIncluding: RatioIncluding = (unmeasured, isGrowing) => {
     const assumed = isGrowing ? 0 : requested(unmeasured) * assumedShareOfRequest;
@@ -193,5 +189,6 @@ function replicasFor(
   return isGrowing ? Math.max(scaled, replicas) : Math.min(scaled, replicas);
 }
 
+/** `toFixed` keeps a floating-point error from being rounded up to one more replica. */
 const scaleBy = (ratio: number, count: number, replicas: number) =>
   Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(Number((ratio * count).toFixed(6)));

@@ -28,7 +28,7 @@ export interface ScalingLimit {
 
 export interface Recommendation {
   readonly replicas: number;
-  /** Which way the target would have been scaled without earlier recommendations. */
+  /** Set if the stabilization window held back scaling in this direction. */
   readonly stabilized: "up" | "down" | undefined;
   readonly limit: ScalingLimit;
 }
@@ -52,7 +52,6 @@ const rulesOf = (behavior: HorizontalPodAutoscalerBehavior | undefined) => ({
   down: { ...defaultDown, ...behavior?.scaleDown },
 });
 
-/** Drops entries that are older than the longest window. */
 export const pruneHistory = ({ recommendations, changes }: ScalingHistory, now: number): ScalingHistory => {
   const isRecent = ({ atMs }: Sample) => now - atMs <= MAX_WINDOW_MS;
   return { recommendations: recommendations.filter(isRecent), changes: changes.filter(isRecent) };
@@ -91,6 +90,7 @@ function rateLimitedReplicas(
     const periodStartReplicas = current - recent.reduce((sum, { replicas }) => sum + replicas, 0);
     return boundOf(policy, periodStartReplicas, direction);
   });
+  // selectPolicy Min means the smallest change: the lowest bound when growing, the highest when shrinking.
   const pick = (rules.selectPolicy === "Min") === (direction === 1) ? Math.min : Math.max;
   return direction === 1 ? Math.max(current, pick(...bounds)) : Math.min(current, pick(...bounds));
 }

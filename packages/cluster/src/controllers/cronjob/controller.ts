@@ -1,4 +1,4 @@
-/** The CronJob controller. */
+/** The CronJob controller: creates a Job each time a schedule is due, tracks active Jobs, and deletes old ones. */
 import type { CronJob, CronJobStatus, Job } from "kubernetes-types/batch/v1.js";
 import type { ObjectReference } from "kubernetes-types/core/v1.js";
 import { isStatus } from "../../machinery/errors.ts";
@@ -17,7 +17,6 @@ const NAME = "cronjob-controller";
 const RESOURCE = "cronjobs.batch";
 const JOBS = "jobs.batch";
 
-/** Creates a Job each time that the schedule of a CronJob is due. */
 export function cronJobController(context: ControllerContext): Controller {
   const { registry, clock, record } = context;
 
@@ -71,10 +70,7 @@ const updateStatus = (
     change(draft.status);
   });
 
-/**
- * Removes finished and deleted jobs from `status.active`, and records the last success. Each finished job is reported
- * once.
- */
+/** Drops finished (reported once) and deleted jobs from `status.active`, and records the last success. */
 async function updateActive(
   context: ControllerContext,
   cronJob: Stored<CronJob>,

@@ -28,7 +28,7 @@ const NAME = "deployment-controller";
 const RESOURCE = "deployments.apps";
 const SETS_RESOURCE = "replicasets.apps";
 
-/** Rolls out a Deployment's template with ReplicaSets. */
+/** Rolls out a Deployment. The "new set" is the ReplicaSet with its current template; all others are old sets. */
 export function deploymentController(context: ControllerContext): Controller {
   const { registry, clock } = context;
 
@@ -66,8 +66,8 @@ const watchLastPods: Watch = watch("pods", ({ type, object }, registry) => {
 });
 
 /**
- * Ensures that there is a new ReplicaSet and takes the next step of the rollout. Returns whether the new set was
- * created, found among the old ones, or already known.
+ * Ensures that there is a new ReplicaSet and takes the next step of the rollout. Returns where the new set came from:
+ * `created` if there was none, `found` if an old set became the new one (a rollback), or else `known`.
  */
 async function rollOut(context: ControllerContext, deployment: Stored<Deployment>, sets: readonly OwnedSet[]) {
   const { registry } = context;
@@ -111,10 +111,7 @@ const countCollision = ({ registry }: ControllerContext, deployment: Stored<Depl
     draft.status = { ...draft.status, collisionCount: (draft.status?.collisionCount ?? 0) + 1 };
   });
 
-/**
- * Updates the revision and settings of the new set. Its annotations about replicas stay, since scaling compares them
- * with the Deployment.
- */
+/** Updates the new set's revision and settings, but not its replica annotations: those show a change of scale. */
 async function updateNewSet(
   { registry }: ControllerContext,
   deployment: Stored<Deployment>,

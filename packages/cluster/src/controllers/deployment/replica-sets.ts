@@ -55,10 +55,7 @@ export interface SetAnnotations {
   readonly max: number;
 }
 
-/**
- * The annotations of the new set. If an old set becomes the new one again, its earlier revisions are kept in an
- * annotation.
- */
+/** The new set's annotations. After a rollback to an old set, its earlier revisions go to HISTORY_ANNOTATION. */
 export function setAnnotations(
   deployment: Stored<Deployment>,
   present: Readonly<Record<string, string>>,

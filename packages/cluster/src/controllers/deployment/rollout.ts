@@ -60,10 +60,7 @@ function planRecreate({ deployment, oldSets, hasOldPods }: Rollout, newSet: Owne
 const changeTo = (set: OwnedSet, replicas: number): ReplicasBySet =>
   replicasOf(set) === replicas ? new Map() : new Map([[set, replicas]]);
 
-/**
- * One step of a rolling update. First the new set grows as far as the surge allows. Then the old sets shrink as far as
- * availability allows.
- */
+/** One step: grows the new set as far as the surge allows, or else shrinks the old sets as availability allows. */
 function planRolling(rollout: Rollout, newSet: OwnedSet): ReplicasBySet {
   const growth = scaleUpNewSet(rollout, newSet);
   return growth.size > 0 ? growth : scaleDownOldSets(rollout, newSet);
@@ -116,16 +113,14 @@ function planScaling({ deployment, newSet, oldSets }: Rollout): ReplicasBySet {
   return scaleProportionally(deployment, active, allowed - totalReplicas(active), allowed);
 }
 
-/**
- * Distributes the change (positive or negative) over the sets in proportion to their size. The largest set also gets
- * the rounding difference.
- */
+/** Spreads `change` (positive or negative) over the sets by size. The largest also gets the rounding difference. */
 function scaleProportionally(
   { spec, status }: Deployment,
   sets: readonly OwnedSet[],
   change: number,
   allowedTotal: number,
 ): ReplicasBySet {
+  // Of equal sets, the newest comes first when growing, and the oldest when shrinking.
   const bySize = [...sets].sort((a, b) => replicasOf(b) - replicasOf(a) || -byCreation(a, b) * Math.sign(change));
   const planned = new Map<OwnedSet, number>();
   let undistributed = change;

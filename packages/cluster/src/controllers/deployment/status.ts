@@ -9,7 +9,7 @@ export interface ObservedDeployment {
   readonly deployment: Deployment;
   readonly newSet: OwnedSet | undefined;
   readonly sets: readonly OwnedSet[];
-  /** Whether the new set was created or found in this reconcile, or was already known. */
+  /** Whether this reconcile created the new set, found it among the old ones (a rollback), or already knew it. */
   readonly origin: "created" | "found" | "known";
   readonly now: number;
 }

@@ -1,6 +1,4 @@
-/**
- * Kubernetes' garbage collector: deletes objects whose owners are gone, and carries out foreground and orphan deletion.
- */
+/** Kubernetes' garbage collector: deletes objects whose owners are gone, and does foreground and orphan deletion. */
 
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
@@ -120,8 +118,8 @@ async function collectIfOwnerless(
 }
 
 /**
- * Whether one of the dependents is itself waiting for its dependents. It might then indirectly wait for this object, in
- * a circle. As in Kubernetes, the possibility is enough to treat it as a circle.
+ * Whether a dependent is itself in foreground deletion. It might then indirectly wait for this object, a deadlock. As
+ * in Kubernetes, that possibility is enough to treat it as a cycle.
  */
 const mayBeInCycle = (registry: ApiRegistry, graph: OwnerGraph, uid: string): boolean =>
   graph.dependentsOf(uid).some(({ resource, namespace, name }) => {

@@ -17,7 +17,10 @@ import { jobStatus } from "./status.ts";
 const NAME = "job-controller";
 const RESOURCE = "jobs.batch";
 
-/** Runs pods until enough of them have succeeded, or too many have failed. */
+/**
+ * Runs a Job's pods until enough have succeeded, or too many have failed. Each pod has a tracking finalizer, which
+ * keeps it until the Job's status has counted it. To "release" a pod is to remove that finalizer.
+ */
 export function jobController(context: ControllerContext): Controller {
   const { registry, clock } = context;
   const pods = podControl(context, NAME);
@@ -30,8 +33,7 @@ export function jobController(context: ControllerContext): Controller {
     const tally = tallyFinishedPods(job, owned);
     const counted = { ...job, status: { ...job.status, ...tally.counted } };
     const plan = planJob({ job: counted, pods: owned, now: clock.now() });
-    // Creating pods can fail, for example if the namespace is being deleted. Even then, count the pods that ended and
-    // release them.
+    // Ended pods are counted and released even if creating pods fails, as it does in a terminating namespace.
     const failure = await carryOut(job, owned, plan).then(
       () => undefined,
       (error: unknown) => error,
@@ -51,8 +53,7 @@ export function jobController(context: ControllerContext): Controller {
     const failures = (index: number | undefined) =>
       index !== undefined && countsByIndex(job) ? failuresOf(index, job, failed) : undefined;
     await Promise.all(create.map((index) => pods.create(job, jobPod(job, index, failures(index)))));
-    // If the job stops pods because it is suspended or has less parallelism, they don't count as failed. If the job
-    // itself has ended, they do.
+    // Pods stopped by suspension or lower parallelism are released first, so that they don't count as failed.
     await Promise.all(
       remove.map(async (pod) => {
         if (!verdict) await removeTrackingFinalizer(context, pod);
@@ -70,7 +71,7 @@ const isManagedHere = ({ spec }: Stored<Job>): boolean =>
 
 const MANAGED_BY = "kubernetes.io/job-controller";
 
-/** Reports pods that still have the finalizer but no controller. Their key is that of a job without a name. */
+/** For tracked pods without a controller, queues a key with an empty job name, so that `releaseOrphans` runs. */
 const watchOrphans = watch("pods", ({ object }) =>
   isTracked(object) && !controllerOf(object) ? [`${object.metadata.namespace}/`] : [],
 );

@@ -1,4 +1,4 @@
-/** Decides what a Job does next. Pure. */
+/** Decides what a Job does next: which pods to create or delete, when to retry, and whether it has ended. Pure. */
 import type { Job, JobCondition } from "kubernetes-types/batch/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
@@ -74,9 +74,7 @@ function deadlineInMs({ job, now }: ObservedJob): number | undefined {
   return Math.max(0, start + activeDeadlineSeconds * SECOND_MS - now);
 }
 
-/**
- * Whether enough pods have succeeded. Without `completions`, one success is enough, but no pod may be running any more.
- */
+/** Whether enough pods have succeeded. Without `completions`, one is enough once no pod is active any more. */
 function isComplete({ job, pods }: ObservedJob): boolean {
   const { succeeded } = totals(job.status ?? {});
   const { completions } = job.spec ?? {};
@@ -140,8 +138,8 @@ function chooseIndexes({ job, pods }: ObservedJob, count: number): (number | und
 }
 
 /**
- * Up to `count` pods whose back-off is over, and the milliseconds to wait for others. If failures are counted per
- * index, each index has its own back-off.
+ * Up to `count` pods whose back-off is over, and the milliseconds to wait for others (0 or MAX_SAFE_INTEGER if none).
+ * If failures are counted per index, each index has its own back-off.
  */
 function choosePodsToCreate(observed: ObservedJob, count: number): { create: (number | undefined)[]; wait: number } {
   if (!countsByIndex(observed.job)) {

@@ -20,9 +20,7 @@ export const TRACKING_FINALIZER = "batch.kubernetes.io/job-tracking";
 
 export const isTracked = ({ metadata }: Pod) => metadata?.finalizers?.includes(TRACKING_FINALIZER) ?? false;
 
-/**
- * A deleted pod counts as failed, unless podReplacementPolicy tells the job to wait until the pod has really failed.
- */
+/** A deleted pod counts as failed, unless podReplacementPolicy says to wait until it has really failed. */
 export function podOutcome(pod: Pod, { spec }: Job): "succeeded" | "failed" | undefined {
   if (pod.status?.phase === "Succeeded") return "succeeded";
   const waits = (spec as { podReplacementPolicy?: string } | undefined)?.podReplacementPolicy === "Failed";
@@ -67,6 +65,7 @@ export function tallyFinishedPods(job: Job, pods: readonly Stored<Pod>[]): PodTa
   ];
   const failed = pods.filter((pod) => podOutcome(pod, job) === "failed");
   const failedIndexesText = countsByIndex(job) ? formatIndexes(failedIndexes(job, failed)) : undefined;
+  // An index counts once, however many of its pods succeeded. `totals` adds the uncounted pods again.
   if (isIndexed(job)) counts.succeeded = completedIndexes.size - nextUncounted.succeeded.length;
   return {
     counted: {

@@ -66,10 +66,7 @@ export const isIgnored = (pod: Pod, job: Job): boolean => matchFailure(pod, job)
 
 const failuresBefore = ({ metadata }: Pod): number => Number(metadata?.annotations?.[FAILURE_COUNT_ANNOTATION] ?? 0);
 
-/**
- * How often an index has failed so far. Each pod records the failures before it, so the number is known even if older
- * pods are gone.
- */
+/** How often an index has failed. Each pod records the failures before it, since older pods may be gone. */
 export const failuresOf = (index: number, job: Job, failed: readonly Stored<Pod>[]): number =>
   Math.max(
     0,
@@ -92,10 +89,7 @@ export function failedIndexes(job: Job, failed: readonly Stored<Pod>[]): Set<num
   return indexes;
 }
 
-/**
- * Whether the job's policies make it fail because of the failures so far. The general backoffLimit is checked
- * elsewhere.
- */
+/** The Failed outcome, if a policy ends the job. `decide.ts` checks the general backoffLimit. */
 export function failureOutcome(job: Job, failed: readonly Stored<Pod>[]): JobOutcome | undefined {
   const fatal = failed.map((pod) => matchFailure(pod, job)).find((match) => match?.action === "FailJob");
   if (fatal) return { type: "Failed", reason: "PodFailurePolicy", message: fatal.message };

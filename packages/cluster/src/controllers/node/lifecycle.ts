@@ -51,8 +51,7 @@ export function nodeLifecycleController(context: ControllerContext): Controller 
   function graceLeftMs(nodeName: string): number {
     const now = clock.now();
     const silenceMs = now - (lastHeartbeatAt.get(nodeName) ?? now);
-    // If this check runs far too late, the process itself was suspended (a closed laptop, for example). The node is
-    // probably fine.
+    // A check this late means that this process was suspended (a closed laptop), not that the node has failed.
     const wasSuspended = silenceMs > 2 * nodeGracePeriodMs && !isKnownSilent(nodeName);
     if (!lastHeartbeatAt.has(nodeName) || wasSuspended) lastHeartbeatAt.set(nodeName, now);
     return Math.max(0, (lastHeartbeatAt.get(nodeName) ?? now) + nodeGracePeriodMs - now);

@@ -1,4 +1,4 @@
-/** The scheduler's checks of node affinity, pod affinity and anti-affinity. A domain is a topology domain. */
+/** The scheduler's affinity and anti-affinity checks. A domain is all nodes with one value of a `topologyKey` label. */
 import { lookup } from "@coracle/base";
 import type { Node, NodeSelectorTerm, Pod, PodAffinityTerm } from "kubernetes-types/core/v1.js";
 import { hasLabels, type Labels, selects } from "../harness/selectors.ts";
@@ -83,10 +83,7 @@ export const breaksOthersAntiAffinity = (pod: Pod, cluster: Cluster, nodeView: N
     ),
   );
 
-/**
- * Each required term needs a matching pod in the domain. The first pod of a group needs none, if its own term applies
- * to itself.
- */
+/** Each required term needs a matching pod in the domain, except for a group's first pod if it matches itself. */
 export function breaksAffinity(pod: Pod, cluster: Cluster, nodeView: NodeView): boolean {
   const terms = pod.spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   return terms.some((term) => {

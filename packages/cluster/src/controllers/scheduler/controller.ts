@@ -23,9 +23,9 @@ const isWaiting = (pod: Pod) =>
 /** Binds pending pods to nodes. */
 export function schedulerController(context: ControllerContext): Controller {
   const { registry, record } = context;
-  /** The nodes of pods whose binding is still being written. Other decisions must count these pods already. */
+  /** Pod uid to node, while the binding is being written. Other decisions must count these pods already. */
   const assumed = new Map<string, string>();
-  /** The nodes nominated for preempting pods, until their status says so. No two pods may count on the same room. */
+  /** Pod uid to the node on which it preempts, until its status says so. No two pods may count on the same room. */
   const reserved = new Map<string, string>();
 
   async function reconcile({ namespace, name: podName }: ObjectKey): Promise<number | undefined> {

@@ -88,7 +88,6 @@ function preference(pod: Pod, nodeView: NodeView, cluster: ClusterView): number 
   return score;
 }
 
-/** Counts how many nodes fail for each reason. */
 function summarizeFailures(failures: readonly (FilterFailure | undefined)[]): string {
   const counts = new Map<string, number>();
   for (const reason of failures.flatMap((failure) => failure?.reasons ?? []))
@@ -105,7 +104,7 @@ const formatCounts = (counts: ReadonlyMap<string, number>) =>
 
 const ON_PREEMPTION = " no new claims to deallocate, preemption: ";
 
-/** The message for a pod that is preempting others. */
+/** Cuts the part about preemption from a message, for a pod that is already preempting others. */
 export const withoutPreemption = (message: string): string => message.split(ON_PREEMPTION)[0] ?? "";
 
 /** The complete message that users know from kubectl. */

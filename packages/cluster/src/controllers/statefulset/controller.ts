@@ -20,10 +20,7 @@ const RESOURCE = "statefulsets.apps";
 
 type View = ObservedStatefulSet & SetWithHistory;
 
-/**
- * Maintains the pods and claims of a StatefulSet: one pod for each ordinal, created in order and with the right
- * revision.
- */
+/** Maintains a StatefulSet's pods and claims: one pod per ordinal, created in order and with the right revision. */
 export function statefulSetController(context: ControllerContext): Controller {
   const { registry } = context;
   const replacementDelay = createReplacementDelay(context.clock, context.options.replacementDelayMs);

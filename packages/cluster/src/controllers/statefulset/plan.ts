@@ -84,10 +84,7 @@ function ordinalAction(observed: ObservedStatefulSet, { ordinal, pod }: Replica)
   return pod.status?.phase === "Pending" && !pod.spec?.nodeName ? { do: "restore-claims", ordinal } : undefined;
 }
 
-/**
- * Surplus pods that can be deleted now. If the set is ordered, this is only the highest one, once everything below it
- * is healthy.
- */
+/** Surplus pods to delete now. In an ordered set only the highest, once all pods below it are healthy. */
 function scaleDown(
   observed: ObservedStatefulSet,
   condemned: readonly Stored<Pod>[],
@@ -101,10 +98,7 @@ function scaleDown(
   return isBlocked ? [] : [{ do: "delete", pod: highest, why: "scale-down" }];
 }
 
-/**
- * Outdated pods that can be deleted now, from the highest ordinal down to the partition. At most maxUnavailable pods
- * are unavailable at a time.
- */
+/** Outdated pods to delete now, from the highest ordinal down to the partition, within maxUnavailable. */
 function rollOut(observed: ObservedStatefulSet, wanted: readonly Replica[]): Action[] {
   const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];

@@ -1,6 +1,4 @@
-/**
- * Kubernetes' persistentvolume-binder: binds claims to volumes. If there is no suitable volume, it provisions a folder.
- */
+/** Kubernetes' persistentvolume-binder: binds claims to volumes, and provisions a folder if no volume fits. */
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
@@ -76,10 +74,7 @@ async function expandVolume(context: ControllerContext, claim: Claim, volume: Vo
   await setStatus(context, claim, { capacity: { storage: wanted } });
 }
 
-/**
- * Binds the volume and the claim to each other. The volume is written first: after a crash in between, only this claim
- * can take the volume.
- */
+/** Writes the volume before the claim, so that after a crash in between only this claim can take the volume. */
 async function bind(context: ControllerContext, claim: Claim, volume: Volume): Promise<undefined> {
   const { registry } = context;
   const { namespace = "", name: claimName, uid } = claim.metadata;
@@ -131,9 +126,7 @@ async function provision(context: ControllerContext, claim: Claim): Promise<unde
   return bind(context, claim, created);
 }
 
-/**
- * The claim waits for its class. It is bound as soon as somebody creates the class, whatever provisioner that names.
- */
+/** The claim stays Pending until somebody creates its class, whatever provisioner that names. */
 async function reportMissingClass(context: ControllerContext, claim: Claim, className: string): Promise<undefined> {
   const message = `storageclass.storage.k8s.io ${JSON.stringify(className)} not found`;
   context.record(claim, "Warning", "ProvisioningFailed", message, BINDER);

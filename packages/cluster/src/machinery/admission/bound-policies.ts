@@ -1,7 +1,4 @@
-/**
- * The admission policies that have bindings: which writes they match, with which parameters, and the values of their
- * expressions.
- */
+/** Finds the bound admission policies that match a write, with their parameters, and evaluates their expressions. */
 
 import { ruleBudget } from "../cel/budget.ts";
 import { loadCel } from "../cel/load.ts";
@@ -76,7 +73,7 @@ export class BoundPolicies {
     }
   }
 
-  /** A single `undefined` if the policy takes no parameters. */
+  /** `[undefined]` runs the policy once without parameters: it takes none, or missing ones do not mean Allow. */
   #paramsOf({ policy, binding }: BoundPolicy, { namespace }: AdmissionAttributes): readonly (ApiObject | undefined)[] {
     const { paramKind } = policy.spec;
     if (!paramKind) return [undefined];

@@ -58,6 +58,7 @@ export class AdmissionChain {
     if (!this.#matches(attributes)) return this.#writer.create(resource, namespace, body, options);
     const warn = (text: string) => void warnings.push(text);
     const mutated = (await this.#mutate(attributes, warn)) ?? draft;
+    // `draft` has already reported the duplicate fields of the request's body.
     const withoutDuplicates: WriteRequestOptions = { ...options, duplicates: [] };
     const dryRunResult = await this.#writer.create(resource, namespace, jsonClone(mutated), {
       ...withoutDuplicates,
@@ -104,8 +105,7 @@ export class AdmissionChain {
     // Load CEL only if needed. Internal writes add no rules to a CustomResourceDefinition, but internal writes of
     // custom resources are checked against the existing rules.
     if (resource.hasExpressions && !celIfLoaded() && (resource.isCustom || !options.isInternal)) await loadCel();
-    // Webhooks and policies are not consulted about a Scale, which is not an object of the kind, nor about the binding
-    // of a pod to a node.
+    // Admission sees neither a Scale, which is not an object of the kind, nor the binding of a pod to a node.
     const skipsAdmission = options.subresource === "scale" || options.subresource === "binding";
     if (skipsAdmission || this.#isExempt(resource))
       return this.#writer.replace(resource, namespace, name, change, options);

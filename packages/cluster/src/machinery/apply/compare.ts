@@ -50,7 +50,7 @@ function addItemFieldSets(
   }
 }
 
-/** What one node contributes to the difference, before empty parts are dropped. */
+/** What one node contributes to the difference. A part without fields is absent. */
 interface PartialDifference {
   added?: FieldSet;
   modified?: FieldSet;
@@ -69,6 +69,7 @@ function compareValues(before: unknown, after: unknown, schema: MergeSchema, key
   if (isObject(before) && isObject(after) && !schema.isAtomic) return compareMaps(before, after, schema);
   if (Array.isArray(before) && Array.isArray(after) && isAssociative(schema.list))
     return compareLists(before, after, schema.list);
+  // As a child node, an empty FieldSet means "this field itself" (see fields.ts).
   return jsonEqual(before, after) ? {} : { modified: noFields };
 }
 

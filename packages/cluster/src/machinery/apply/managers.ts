@@ -19,9 +19,7 @@ export interface ManagerEntry extends FieldOwner {
   readonly fields: FieldSet;
 }
 
-/**
- * If there are more managers than this that only update, the oldest are merged into one entry. This bounds the list.
- */
+/** Bounds the list: beyond this many Update entries, the oldest are merged into one. */
 const MAX_UPDATERS = 10;
 const MERGED_MANAGER = "ancient-changes";
 const MAX_MANAGER_LENGTH = 128;
@@ -56,7 +54,7 @@ export const encode = ({
   ...(subresource && { subresource }),
 });
 
-/** Kubernetes' order: those that apply come first, then older entries, then by name. */
+/** Kubernetes' order: Apply entries first, then older ones, then by name. */
 export const inOrder = (entries: readonly ManagerEntry[]): readonly ManagerEntry[] =>
   [...entries].sort(
     (a, b) =>

@@ -1,13 +1,10 @@
-/**
- * IP addresses and their ranges in CEL
- * (https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-ip-address-library).
- */
+/** CEL's IP and CIDR functions (https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-ip-address-library). */
 import { BlockList, isIP } from "node:net";
 import type { Environment } from "@marcbachmann/cel-js";
 import { type FunctionOverload, parseOrThrow, register } from "./functions.ts";
 
 class CelAddress {
-  /** In its usual form, which is the same for all ways to write the address. */
+  /** The canonical form, the same for all ways to write the address. */
   readonly text: string;
   readonly family: 4 | 6;
   constructor(text: string) {
@@ -59,7 +56,7 @@ const isLinkLocalUnicast = isWithin("169.254.0.0/16", "fe80::/10");
 const isLinkLocalMulticast = isWithin("224.0.0.0/24", "ff02::/16");
 const isMulticastOrBroadcast = isWithin("224.0.0.0/4", "255.255.255.255/32", "ff00::/8");
 
-/** The range with only zeros after its prefix. */
+/** The range with its host bits cleared. */
 function masked({ address, bits }: CelRange): CelRange {
   const bitsPerPart = address.family === 4 ? 8 : 16;
   const radix = address.family === 4 ? 10 : 16;
@@ -71,7 +68,7 @@ function masked({ address, bits }: CelRange): CelRange {
   return new CelRange(new CelAddress(text), bits);
 }
 
-/** A range in its usual form, and its network: the range that begins with its first address. */
+/** A CIDR in canonical form, and its network: the same CIDR with the host bits cleared. */
 export function canonicalRange(text: string): { readonly range: string; readonly network: string } | undefined {
   const range = parseRange(text);
   return (

@@ -78,7 +78,7 @@ const loopMacro = (resultType: string, computeResult: ComputeResult) => (call: M
   };
 };
 
-/** One by one, since a loop may end at the first item. */
+/** The [key, value] pairs of a list or map. A generator, since a loop may end at the first item. */
 function* entriesOf(items: unknown): Generator<readonly [unknown, unknown]> {
   if (Array.isArray(items)) for (const [index, item] of items.entries()) yield [BigInt(index), item];
   else if (items instanceof Map) yield* items;

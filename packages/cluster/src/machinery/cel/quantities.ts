@@ -1,6 +1,4 @@
-/**
- * Quantities and URLs in CEL (https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-quantity-library).
- */
+/** Quantities and URLs in CEL (https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-quantity-library). */
 import { isDeepStrictEqual } from "node:util";
 import type { Environment } from "@marcbachmann/cel-js";
 import { parseQuantity } from "../quantity.ts";

@@ -38,6 +38,7 @@ export interface FaultDescription<P extends Parameters> {
   readonly parameters: P;
 }
 
+/** Returns its argument; it only makes the compiler infer each row's parameter types. */
 const row = <P extends Parameters>(given: FaultDescription<P>): FaultDescription<P> => given;
 
 const DAY_MS = 86_400_000;
@@ -240,10 +241,7 @@ export const commonParameters = {
 
 type Common = ValuesOf<typeof commonParameters>;
 
-/**
- * The description of a fault. Its type depends on the kind: `{ kind: "clock-skew", pods: ["db-0"], offsetMs: 3_600_000
- * }`.
- */
+/** A fault to inject, such as `{ kind: "clock-skew", pods: ["db-0"], offsetMs: 3_600_000 }`. Typed by its kind. */
 export type FaultSpec = {
   [K in FaultKind]: { readonly kind: K } & Common & ValuesOf<(typeof faultDescriptions)[K]["parameters"]>;
 }[FaultKind];

@@ -1,7 +1,4 @@
-/**
- * Schemas of the built-in kinds. They come from the generated models of a Kubernetes client, which list every field
- * with its type.
- */
+/** Field schemas of the built-in kinds, from a Kubernetes client's generated models, which list all field types. */
 import type { FieldSchema, SchemaSource } from "./schema.ts";
 
 export interface ModelField {
@@ -27,8 +24,7 @@ export function schemasOfModels(readModel: ModelReader): SchemaSource {
   return {
     schemaOf({ group, version, kind }) {
       const modelName = `${capitalized(version)}${kind}`;
-      // If two groups have a kind of the same name, its model's name starts with the group. So try that name first: the
-      // name without the group may belong to the other kind.
+      // Try the name with the group first: without it, the model may be another group's kind of the same name.
       const stableModel = struct(`${capitalized(group.split(".")[0] || "core")}${modelName}`) ?? struct(modelName);
       // A kind that Kubernetes has just made stable may still be a beta to the client, with the same fields.
       return stableModel ?? struct(`${capitalized(version)}beta1${kind}`);

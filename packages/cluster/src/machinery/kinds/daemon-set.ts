@@ -78,9 +78,7 @@ const setInitialStatus = initStatus({
   numberReady: 0,
 });
 
-/**
- * Kubernetes still counts the changes of a DaemonSet's template in an annotation, although revisions have replaced it.
- */
+/** Counts the template's changes in an annotation, as Kubernetes still does although revisions have replaced it. */
 function prepare(set: ApiObject, _context: WriteContext, old?: ApiObject): void {
   const metadata = set.metadata!;
   const before = Number(old?.metadata?.annotations?.[TEMPLATE_GENERATION] ?? 0);

@@ -78,7 +78,7 @@ function validate({ spec }: ApiObject): FieldError[] {
   ];
 }
 
-/** The template as its pods will have it: the claims are volumes of the pods. */
+/** The template with the claims as volumes, so that mounts of them validate. The claim's name is a placeholder. */
 function withClaims({ template, volumeClaimTemplates }: ApiObject): ApiObject {
   const claims = items(volumeClaimTemplates).map(({ metadata }) => ({
     name: metadata?.name,

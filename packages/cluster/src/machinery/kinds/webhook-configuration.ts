@@ -1,7 +1,4 @@
-/**
- * The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration, which register admission webhooks. `admission/`
- * calls them.
- */
+/** The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration. `admission/` calls their webhooks. */
 import { items, setDefaults } from "../defaulting.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";

@@ -17,16 +17,10 @@ interface Location {
 }
 
 const MAX_OPERATIONS = 10_000;
-/**
- * How many bytes of JSON the `copy` operations of one patch may add, as in Kubernetes. Without a limit, each of them
- * could double the document.
- */
+/** Kubernetes' limit on the JSON that one patch's `copy` operations add. Each could double the document. */
 const MAX_COPIED_BYTES = 3 * 1024 * 1024;
 
-/**
- * Applies the operations to `document` in place. Returns `document`, or the value that replaced it. Throws Invalid if
- * an operation does not apply.
- */
+/** Patches `document` in place, and returns it or its replacement. Throws Invalid if an operation does not apply. */
 export function applyJsonPatch(document: unknown, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw badPatch("a JSON patch is a list of operations");
   if (patch.length > MAX_OPERATIONS)
@@ -43,7 +37,7 @@ const operations: Readonly<Record<string, (root: Root, operation: Operation) => 
   remove: (root, { path }) => void take(locate(root, path), path),
   replace(root, { path, value }) {
     const location = locate(root, path);
-    read(location, path);
+    read(location, path); // throws if the path does not exist
     replace(location, jsonClone(value));
   },
   move(root, { from = "", path }) {
@@ -75,9 +69,7 @@ function apply(root: Root, operation: unknown): void {
 
 const unescapeStep = (step: string) => step.replaceAll("~1", "/").replaceAll("~0", "~");
 
-/**
- * Resolves a JSON pointer (RFC 6901). The document is a field of `root`, so it can be replaced like any other value.
- */
+/** Resolves a JSON pointer (RFC 6901). The document is a field of `root`, so it is replaceable like any value. */
 function locate(root: Root, path: string): Location {
   if (path === "") return { parent: root, key: "document" };
   if (!path.startsWith("/")) throw badPatch(`${JSON.stringify(path)} is not a pointer`);

@@ -12,10 +12,7 @@ const RETAIN_KEYS = "$retainKeys";
 const DELETE_PREFIX = "$deleteFromPrimitiveList/";
 const ORDER_PREFIX = "$setElementOrder/";
 
-/**
- * Merges `patch` into `target` in place. Returns `target`, or the object that replaced it. Throws BadRequest for
- * invalid directives.
- */
+/** Merges `patch` into `target` in place. Returns `target` or its replacement. Bad directives throw BadRequest. */
 export function applyStrategicPatch(target: JsonObject, patch: unknown, schema: MergeSchema): JsonObject {
   if (!isObject(patch)) throw badPatch("a strategic merge patch is an object");
   return mergeMap(target, patch, schema);
@@ -63,10 +60,7 @@ const withoutDirectives = (list: readonly unknown[]) =>
     list.filter((item) => !(isObject(item) && item[DIRECTIVE] === "replace" && Object.keys(item).length === 1)),
   );
 
-/**
- * Returns a function that tests whether a value is missing from the list. Text and numbers, the usual items, are looked
- * up in a set.
- */
+/** A predicate for values missing from the list. Strings and numbers, the usual items, are looked up in a Set. */
 function isNotIn(list: readonly unknown[]): (value: unknown) => boolean {
   const items = new Set(list);
   const objectItems = list.filter((item) => typeof item === "object");
@@ -164,8 +158,8 @@ function reorder(target: JsonObject, before: JsonObject, field: string, order: u
 }
 
 /**
- * Puts a merged list into Kubernetes' order. The items in `order` follow it. The others keep their place among those that
- * were in `liveItems` before, so they come after new items.
+ * Puts a merged list into Kubernetes' order. Items named in `order` are sorted by it. The other items keep their
+ * position relative to `liveItems` (the list before the patch), so they come after new items.
  */
 function sortMerged(
   list: unknown[],

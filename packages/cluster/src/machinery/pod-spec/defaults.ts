@@ -64,7 +64,7 @@ function defaultHostPorts(container: ApiObject): void {
 const FILE_MODE = 0o644;
 
 const volumeDefaults: Readonly<Record<string, (source: ApiObject) => void>> = {
-  // The limit is not rewritten: templates of earlier versions would change, and all their pods would be replaced.
+  // Checked but not canonicalized: that would change stored templates, and so replace all their pods.
   emptyDir: ({ sizeLimit }) => {
     if (sizeLimit !== undefined) checkQuantity(sizeLimit);
   },

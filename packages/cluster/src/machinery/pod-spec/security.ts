@@ -1,6 +1,4 @@
-/**
- * The PodSecurity admission plug-in: a namespace's labels say which pods are allowed in it, and which cause a warning.
- */
+/** The PodSecurity admission plug-in: a namespace's labels say which pods it allows, and which cause a warning. */
 
 import { forbiddenObject } from "../resources/errors.ts";
 import type { WriteContext } from "../resources/kind.ts";

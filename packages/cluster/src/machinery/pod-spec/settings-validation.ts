@@ -96,7 +96,7 @@ const validateSpread = (path: string, constraint: ApiObject): FieldError[] => [
   ...validateSelector(`${path}.labelSelector`, constraint.labelSelector),
 ];
 
-/** A pair of key and action may only occur once. The error is about the first. */
+/** Each pair of topologyKey and whenUnsatisfiable may occur only once. All but its last occurrence are reported. */
 function validateDistinctSpreads(field: string, constraints: readonly ApiObject[]): FieldError[] {
   const pairs = constraints.map(({ topologyKey: key, whenUnsatisfiable: action }) => `{${key}, ${action}}`);
   const last = new Map(pairs.map((pair, index) => [pair, index]));
@@ -150,7 +150,7 @@ const validateNodeTerm = (
   ...each(`${path}.matchFields`, items(matchFields), validateNodeRequirement),
 ];
 
-/** The bounds of Gt and Lt are numbers. */
+/** Only In and NotIn take label values; Gt and Lt take numbers. */
 const validateLabelValues = (field: string, { operator, values = [] }: ApiObject): FieldError[] =>
   operator === "In" || operator === "NotIn"
     ? (values as unknown[]).flatMap((value, index) => labelValue(`${field}[${index}]`, value))

@@ -6,10 +6,7 @@ import type { ApiObject } from "../types.ts";
 import { ignoredFieldWarnings } from "../validation/ignored-fields.ts";
 import { labelWarning, nodeTermWarnings } from "./label-warnings.ts";
 
-/**
- * `path` is the prefix of the pod's `metadata` and `spec` in messages: empty, or the path of a template with a dot at
- * the end.
- */
+/** `path` prefixes the fields in messages: empty for a pod, or the path of a template with a final dot. */
 export const podWarnings = (pod: ApiObject, path = ""): string[] => checks.flatMap((check) => check(pod, path));
 
 type Check = (pod: ApiObject, path: string) => string[];
@@ -96,8 +93,8 @@ const checks: readonly Check[] = [
 ];
 
 /**
- * Security settings that only restrict a container are not listed: they are everywhere, and the guide says that they
- * are not applied.
+ * Fields that this cluster ignores. Settings that only restrict a container get no warning: nearly every manifest has
+ * them, and the guide says that they are not applied.
  */
 const ignoredFields = [
   "hostPID",

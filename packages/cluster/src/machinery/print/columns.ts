@@ -1,7 +1,4 @@
-/**
- * Building blocks of the tables of `kubectl get`: columns, each with a function for its cells, and cells that many
- * kinds share.
- */
+/** Building blocks of the tables of `kubectl get`: column definitions, and the cells that many kinds share. */
 
 import type { Container, LoadBalancerStatus, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";

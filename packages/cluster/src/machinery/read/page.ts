@@ -1,7 +1,4 @@
-/**
- * Lists, either whole or in pages. Every page of a list shows the same version; the history is used to undo later
- * changes.
- */
+/** Lists objects, whole or in pages. All pages show the same version: the history is used to undo later changes. */
 
 import type { Page, PageOptions } from "../api-registry.ts";
 import { StatusError } from "../errors.ts";

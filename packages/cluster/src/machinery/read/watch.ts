@@ -1,6 +1,4 @@
-/**
- * Watches: first the present objects or the missed changes, then every new change, filtered by the request's selectors.
- */
+/** Watches: the present objects or the missed changes, then every new change, filtered by the request's selectors. */
 
 import type { WatchMessage, WatchOptions } from "../api-registry.ts";
 import { StatusError } from "../errors.ts";
@@ -100,9 +98,7 @@ function sendInitialEvents(
     listener({ type: "BOOKMARK", resourceVersion: String(version), initialEventsEnd: true });
 }
 
-/**
- * The change as seen through a selector: an object that starts to match is ADDED, one that stops matching is DELETED.
- */
+/** The change as a selector sees it: an object that starts to match is ADDED, one that stops is DELETED. */
 function filteredChange(change: ObjectChange, filter: Filter): Pick<ObjectChange, "type" | "object"> | undefined {
   const { type, object, previous } = change;
   const isMatch = type !== "DELETED" && filter(object);

@@ -32,10 +32,7 @@ export interface WriteContext {
 /** Addresses and node ports of Services. */
 export interface Allocations {
   hasAddress(owner: string, address: string): boolean;
-  /**
-   * Takes `wanted`, or any free address of the first range that has one. Undefined if it is in use or reserved, or if
-   * none is free.
-   */
+  /** Takes `wanted`, or a free address of the first range with one. Undefined if taken, reserved, or none is free. */
   takeAddress(
     owner: string,
     ranges: readonly AddressRange[],

@@ -21,7 +21,7 @@ export class DiskSpaceTracker {
   readonly #dir: string;
   readonly #spaceOf: (dir: string) => Promise<DiskSpace>;
   #space: DiskSpace = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY };
-  /** Running totals. Bytes that were started but not finished before the last check are subtracted from its result. */
+  /** Running totals of bytes written. Writes that had not finished at the last check count against its free space. */
   #startedBytes = 0;
   #finishedBytes = 0;
   #finishedAtLastCheck = 0;

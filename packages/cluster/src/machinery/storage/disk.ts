@@ -3,9 +3,9 @@
  * and one version, so a record's index in the log and its version differ by a constant. The version of a snapshot
  * therefore tells which records are no longer needed.
  *
- * When disk space is low, a snapshot replaces the log as soon as it fits. The log preallocates some space, and a new
- * snapshot overwrites the file of the one before the last. So both still work on a disk that others have filled. The
- * log's reservation comes first, since no write can succeed without it.
+ * When disk space is low, a snapshot replaces the log as soon as it fits. Both still work on a disk that others have
+ * filled, since both reserve space: the log preallocates it, and the next snapshot overwrites the file `snapshot.new`.
+ * The log's reservation comes first, since no write can succeed without it.
  */
 
 import { mkdir, stat } from "node:fs/promises";
@@ -39,10 +39,7 @@ const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
 const HEAD_BYTES = 200;
-/**
- * A snapshot is written once the log has grown to this many times the size of the last one. So snapshots take only a
- * fraction of all writes.
- */
+/** A snapshot is due when the log is this many times as large as the last one, so snapshots add little I/O. */
 const LOG_TO_SNAPSHOT = 2;
 
 export class DiskJournal implements Journal {
@@ -122,10 +119,8 @@ export class DiskJournal implements Journal {
     this.#space.stateBytes = snapshotSizeOf(storage);
   }
 
-  /** Reserves room for a snapshot of the current state. */
   #startReserving(): void {
-    // If there is no snapshot yet, write one now: the next one can then be written over the file that this one
-    // replaces.
+    // Without a snapshot there is no old file for a later one to overwrite, so write the first one now.
     if (this.#snapshotSize === 0) this.#startSnapshot();
     else this.#setSnapshotTask(this.#reserveRoom());
   }
@@ -187,7 +182,6 @@ export class DiskJournal implements Journal {
     if (this.#loggedBytes > this.#snapshotThreshold) this.#startSnapshot();
   }
 
-  /** How many bytes must be logged before a snapshot is worthwhile. */
   get #snapshotThreshold(): number {
     if (this.#space.isLow) return LOW_SPACE_LOG_BYTES;
     return Math.max(Math.min(this.#minLogBytes, this.#space.eighthOfDiskBytes), LOG_TO_SNAPSHOT * this.#snapshotSize);
@@ -213,7 +207,6 @@ export class DiskJournal implements Journal {
       });
   }
 
-  /** Warns only once, however often the snapshot fails. */
   #warn(error: Error): void {
     if (!this.#hasWarned) process.emitWarning(`No snapshot of the cluster's state was taken: ${error.message}`);
     this.#hasWarned = true;

@@ -124,10 +124,7 @@ export class Storage {
     return this.#write("drop", resource, { ...object, metadata: { ...object.metadata } });
   }
 
-  /**
-   * Calls `listener` with every change of the resource from now on, in the order in which they commit. Returns a
-   * function that stops this.
-   */
+  /** Calls `listener` with every later change of the resource, in commit order. Returns a function to unsubscribe. */
   listen(resource: string, listener: ChangeListener): () => void {
     const { listeners } = this.#storeOf(resource);
     listeners.add(listener);
@@ -146,10 +143,7 @@ export class Storage {
     this.#oldestVersion = version;
   }
 
-  /**
-   * Applies a change from the journal. Must be called before the first write. The object of a deletion may only have
-   * its identity.
-   */
+  /** Applies a change from the journal, before the first write. A deletion's record may hold only the identity. */
   replay({ operation, resource, object }: ObjectRecord): void {
     const { namespace = "", name, resourceVersion } = object.metadata;
     this.#assignedVersion = Number(resourceVersion);
@@ -162,9 +156,7 @@ export class Storage {
     await this.#options.journal?.close();
   }
 
-  /**
-   * Discards the changes that are not durable yet. The journal has removed them from the log, and rejects each of them.
-   */
+  /** Discards the changes that are not durable yet. The journal has removed them from the log, and rejects them. */
   rollBack(): void {
     this.#assignedVersion = this.#committedVersion;
     this.#queue.length = 0;
@@ -230,6 +222,7 @@ export class Storage {
     history.push(change);
     if (previous) this.#json.delete(previous);
     this.#deliveries.push({ listeners, change });
+    // With more than one, `#deliver` is already running further up the stack.
     if (this.#deliveries.length === 1) this.#deliver();
   }
 

@@ -47,7 +47,7 @@ function check(value: unknown, schema: unknown, context: FieldContext): readonly
     ...innerErrors(value, schema, context),
     ...junctorErrors(context.path, schema, errorsOf),
   ];
-  // Rules run only if the schema holds, since they may rely on it.
+  // CEL rules run only if the value fits the schema, since they may rely on that.
   return errors.length > 0 ? errors : celRuleErrors(context, value, schema);
 }
 
@@ -113,10 +113,7 @@ const errorUnless = (isValid: boolean, value: unknown, { path }: FieldContext, r
 
 const length = (text: string): number => [...text].length;
 
-/**
- * The rules by keyword: the kind of value that each applies to, and its check. Rules for `number` also apply to
- * integers, through `numberError`.
- */
+/** By schema keyword: the kind of value that it applies to, and its check. `numberError` skips all but numbers. */
 const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   enum: [
     "any",

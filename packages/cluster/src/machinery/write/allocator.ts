@@ -5,7 +5,7 @@ import { nodePortRange } from "../kinds/service/node-ports.ts";
 import type { Allocations } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 
-/** Host numbers below this are kept for services that ask for a fixed address, such as the API server's. */
+/** The first addresses are kept for services that ask for a fixed one, such as the API server's. */
 const RESERVED_ADDRESSES = 16;
 
 interface Pool {

@@ -9,10 +9,7 @@ import type { ApiObject, DeleteOptions, StoredObject } from "../types.ts";
 export type Deletion =
   /** The object is removed at once. */
   | { readonly kind: "drop" }
-  /**
-   * The object is marked as being deleted. It remains until its finalizers are removed, or until the kubelet has ended
-   * it.
-   */
+  /** The object gets a deletionTimestamp, and stays until its finalizers are gone and the kubelet has ended it. */
   | { readonly kind: "mark"; readonly object: ApiObject }
   /** The object is already marked. */
   | { readonly kind: "none" };

@@ -26,7 +26,7 @@ export function withIdentity(resource: ResourceInfo, namespace: string, body: Ap
 /** For typed fields outside of the metadata, null means not set. Call this once unknown fields have been reported. */
 export function dropNullFields(draft: Draft): void {
   const { metadata } = draft;
-  // The object that is passed on must stay the same.
+  // `dropNulls` works in place, so the metadata is taken out meanwhile, which keeps its nulls.
   draft.metadata = {};
   dropNulls(draft);
   draft.metadata = metadata;

@@ -96,10 +96,7 @@ export class ObjectWriter {
     });
   }
 
-  /**
-   * Reads the object that a request asks to create and applies the defaults, before the server adds anything else. The
-   * caller must not use `body` afterwards.
-   */
+  /** The requested object with its defaults, as admission sees it. The caller must not use `body` afterwards. */
   draft(
     resource: ResourceInfo,
     namespace: string,
@@ -129,10 +126,7 @@ export class ObjectWriter {
     return draft;
   }
 
-  /**
-   * Replaces the object with the result of `change`, which must be a new draft. Nobody else may use that draft
-   * afterwards.
-   */
+  /** Replaces the object with the result of `change`, which must be a new draft that nobody uses afterwards. */
   async replace(
     resource: ResourceInfo,
     namespace: string,
@@ -185,7 +179,7 @@ export class ObjectWriter {
     return draft;
   }
 
-  /** The cluster's own parts need no check, since the compiler checks their types. */
+  /** Checks the fields against the schema, except in the cluster's own writes, which the compiler has checked. */
   #readFields(resource: ResourceInfo, draft: Draft, options: WriteRequestOptions, context: WriteContext): void {
     const schema = resource.fields ?? this.#schemas?.schemaOf(resource);
     if (schema && !options.isInternal) readFields(resource, draft, schema, options, context.warn);
@@ -294,7 +288,7 @@ export class ObjectWriter {
     return draft as StoredObject;
   }
 
-  /** While a webhook converts the object, others may write. The draft is then stale, and the write is retried. */
+  /** Others may write while a webhook converts the object. Then ConversionNeededError makes the caller start over. */
   #put(resource: ResourceInfo, draft: Unversioned): Promise<StoredObject> {
     const { namespace = "", name } = draft.metadata;
     const objectBefore = this.#storage.latest(resource.key, namespace, name);

@@ -199,6 +199,7 @@ export class SpdyConnection extends EventEmitter<Events> {
     this.#sending = this.#sending.catch(() => this.close());
   }
 
+  /** Returns false for back-pressure: the transport will emit "drain". */
   #send(frame: Parameters<typeof encodeFrame>[0]): boolean {
     if (!this.#transport.writable) return true;
     const hasRoom = this.#transport.write(encodeFrame(frame));

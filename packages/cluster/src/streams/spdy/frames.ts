@@ -1,7 +1,4 @@
-/**
- * Encodes and decodes the frames of SPDY/3.1 (https://www.chromium.org/spdy/spdy-protocol/spdy-protocol-draft3-1/).
- * Pure.
- */
+/** Encodes and decodes SPDY/3.1 frames (https://www.chromium.org/spdy/spdy-protocol/spdy-protocol-draft3-1/). Pure. */
 import { StreamError } from "../errors.ts";
 
 export type Frame =

@@ -6,10 +6,7 @@ import { constants, createDeflate, createInflate, type Deflate, type Inflate } f
 import { StreamError } from "../errors.ts";
 import { dictionary } from "./dictionary.ts";
 
-/**
- * The names are in lower case. If a name has several values, they are separated by NUL in the encoded form; only the
- * first is kept.
- */
+/** Names are in lower case. Of a name's several values (separated by NUL on the wire), only the first is kept. */
 export type Headers = Readonly<Record<string, string>>;
 
 /** The limit after decompression, as a protection against compression bombs. */
@@ -43,10 +40,7 @@ export class HeaderCodec {
   }
 }
 
-/**
- * Returns everything that `codec` produces for `input`, flushed at the end. Rejects if the codec has failed or is
- * closed.
- */
+/** Passes `input` through `codec`, flushes it, and returns the output. Rejects if it has failed or is closed. */
 function runCodec(codec: Inflate | Deflate, input: Buffer): Promise<Buffer> {
   const output: Buffer[] = [];
   let size = 0;

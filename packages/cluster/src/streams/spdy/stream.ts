@@ -23,7 +23,7 @@ export interface StreamTransport {
   closed(streamId: number): void;
 }
 
-/** One SPDY stream. Ending it sends FIN, and the other direction stays open. Destroying it sends a reset. */
+/** Ending it sends FIN, and the other direction stays open. Destroying it sends a reset. */
 export class SpdyStream extends Duplex {
   readonly id: number;
   readonly headers: Headers;
@@ -72,7 +72,7 @@ export class SpdyStream extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     if (!this.#isFinished.sending || !this.#isFinished.receiving) this.#transport.sendReset(this.id);
     this.#transport.closed(this.id);
-    this._read();
+    this._read(); // wakes a `receive` that waits for room
     done(error);
   }
 

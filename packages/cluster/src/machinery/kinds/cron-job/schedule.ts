@@ -1,7 +1,4 @@
-/**
- * Schedules of CronJobs. The error messages are those of the cron library that Kubernetes uses
- * (github.com/robfig/cron).
- */
+/** Validates a CronJob's schedule and time zone, with the messages of Kubernetes' library, github.com/robfig/cron. */
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 
 interface Bounds {

@@ -12,8 +12,7 @@ export function validateCustomResourceDefinition(definition: ApiObject, old?: Ap
   const { metadata, spec = {} } = definition;
   const wanted = `${spec.names?.plural}.${spec.group}`;
   const versions = items(spec.versions);
-  // Schemas that are already stored are not checked again, even if Kubernetes would refuse them. Otherwise such a
-  // definition could never be changed.
+  // Stored schemas are not checked again: a definition with one that is refused today could never be changed.
   const known = items(old?.spec?.versions).map(({ schema }) => schema);
   const isNew = (schema: unknown) => !known.some((each) => jsonEqual(each, schema));
   return [
@@ -62,10 +61,7 @@ function validateConversion(path: string, { strategy, webhook }: ApiObject): Fie
   ];
 }
 
-/**
- * The maximum number of instructions that all patterns of a schema may have together. Compiling each takes some
- * microseconds.
- */
+/** The most compiled regex instructions in all patterns of a schema together. Each takes microseconds to compile. */
 const MAX_PATTERN_SIZE = 250_000;
 
 function validateSchema(root: string, schema: unknown): FieldError[] {

@@ -83,10 +83,7 @@ export function quotaViolationOf(
 
 const mustBeSpecified = ["cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
 
-/**
- * Lists the requests and limits that the quota requires and containers leave out: `limits.cpu for: web; memory for:
- * web`.
- */
+/** The required requests and limits that containers leave out, such as `limits.cpu for: web; memory for: web`. */
 function describeUnspecified({ spec }: ApiObject, names: readonly string[]): string {
   const wanted = mustBeSpecified.filter((name) => names.includes(name)).sort();
   const containers = [...items(spec?.containers), ...items(spec?.initContainers)];
@@ -110,7 +107,7 @@ const scopes: Readonly<Record<string, (pod: ApiObject) => boolean>> = {
   CrossNamespacePodAffinity: ({ spec }) => hasCrossNamespaceAffinity(spec?.affinity ?? {}),
 };
 
-/** `scopes` is the short form of a `scopeSelector` whose scopes must all exist. */
+/** Each entry of `spec.scopes` is short for a `scopeSelector` expression with the operator Exists. */
 function isInScope({ spec }: ApiObject, key: ResourceKey, object: ApiObject): boolean {
   const selected = [
     ...((spec?.scopes as string[] | undefined) ?? []).map((scopeName) => ({ scopeName, operator: "Exists" })),

@@ -32,7 +32,7 @@ const balancerFields = ["allocateLoadBalancerNodePorts", "loadBalancerClass"];
 
 /** Keeps what the server allocated, unless the request changes it or the new type has no use for it. */
 function preserveAllocations(spec: ApiObject, old: ApiObject): void {
-  // If a request, such as a patch, changes only one of the two fields, it means both.
+  // A request that changes `clusterIP` but leaves `clusterIPs` as it was, such as a patch, means both.
   if (spec.clusterIP && spec.clusterIP !== old.clusterIP && jsonEqual(spec.clusterIPs, old.clusterIPs))
     spec.clusterIPs = [spec.clusterIP];
   if (hasAddress(spec) && hasAddress(old)) {
