@@ -2,6 +2,7 @@
  * Collects output for a socket. Short pieces are copied together into pages, long ones are passed on without a copy.
  */
 import { copyInto } from "../buffers.ts";
+import { Views } from "../store/views.ts";
 
 const CR = 13;
 const LF = 10;
@@ -14,6 +15,7 @@ export const LARGE_BYTES = 4 * 1024;
 export class OutputBuffer {
   #pieces: Uint8Array[] = [];
   #page: Buffer = Buffer.alloc(0);
+  #views = new Views(this.#page);
   #start = 0;
   #at = 0;
   #sizeBytes = 0;
@@ -76,12 +78,13 @@ export class OutputBuffer {
     if (this.#at + length <= this.#page.length) return;
     this.#endPiece();
     this.#page = Buffer.allocUnsafeSlow(Math.max(PAGE_BYTES, length));
+    this.#views = new Views(this.#page);
     this.#start = 0;
     this.#at = 0;
   }
 
   #endPiece(): void {
-    if (this.#at > this.#start) this.#pieces.push(this.#page.subarray(this.#start, this.#at));
+    if (this.#at > this.#start) this.#pieces.push(this.#views.of(this.#start, this.#at - this.#start));
     this.#start = this.#at;
   }
 }

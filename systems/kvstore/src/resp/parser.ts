@@ -7,6 +7,7 @@
 
 import { EMPTY, wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
+import { Views } from "../store/views.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
 
 /**
@@ -21,11 +22,13 @@ const ARRAY = 42;
 const BULK = 36;
 /** Longer than any header that ordinary clients send. */
 const SHORT_HEADER_BYTES = 16;
+const NO_INPUT = new Views(EMPTY);
 
 export class RequestParser {
   /** The limits for the next request. */
   limits: RequestLimits;
   #input: Buffer = EMPTY;
+  #views = NO_INPUT;
   #at = 0;
   /** How many bulk strings of the present array are still missing; -1 between requests. */
   #missing = -1;
@@ -51,6 +54,7 @@ export class RequestParser {
   push(chunk: Buffer): void {
     const rest = this.#input.length - this.#at;
     this.#input = rest === 0 ? chunk : Buffer.concat([this.#input.subarray(this.#at), chunk]);
+    this.#views = new Views(this.#input);
     this.#at = 0;
   }
 
@@ -89,7 +93,9 @@ export class RequestParser {
       } else {
         const bulk = this.#bulk();
         if (!bulk) return false;
-        this.#args.push(bulk);
+        // Most reads have one argument, and `push` would make room for seventeen.
+        if (this.#args.length === 0 && this.#missing === 1) this.#args = [bulk];
+        else this.#args.push(bulk);
       }
       this.#bulkLength = -1;
       this.#missing--;
@@ -123,10 +129,7 @@ export class RequestParser {
   #bulk(): Buffer | undefined {
     const length = this.#bulkLength;
     const bytesWithCrlf = length + 2;
-    if (this.#isBulkBuffered()) {
-      const start = this.#skipBulk();
-      return this.#input.subarray(start, start + length);
-    }
+    if (this.#isBulkBuffered()) return this.#views.of(this.#skipBulk(), length);
     this.#partial ??= Buffer.allocUnsafe(bytesWithCrlf);
     const copied = this.#input.copy(this.#partial, this.#partialBytes, this.#at);
     this.#partialBytes += copied;

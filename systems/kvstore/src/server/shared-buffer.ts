@@ -8,9 +8,11 @@
  */
 import { Socket } from "node:net";
 import { copyOf } from "../buffers.ts";
+import { Views } from "../store/views.ts";
 
 /** Libuv never reads more than this at once. */
 const BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
+const VIEWS = new Views(BUFFER);
 
 /** The part of a socket that Node's types omit. */
 interface SocketInternals {
@@ -29,7 +31,7 @@ export function onSharedBuffer(socket: Socket): Socket {
   if (!handle || !("useUserBuffer" in handle) || process.platform === "win32") return socket.resume();
   accepted._handle = null;
   const callback = (length: number): boolean => {
-    wrapped.emit("data", copyOf(BUFFER.subarray(0, length)));
+    wrapped.emit("data", copyOf(VIEWS.of(0, length)));
     return true;
   };
   const options = { handle, allowHalfOpen: accepted.allowHalfOpen, onread: { buffer: BUFFER, callback } };

@@ -14,7 +14,7 @@ export class Views {
   constructor(bytes: Uint8Array) {
     this.#buffer = bytes.buffer;
     this.#byteOffset = bytes.byteOffset;
-    this.bytes = this.of(0, bytes.length);
+    this.bytes = bytes instanceof BufferView ? bytes : this.of(0, bytes.length);
   }
 
   /** The caller must keep within `bytes`. */
