@@ -44,6 +44,12 @@ const KEY_PREFIX = 1;
 /** From this length on, `getHeader` cuts a string. */
 const LONG_BYTES = 64 * 1024;
 
+/**
+ * The address space that is mapped at first; it takes neither memory nor disk. When the file outgrows its map, lmdb
+ * makes a larger one and keeps the old one. Each map has page tables of its own, and its pages count as resident again.
+ */
+const FIRST_MAP_BYTES = 2 ** 30;
+
 const keyEncoder = {
   writeKey(key: Uint8Array, target: Uint8Array, start: number): number {
     target[start] = KEY_PREFIX;
@@ -119,6 +125,8 @@ export function openLmdb(dir: string): LmdbFile {
     noSubdir: false,
     maxDbs: 16,
     maxReaders: 64,
+    // Windows would make the file as large as the map.
+    ...(process.platform !== "win32" && { mapSize: FIRST_MAP_BYTES }),
   });
   const table = (name: string): Table => env.openDB({ ...TABLE_OPTIONS, name });
   const meta = table("facts");

@@ -24,6 +24,8 @@ const THREAD = compiledPath("./lmdb-writer-thread.js", import.meta.url);
 /** After this long without an answer, the disk counts as broken. */
 const TIMEOUT_MS = 120_000;
 const PRIORITY_BOOST_MS = 30_000;
+/** By default, V8 lets the thread's young generation grow to 48 MiB, and keeps that memory while it is idle. */
+const YOUNG_GENERATION_MIB = 6;
 
 export interface TableChanges {
   readonly rows: RowCopy;
@@ -154,7 +156,8 @@ export class LmdbWriter {
     const { port1: port, port2 } = new MessageChannel();
     const answered = new Int32Array(new SharedArrayBuffer(4));
     const workerData: ThreadData = { dir: this.#dir, port: port2, answered, isUrgent };
-    const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [] });
+    const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB };
+    const worker = new Worker(THREAD, { workerData, transferList: [port2], execArgv: [], resourceLimits });
     port.on("message", (answer: WriterAnswer) => this.#onAnswer(answer));
     const lost = (why: string): void => {
       if (this.#thread?.worker !== worker) return;
