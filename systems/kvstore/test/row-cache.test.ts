@@ -4,6 +4,7 @@ import { hashOf } from "../src/store/key-hash.ts";
 import { openLmdb } from "../src/store/lmdb-file.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { RowCache } from "../src/store/row-cache.ts";
+import { cacheBytesFor } from "../src/store/row-cache-size.ts";
 import { newestRows } from "../src/store/row-format.ts";
 import { RowLog } from "../src/store/row-log.ts";
 import { storedValue } from "../src/store/value.ts";
@@ -23,6 +24,55 @@ describe("the row cache", () => {
     cache.clear();
     expect(String(cache.get(bytes("a"), read))).toBe("row 3");
     expect(cache.get(bytes("none"), () => undefined)).toBeUndefined();
+  });
+
+  it("reads a missing key only once, and finds it after it was written", () => {
+    const cache = new RowCache(100_000);
+    const key = bytes("key");
+    let reads = 0;
+    const read = () => void reads++;
+    expect([cache.get(key, read), cache.get(key, read), reads]).toEqual([undefined, undefined, 1]);
+    const written = new RowLog();
+    written.set(key, bytes("row"), hashOf(key));
+    cache.adopt(written);
+    expect(String(cache.get(key, read))).toBe("row");
+  });
+
+  it("does not take a key for missing after a search of the cache alone", () => {
+    const cache = new RowCache(100_000);
+    expect(cache.get(bytes("key"), undefined)).toBeUndefined();
+    expect(String(cache.get(bytes("key"), () => bytes("row")))).toBe("row");
+  });
+
+  it.each([1_200_000, 3_000_000])("never returns an outdated row while %i bytes are filled again and again", (size) => {
+    const random = new Random(size);
+    const cache = new RowCache(size);
+    const disk = new Map<string, Buffer | undefined>();
+    const anyKey = () => bytes(`${random.int(80_000)}`);
+    const read = (key: Uint8Array) => disk.get(String(key));
+    const outdated: string[] = [];
+    for (const [round, changes] of [20_000, 100, 20_000, 5000, 25_000, 20_000, 10, 20_000, 60_000, 20_000].entries()) {
+      const written = new RowLog();
+      for (let i = 0; i < changes; i++) {
+        const [key, row] = [anyKey(), i % 5 === 0 ? undefined : bytes(`${round} ${i}`)];
+        written.set(key, row, hashOf(key));
+        disk.set(String(key), row);
+      }
+      cache.adopt(written);
+      for (let i = 0; i < 8000; i++) {
+        const key = anyKey();
+        if (String(cache.get(key, read)) !== String(read(key))) outdated.push(`${key} in round ${round}`);
+        if (i % 20 !== 0) continue;
+        cache.drop(key);
+        disk.set(String(key), bytes(`${round} put`));
+      }
+    }
+    expect(outdated).toEqual([]);
+  });
+
+  it("gets a 32nd of the memory limit, within bounds", () => {
+    const mib = (limitMib?: number) => cacheBytesFor(limitMib && limitMib * 2 ** 20) / 2 ** 20;
+    expect([128, 512, 1024, 1120, 2048, 65_536, undefined].map(mib)).toEqual([8, 16, 32, 32, 64, 128, 32]);
   });
 
   it("keeps hot rows, evicts cold ones, and does not admit an oversized one", () => {
@@ -60,9 +110,8 @@ describe("the row cache", () => {
     for (const key of ["a 0", "a 19999", "b 7", "c 19999"]) expect(get(key)).toBe(key);
     cache.drop(bytes("a 0"));
     expect(get("a 0")).toBeUndefined();
-    const last = log("d");
-    for (let i = 0; i < 10; i++) cache.adopt(last);
-    expect([get("a 1"), get("d 1")]).toEqual([undefined, "d 1"]);
+    for (let i = 0; i < 10; i++) cache.adopt(log(`d${i}`));
+    expect([get("a 1"), get("d9 1")]).toEqual([undefined, "d9 1"]);
   });
 });
 

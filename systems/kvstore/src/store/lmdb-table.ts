@@ -10,21 +10,21 @@ import { chargeSteps } from "./meter.ts";
 import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { RowCache } from "./row-cache.ts";
+import { cacheBytesFor, memoryLimitBytes } from "./row-cache-size.ts";
 import { firstExpiryIn } from "./value.ts";
 
 const TIME_BYTES = 6;
 /** The extra cost of a cache miss, for the work limit (meter.ts). */
 const READ_STEPS = 2;
-/** Enough for some 600,000 short rows. */
-const CACHE_BYTES = 32 * 1024 * 1024;
+const CACHE_BYTES = cacheBytesFor(memoryLimitBytes());
 
 export class LmdbTable implements LowerLayer {
   readonly #lmdb: LmdbFile;
   readonly #content: RowTable;
   /**
-   * Invariant: every cached row is in LMDB, or hidden by a layer above. `get` fills the cache only outside of
-   * transactions, so a failed transaction leaves no wrong rows in it. Rows that another thread has written are added
-   * too.
+   * Invariant: every cached row, or absence of one, is as in LMDB, or hidden by a layer above. `get` fills the cache
+   * only outside of transactions, so a failed transaction leaves no wrong rows in it. Rows that another thread has
+   * written are added too.
    */
   readonly #cache = new RowCache(CACHE_BYTES);
   readonly #read = (key: Uint8Array): Buffer | undefined => {
@@ -66,11 +66,11 @@ export class LmdbTable implements LowerLayer {
   }
 
   getHeader(key: Uint8Array, hash: number): Buffer | undefined {
-    return this.#cache.get(key, CACHE_ONLY, hash) ?? this.#content.getHeader(key);
+    return this.#cache.get(key, undefined, hash) ?? this.#content.getHeader(key);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {
-    return this.#cache.get(key, CACHE_ONLY, hash)?.length ?? this.#content.lengthOf(key);
+    return this.#cache.get(key, undefined, hash)?.length ?? this.#content.lengthOf(key);
   }
 
   peek(key: Uint8Array): Presence {
@@ -173,8 +173,6 @@ export function renew([first, ...others]: LmdbTables): void {
   first.renew();
   for (const other of others) other.recount();
 }
-
-const CACHE_ONLY = (): undefined => undefined;
 
 const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
 
