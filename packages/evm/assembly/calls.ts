@@ -72,7 +72,7 @@ export function transfer(from: Account, to: Account, value: usize): void {
 export function call(frame: Frame, opcode: u32): Frame {
   const sp = frame.sp;
   const hasValue = opcode == CALL || opcode == CALLCODE;
-  const rest = sp + (hasValue ? 96 : 64);
+  const rest = sp + (hasValue ? 96 : 64); // The last four arguments: the ranges of input and output.
   const value = hasValue ? sp + 64 : zero;
   const transfers = hasValue && !isZero(value);
   if (transfers && opcode == CALL && frame.isStatic) return stop(frame, WRITE_PROTECTION);
@@ -86,14 +86,14 @@ export function call(frame: Frame, opcode: u32): Frame {
   toAddress(target, sp + 32);
   const callee = account(target);
   gas -= warmUp(callee);
-  if (transfers) gas -= 9000;
-  if (opcode == CALL && isNew(callee, transfers)) gas -= 25000;
+  if (transfers) gas -= 9000; // The yellow paper's G_callvalue.
+  if (opcode == CALL && isNew(callee, transfers)) gas -= 25000; // G_newaccount.
   if (gas < 0) return stop(frame, OUT_OF_GAS);
   if (fork >= PRAGUE) gas -= delegationGas(callee);
   let given = share(gas, sp);
   if (gas < 0 || given > gas) return stop(frame, OUT_OF_GAS);
   frame.gas = gas - given;
-  if (transfers) given += 2300;
+  if (transfers) given += 2300; // G_callstipend.
   frame.sp = rest + 96;
   const child = after(frame);
   child.resultAt = resultAt as u32;
@@ -105,6 +105,7 @@ function isNew(callee: Account, transfers: bool): bool {
   return fork >= SPURIOUS_DRAGON ? transfers && isEmpty(callee) : !callee.exists;
 }
 
+/** The gas for accessing the account to which `callee` delegates (EIP-7702), or 0. Warms that account. */
 export function delegationGas(callee: Account): i64 {
   const code = codeOf(callee);
   if (!isDelegation(code)) return 0;
@@ -153,7 +154,7 @@ export function invoke(
 ): Frame {
   const child = prepare(parent, gas, value, input, size);
   const own = changetype<usize>(child) + frameValue;
-  const isInside = opcode == CALLCODE || opcode == DELEGATECALL;
+  const isInside = opcode == CALLCODE || opcode == DELEGATECALL; // The callee's code runs on the caller's account.
   child.account = isInside ? parent.account : changetype<usize>(callee);
   if (opcode == DELEGATECALL) {
     copy(own, changetype<usize>(parent) + frameValue);
@@ -194,7 +195,7 @@ function runPrecompile(child: Frame, callee: Account): Frame {
   const size = host.outputSize();
   reserve(child, size);
   host.takeBytes(child.memory);
-  child.gas = left < 0 ? -2 - left : left;
+  child.gas = left < 0 ? -2 - left : left; // `host.precompile` encodes a revert as -2 - gas.
   return leave(child, left < 0 ? REVERTED : SUCCESS, child.memory, size);
 }
 

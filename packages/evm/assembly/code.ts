@@ -10,10 +10,7 @@ export class Code {
   hash: u32;
   size: u32;
   bytes: usize;
-  /**
-   * 16 bits for each byte of the code: `JUMPABLE`, `SEEN`, and above them the translated function that begins there, if
-   * there is one.
-   */
+  /** A u16 for each code offset: `JUMPABLE`, `SEEN`, and in the higher bits the translated function's number or 0. */
   places: usize;
   /** Where the functions of a translated contract begin in the table. */
   functions: u32;
@@ -40,14 +37,14 @@ export function setHotAfter(gas: i64): void {
 
 const codes = changetype<Table>(memory.data(offsetof<Table>(), 8));
 const hashBytes = memory.data(32, 8);
-const nothing = changetype<Code>(memory.data(offsetof<Code>(), 8));
+const nothing = changetype<Code>(memory.data(offsetof<Code>(), 8)); // The empty code.
 /** A PUSH's data is read in whole limbs, so there must be bytes before the code, and zeros (STOP) after it. */
 const before: usize = 32;
 const after: usize = 40;
 const maxBytes: u64 = 128 << 20;
 let bytesHeld: u64 = 0;
 
-/** Call this only between blocks, because frames point to code. */
+/** Initializes the cache, or empties it if it is full. Call this only between blocks: frames point to code. */
 export function limitCodes(): void {
   if (codes.items != 0 && bytesHeld < maxBytes) return;
   for (let i: u32 = 0; codes.items != 0 && i <= codes.mask; i++) {
@@ -91,7 +88,7 @@ function markJumps(code: Code): void {
   for (let i: u32 = 0; i < size; i++) {
     const opcode = load<u8>(code.bytes + i) as u32;
     if (opcode == op.JUMPDEST) store<u16>(code.places + (i << 1), JUMPABLE as u16);
-    else if (opcode - 0x60 < 32) i += opcode - 0x5f;
+    else if (opcode - 0x60 < 32) i += opcode - 0x5f; // Skip the data of PUSH1 to PUSH32.
   }
 }
 
@@ -110,7 +107,7 @@ function keep(code: Code, hash: usize): Code {
   code.hash = hashOf(hash, 0);
   markJumps(code);
   insert(codes, at);
-  bytesHeld += (code.size as u64) * 3 + 300;
+  bytesHeld += (code.size as u64) * 3 + 300; // The bytes, their `places`, and overhead.
   return code;
 }
 

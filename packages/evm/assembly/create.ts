@@ -35,7 +35,7 @@ import {
 } from "./state";
 import { clip, copy, isLess, swap, toAddress } from "./word";
 
-const largestCode: u32 = 24576;
+const largestCode: u32 = 24576; // EIP-170. Init code may be twice as long (EIP-3860).
 const hashed = memory.data(96, 8);
 const address = memory.data(32, 8);
 const digest = memory.data(32, 8);
@@ -50,8 +50,8 @@ export function create(frame: Frame, opcode: u32): Frame {
   if (gas < 0) return stop(frame, OUT_OF_GAS);
   if (fork >= SHANGHAI && size > largestCode * 2) return stop(frame, INIT_CODE_TOO_LARGE);
   const words = ((size + 31) >> 5) as i64;
-  if (fork >= SHANGHAI) gas -= words * 2;
-  if (opcode == CREATE2) gas -= words * 6;
+  if (fork >= SHANGHAI) gas -= words * 2; // EIP-3860.
+  if (opcode == CREATE2) gas -= words * 6; // For hashing the init code.
   if (gas < 0) return stop(frame, OUT_OF_GAS);
   const given = fork >= TANGERINE_WHISTLE ? gas - gas / 64 : gas;
   frame.gas = gas - given;
@@ -63,7 +63,7 @@ export function create(frame: Frame, opcode: u32): Frame {
   return construct(frame, opcode, given, sp, input, size as u32);
 }
 
-/** Keccak of the RLP list of address and nonce. */
+/** CREATE's address: Keccak of the RLP list of the creator and its nonce. */
 export function addressByNonce(creator: Account, nonce: u64): void {
   let size: u32 = 0;
   for (let rest = nonce; rest != 0; rest >>= 8) size++;
@@ -81,6 +81,7 @@ export function addressByNonce(creator: Account, nonce: u64): void {
   toAddress(address, digest);
 }
 
+/** CREATE2's address: Keccak of 0xff, the creator, the salt and the init code's hash (EIP-1014). */
 function addressBySalt(creator: Account, salt: usize, input: usize, size: u32): void {
   keccakWord(digest, input, size);
   swap(hashed, changetype<usize>(creator) + accountAddress);
@@ -126,7 +127,7 @@ export function construct(parent: Frame, opcode: u32, gas: i64, value: usize, in
 export function deposit(frame: Frame, output: usize, size: u32): u32 {
   if (size == 0) return SUCCESS;
   if (fork >= SPURIOUS_DRAGON && size > largestCode) return CODE_TOO_LARGE;
-  if (fork >= LONDON && load<u8>(output) == 0xef) return INVALID_CODE;
+  if (fork >= LONDON && load<u8>(output) == 0xef) return INVALID_CODE; // EIP-3541.
   const cost = (size as i64) * 200;
   if (frame.gas < cost) return fork >= HOMESTEAD ? CODE_STORE_OUT_OF_GAS : SUCCESS;
   frame.gas -= cost;

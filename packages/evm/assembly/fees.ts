@@ -7,7 +7,7 @@ import { fork, PRAGUE, SHANGHAI } from "./rules";
 import { Account, account, accountBalance, find, touch } from "./state";
 import { addTo, copy, set, subtract, swap } from "./word";
 
-const origin = environment + 0x02 * 32;
+const origin = environment + 0x02 * 32; // The values of the opcodes ORIGIN, GASPRICE and COINBASE.
 const gasPrice = environment + 0x0a * 32;
 const producer = environment + 0x11 * 32;
 const product = memory.data(64, 8);
@@ -49,10 +49,7 @@ export function warmDelegate(recipient: Account): void {
   if (fork >= PRAGUE) delegationGas(recipient);
 }
 
-/**
- * Refunds the unused gas to the sender, and pays the producer for the rest. `at` holds the producer's share of the gas
- * price.
- */
+/** Refunds the unused gas to the sender, and pays the producer for the rest. `at` holds the tip per gas. */
 export function settleGas(at: usize, used: u64, left: u64): void {
   pay(account(origin), left, gasPrice);
   swap(word, at);

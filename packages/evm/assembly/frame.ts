@@ -11,7 +11,7 @@ export class Frame {
   memory: usize;
   memorySize: u32;
   memoryCapacity: u32;
-  /** Whose storage and balance it uses. */
+  /** The `Account` whose storage and balance the frame uses. */
   account: usize;
   code: usize;
   input: usize;
@@ -40,7 +40,7 @@ export class Frame {
   value3: u64;
   /** With less gas than this, translated code returns to `run`. */
   pause: i64;
-  /** Only the interpreter may run it, because its stack is nearly full or too short. */
+  /** Set once a translated function's stack check has failed. Only the interpreter runs the frame from then on. */
   isInterpreted: u32;
 }
 
@@ -123,10 +123,7 @@ export function addRefund(amount: i64): void {
   refund += amount;
 }
 
-/**
- * The transaction's logs: each is address, number of topics, size of data (4 bytes each), topics and data padded to 8
- * bytes.
- */
+/** The transaction's logs. Each has: address (32 bytes), topic count (4), data size (4), topics, data padded to 8. */
 export let logs: usize = 0;
 export let logsSize: u32 = 0;
 let logsCapacity: u32 = 0;

@@ -1,9 +1,6 @@
 /** The EVM's imports from TypeScript (the host). All are synchronous. Pointers refer to linear memory. */
 
-/**
- * Writes nonce (8 bytes, little endian), balance and code hash (32 each, big endian) to `out`; false if there is no
- * such account.
- */
+/** Writes nonce (8 bytes, little endian), balance and code hash (32 each, big endian) to `out`. False if absent. */
 // @ts-expect-error: decorator
 @external("host", "account")
 export declare function account(address: usize, out: usize): bool;
@@ -69,10 +66,7 @@ export declare function exit(depth: u32, gasLeft: i64, output: usize, size: u32,
 @external("host", "isTimeUp")
 export declare function isTimeUp(): bool;
 
-/**
- * A contract has used so much gas that translating it may pay. `code` is its record; returns after how much more gas to
- * ask again.
- */
+/** Tells the JIT that this `Code` is hot. Returns how much more gas to interpret before calling again. */
 // @ts-expect-error: decorator
 @external("host", "hot")
 export declare function hot(code: usize): i64;

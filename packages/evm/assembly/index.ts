@@ -50,13 +50,14 @@ export const exchange = memory.data(1024, 8);
 const word = memory.data(32, 8);
 const key = memory.data(32, 8);
 
+/** Starts a block. `number` is one of the forks in rules.ts. */
 export function begin(number: i32): void {
   limitCodes();
   forgetState();
   useFork(number);
 }
 
-/** `how`: see `Account.precompile`. */
+/** Sets the flags of `Account.precompile` for the address in `exchange`. */
 export function setPrecompile(how: u32): void {
   swap(word, exchange);
   addPrecompile(word, how);
@@ -90,7 +91,7 @@ export function useBlobs(at: usize, count: u32): void {
   setBlobs(at, count);
 }
 
-/** See fees.ts. */
+/** Charges the sender for gas. `buyGas` describes the arguments in `exchange`. */
 export function startTransaction(gas: u64, isCreation: bool): void {
   buyGas(exchange, gas, isCreation);
 }
@@ -98,10 +99,7 @@ export function payGas(used: u64, left: u64): void {
   settleGas(exchange, used, left);
 }
 
-/**
- * Overwrites the address in `exchange` with its nonce (8 bytes, little endian), balance and code hash. Returns false if
- * the account does not exist.
- */
+/** Replaces the address in `exchange` with nonce (8 bytes, little endian), balance and code hash. False if absent. */
 export function readAccount(): bool {
   swap(word, exchange);
   const found = account(word);
@@ -192,8 +190,8 @@ export function warmStorage(): void {
 }
 
 /**
- * Sender, recipient and value are in `exchange`. A creation has no recipient, and raises the sender's nonce. Returns
- * the gas left.
+ * Runs a transaction's top-level call or creation, and returns the gas left. `exchange` holds sender, recipient and
+ * value, and the calldata is at `at`. A creation ignores the recipient, and increments the sender's nonce.
  */
 export function execute(isCreation: bool, gas: i64, at: usize, size: u32): i64 {
   swap(word, exchange);
@@ -211,7 +209,7 @@ export function execute(isCreation: bool, gas: i64, at: usize, size: u32): i64 {
   swap(value, exchange + 64);
   if (isCreation) {
     addressByNonce(sender, sender.nonce);
-    run(construct(root, 0xf0, gas, value, at, size));
+    run(construct(root, 0xf0, gas, value, at, size)); // 0xf0 is CREATE.
   } else {
     swap(word, exchange + 32);
     const recipient = account(word);
@@ -252,7 +250,7 @@ export function logRoom(size: u32): usize {
   return frames.addLog(size);
 }
 
-/** The record of the code whose hash is in `exchange`, or 0. */
+/** Returns a pointer to the cached `Code` whose hash is in `exchange`, or 0. */
 export function findCode(): usize {
   swap(word, exchange);
   return search(word);

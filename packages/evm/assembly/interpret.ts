@@ -52,17 +52,18 @@ function inspect(frame: Frame, code: Code, pc: usize, sp: usize, gas: i64): u32 
 export function interpret(frame: Frame): Frame {
   const code = changetype<Code>(frame.code);
   const floor = frame.floor;
-  const places = code.places;
-  const checks = watching == WATCH_STEPS ? watchedRows : rows;
-  const mayLeave = watching != WATCH_STEPS && !frame.isInterpreted;
+  const places = code.places; // Flags for each code offset: see `Code.places`.
+  const checks = watching == WATCH_STEPS ? watchedRows : rows; // The opcode table: see rules.ts.
+  const mayLeave = watching != WATCH_STEPS && !frame.isInterpreted; // Whether translated code may take over.
   let pc = frame.pc;
-  let sp = frame.sp;
+  let sp = frame.sp; // The stack grows downwards in 32-byte words, so `sp += 32` pops one.
   let gas = frame.gas;
   // A pause would report its step twice, so traced frames don't pause.
   const pause = watching == WATCH_STEPS ? 0 : max<i64>(0, gas - SLICE_GAS);
   while (true) {
     const opcode = load<u8>(pc) as u32;
     const row = checks + (opcode << 3);
+    // One unsigned comparison detects stack underflow, stack overflow and invalid opcodes.
     if (((floor - sp) as u32) - load<u16>(row) > load<u16>(row, 2)) {
       const why = inspect(frame, code, pc, sp, gas);
       if (why != SUCCESS) return leave(frame, why, 0, 0);
@@ -73,7 +74,7 @@ export function interpret(frame: Frame): Frame {
       if (gas < 0) return leave(frame, OUT_OF_GAS, 0, 0);
       frame.pc = pc;
       frame.sp = sp;
-      frame.gas = gas + price;
+      frame.gas = gas + price; // The gas slice is used up. `run` resumes here and charges the price again.
       return frame;
     }
     pc++;
@@ -207,7 +208,7 @@ export function interpret(frame: Frame): Frame {
         const offset = clip(sp);
         gas = reach(frame, offset, 32, gas);
         if (gas < 0) return halt(frame);
-        swap(sp, frame.memory + (offset as usize));
+        swap(sp, frame.memory + (offset as usize)); // Copies and reverses the byte order.
         continue;
       }
       case op.MSTORE: {
@@ -221,7 +222,7 @@ export function interpret(frame: Frame): Frame {
       case op.JUMPI:
         if (isZero(sp + 32)) {
           sp += 64;
-          const here = places + ((pc - code.bytes) << 1);
+          const here = places + ((pc - code.bytes) << 1); // Tell the JIT that this branch was reached.
           const place = load<u16>(here);
           if (!(place & SEEN)) store<u16>(here, place | SEEN);
           continue;
@@ -237,7 +238,7 @@ export function interpret(frame: Frame): Frame {
         sp += opcode == op.JUMP ? 32 : 64;
         if (place == (JUMPABLE | SEEN)) continue;
         store<u16>(there, place | SEEN);
-        if (place < FIRST_FUNCTION || !mayLeave) continue;
+        if (place < FIRST_FUNCTION || !mayLeave) continue; // Otherwise `run` calls the translated function.
         frame.pc = pc;
         frame.sp = sp;
         frame.gas = gas;
@@ -367,7 +368,7 @@ export function interpret(frame: Frame): Frame {
       case op.DELEGATECALL:
       case op.CREATE2:
       case op.STATICCALL: {
-        const next = depart(frame, sp, gas, opcode, pc);
+        const next = depart(frame, sp, gas, opcode, pc); // Starts the callee's frame.
         if (next != frame) return next;
         sp = frame.sp;
         gas = frame.gas;
@@ -379,7 +380,7 @@ export function interpret(frame: Frame): Frame {
       case op.SELFDESTRUCT:
         return finish(frame, sp, gas, opcode);
       default:
-        // PUSH3 to PUSH32: all others have failed their check.
+        // PUSH3 to PUSH32. Invalid opcodes never get here: they fail the stack check.
         sp -= 32;
         push(sp, pc, opcode - op.PUSH0);
         pc += opcode - op.PUSH0;

@@ -143,6 +143,7 @@ function permute(): void {
     load<u64>(state, 32) ^ load<u64>(state, 72) ^ load<u64>(state, 112) ^ load<u64>(state, 152) ^ load<u64>(state, 192),
     32,
   );
+  // 24 rounds, two at a time. `round` is a byte offset into `constants`.
   for (let round: usize = 0; round < 192; round += 16) {
     turn(other, state, load<u64>(constants + round));
     turn(state, other, load<u64>(constants + round, 8));
@@ -152,7 +153,7 @@ function permute(): void {
 /** Writes the digest's 32 bytes to `to`. */
 export function keccak(to: usize, from: usize, size: usize): void {
   for (let i: usize = 0; i < 208; i += 16) v128.store(state + i, i64x2.splat(0));
-  store<u64>(state, -1, 8);
+  store<u64>(state, -1, 8); // The six inverted lanes start as all ones.
   store<u64>(state, -1, 16);
   store<u64>(state, -1, 64);
   store<u64>(state, -1, 96);

@@ -17,10 +17,7 @@ let count: u32 = 0;
 /** The size of the node that was written last. */
 let size: usize = 0;
 
-/**
- * Returns the input buffer: each item's address and size (4 bytes each), then the items. Each item needs 24 free bytes
- * before it.
- */
+/** Returns the input buffer: each item's address and size (u32), then the items, each after 24 free bytes. */
 export function room(bytes: usize): usize {
   if (bytes > capacity) {
     if (table != 0) heap.free(table);
@@ -30,7 +27,7 @@ export function room(bytes: usize): usize {
   return table;
 }
 
-/** Returns where the root of the first `length` items is. Overwrites what is before the items. */
+/** Returns the address of the root hash of the first `length` items. Overwrites the free bytes before each item. */
 export function root(length: u32): usize {
   count = length;
   keccak(digest, build(0, length, 0), size);
@@ -43,7 +40,7 @@ function itemAt(place: u32): u32 {
   return place < last ? place + 1 : place == last ? 0 : place;
 }
 
-/** The digits of an item's key, beginning with the highest. */
+/** An item's key, the RLP of its index, left-aligned in 32 bits. */
 function keyOf(item: u32): u32 {
   if (item == 0) return 0x80 << 24;
   if (item < 0x80) return item << 24;
@@ -60,15 +57,13 @@ function digitAt(key: u32, depth: u32): u32 {
   return (key >> (28 - depth * 4)) & 15;
 }
 
-/**
- * Writes the node for the positions `from` to `to`, whose keys have the same first `depth` digits. Returns where it is.
- */
+/** Writes the node for the positions `from` to `to`, whose keys share `depth` nibbles. Returns its address. */
 function build(from: u32, to: u32, depth: u32): usize {
   const first = itemAt(from);
   if (to - from == 1) return leaf(first, depth);
   const key = keyOf(first);
   // The keys between the first and the last share what these two share.
-  const fork = (clz(key ^ keyOf(itemAt(to - 1))) as u32) >> 2;
+  const fork = (clz(key ^ keyOf(itemAt(to - 1))) as u32) >> 2; // The depth at which they diverge.
   if (fork == depth) return branch(from, to, depth);
   const child = branch(from, to, fork);
   const reference = nodes + depth * nodeSize + 16;

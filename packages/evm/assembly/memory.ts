@@ -1,17 +1,14 @@
 /** The EVM's memory: one buffer per call depth, which later frames at that depth reuse. */
 import { after, Frame, fail, framesEnd, OUT_OF_GAS, root } from "./frame";
 
-/**
- * The limit for all frames together: a block of 5 billion gas could not pay for more. Beyond it a contract is out of
- * gas.
- */
+/** The bytes for all frames together, more than 5 billion gas can pay for. Beyond it a frame is out of gas. */
 const most: u64 = 1 << 30;
 let held: u64 = 0;
 /** Larger buffers are not kept for the next transaction. */
 const mostKept: u32 = 1 << 16;
 let hasLarge: bool = false;
 
-/** Gas for that many words. */
+/** The total gas for a memory of this many words (yellow paper, C_mem). */
 function price(words: u64): i64 {
   return (words * 3 + ((words * words) >> 9)) as i64;
 }

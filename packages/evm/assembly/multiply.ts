@@ -12,7 +12,7 @@ const result = memory.data(32, 8);
 
 export let high: u64 = 0;
 
-/** The product's low half; its high half is left in `high`. */
+/** Multiplies 64 by 64 bits. Returns the product's low half, and leaves its high half in `high`. */
 // @ts-expect-error: decorator
 @inline
 export function wide(a: u64, b: u64): u64 {
@@ -27,7 +27,7 @@ export function wide(a: u64, b: u64): u64 {
   return a * b;
 }
 
-/** Writes the lowest `limbs` limbs of a * b to `product`. */
+/** Schoolbook multiplication. Writes the lowest `limbs` 64-bit limbs of a * b to `product`. */
 function multiply(a: usize, b: usize, limbs: i32): void {
   memory.fill(product, 0, 64);
   for (let i = 0; i < 4; i++) {
@@ -87,7 +87,7 @@ function divide(a: usize, m: i32, b: usize, n: i32): void {
     const at = upper + (j << 2);
     const end = at + (n << 2);
     const head = ((load<u32>(end) as u64) << 32) | load<u32>(end - 4);
-    let guess = head / top;
+    let guess = head / top; // Step D3: estimate the quotient's next digit, and correct it.
     let rest = head % top;
     while (guess > mask || guess * next > ((rest << 32) | load<u32>(end - 8))) {
       guess--;
@@ -234,7 +234,7 @@ export function exp(sp: usize): void {
   copy(exponent, result);
 }
 
-/** Bytes of the exponent, for its gas. */
+/** A word's length in bytes without leading zeros, by which EXP is priced. */
 export function sizeOf(at: usize): i64 {
   for (let i = 31; i >= 0; i--) if (load<u8>(at + i) != 0) return i + 1;
   return 0;

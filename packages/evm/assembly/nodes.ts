@@ -8,7 +8,7 @@ import { writePrefix } from "./rlp";
 
 /** A leaf's key. */
 export const keyAt = memory.data(32, 8);
-/** A leaf's value, of at most 128 bytes. What comes before it in the node takes up to 48. */
+/** A leaf's value, of at most 128 bytes, after 48 free bytes for the leaf's path and RLP prefixes. */
 export const valueAt = memory.data(48 + 128, 8) + 48;
 /** 16 child pointers: twice the address of the child's reference, plus 1 for a leaf. 0 means no child. */
 export const childrenAt = memory.data(64, 8);
@@ -86,7 +86,7 @@ function extend(to: usize, pathLength: u32, end: usize): void {
   refer(to, childAt - at == 1 ? at : writePrefix(at, childAt - at, 0x80), end);
 }
 
-/** The row has its path in characters. */
+/** Decodes a nibble of the row's path, which is stored as lower-case ASCII hex. */
 function digitAt(at: usize): u32 {
   const character: u32 = load<u8>(at);
   return character < 58 ? character - 48 : character - 87;

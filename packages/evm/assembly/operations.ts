@@ -45,10 +45,11 @@ import {
 import { addTo, clip, copy, equal, isZero, set, swap, toAddress } from "./word";
 
 const address = memory.data(32, 8);
-const told = memory.data(96, 8);
+const told = memory.data(96, 8); // The sender, recipient and value that the tracer gets.
 
-/** Set by `look`, which loads the account whose address is at `at` and charges for a cold access. */
+/** The `Account` that `look` loaded last. A global, because `look` returns the gas. */
 export let seen: usize = 0;
+/** Loads the account whose address is at `at` into `seen`, and charges for a cold access. */
 export function look(at: usize, gas: i64): i64 {
   toAddress(address, at);
   const found = account(address);
@@ -122,9 +123,9 @@ export function loadStorage(frame: Frame, sp: usize, gas: i64): i64 {
 
 export function storeStorage(frame: Frame, sp: usize, gas: i64): i64 {
   if (frame.isStatic) return fail(WRITE_PROTECTION);
-  if (fork >= ISTANBUL && gas <= 2300) return fail(OUT_OF_GAS);
+  if (fork >= ISTANBUL && gas <= 2300) return fail(OUT_OF_GAS); // EIP-2200: not within the call stipend.
   const found = slot(changetype<Account>(frame.account), sp);
-  // A cold slot costs 2,100 on top here, while reading one costs 2,100 in all.
+  // EIP-2929: a cold SSTORE pays the full 2,100 extra. `warmSlot` returns only 2,000, SLOAD's surcharge.
   const cold = warmSlot(found);
   let left = gas - (cold == 0 ? 0 : cold + 100);
   loadSlot(found);
@@ -142,7 +143,7 @@ function plainCost(value: usize, next: usize): i64 {
   return 5000;
 }
 
-/** EIP-1283, 2200, 2929 and 3529, which differ in their amounts alone. */
+/** SSTORE's net gas metering (EIP-1283, 2200, 2929 and 3529, which differ only in their amounts). */
 function netCost(found: Slot, next: usize): i64 {
   const value = changetype<usize>(found) + slotValue;
   const original = changetype<usize>(found) + slotOriginal;
@@ -185,7 +186,7 @@ export function log(frame: Frame, sp: usize, gas: i64, topics: u32): i64 {
   const size = clip(sp + 32);
   const left = reach(frame, offset, size, gas - (size as i64) * 8);
   if (left < 0) return fail(OUT_OF_GAS);
-  const at = addLog(40 + topics * 32 + (((size as u32) + 7) & ~7));
+  const at = addLog(40 + topics * 32 + (((size as u32) + 7) & ~7)); // For the layout, see `logs` in frame.ts.
   swap(at, frame.account + accountAddress);
   store<u32>(at, topics, 32);
   store<u32>(at, size as u32, 36);
@@ -208,7 +209,7 @@ export function selfDestruct(frame: Frame, sp: usize, gas: i64): i64 {
   if (fork < LONDON && own.destroyed != current) addRefund(24000);
   if (isTraced) tellDestruction(frame);
   touch(heir);
-  const isGone = fork < CANCUN || own.created == current;
+  const isGone = fork < CANCUN || own.created == current; // EIP-6780.
   if (heir != own || isGone) {
     const to = changetype<usize>(heir) + accountBalance;
     remember(to, 32);
@@ -229,7 +230,7 @@ function tellDestruction(frame: Frame): void {
   swap(told, frame.account + accountAddress);
   swap(told + 32, address);
   swap(told + 64, frame.account + accountBalance);
-  host.enter(0xff, frame.depth + 1, told, 0, 0, 0, frame.gas);
+  host.enter(0xff, frame.depth + 1, told, 0, 0, 0, frame.gas); // Tracers see SELFDESTRUCT (0xff) as a call.
   host.exit(frame.depth + 1, 0, 0, 0, 0);
 }
 

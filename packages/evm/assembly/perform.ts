@@ -35,7 +35,7 @@ export function setBlobs(at: usize, count: u32): void {
   blobCount = count;
 }
 
-const question = memory.data(32, 8);
+const question = memory.data(32, 8); // Scratch space for one word.
 
 /** Executes an instruction whose static gas is already charged. Returns the remaining gas, negative on failure. */
 export function perform(frame: Frame, sp: usize, gas: i64, opcode: u32): i64 {
@@ -62,7 +62,7 @@ export function perform(frame: Frame, sp: usize, gas: i64, opcode: u32): i64 {
       mulMod(sp);
       return gas;
     case op.EXP:
-      gas -= sizeOf(sp + 32) * (fork >= SPURIOUS_DRAGON ? 50 : 10);
+      gas -= sizeOf(sp + 32) * (fork >= SPURIOUS_DRAGON ? 50 : 10); // Per byte of the exponent (EIP-160).
       if (gas >= 0) exp(sp);
       return gas;
     case op.SIGNEXTEND:
@@ -139,7 +139,7 @@ export function perform(frame: Frame, sp: usize, gas: i64, opcode: u32): i64 {
     case op.MCOPY:
       return copyMemory(frame, sp, gas);
     default:
-      return log(frame, sp, gas, opcode - 0xa0);
+      return log(frame, sp, gas, opcode - 0xa0); // LOG0 to LOG4.
   }
 }
 
@@ -155,7 +155,7 @@ export function readInput(frame: Frame, sp: usize): void {
 
 /** BLOCKHASH, which knows only the last 256 blocks. */
 function findBlockHash(sp: usize): void {
-  const now = load<u64>(environment + 0x13 * 32);
+  const now = load<u64>(environment + 0x13 * 32); // The value of NUMBER (0x43).
   const number = load<u64>(sp);
   const isFar = (load<u64>(sp, 8) | load<u64>(sp, 16) | load<u64>(sp, 24)) != 0 || number >= now || now - number > 256;
   if (isFar) return set(sp, 0);

@@ -19,10 +19,7 @@ export const PRAGUE = 13;
 export const OSAKA = 14;
 
 export const rows = memory.data(2048, 8);
-/**
- * Replaces `rows` while steps are traced. It has the same prices, but every check fails, so each step takes the slow
- * path.
- */
+/** Replaces `rows` while steps are traced: same prices, but every stack check fails, to force the slow path. */
 export const watchedRows = memory.data(2048, 8);
 
 export let fork: i32 = 0;
@@ -30,8 +27,8 @@ export let fork: i32 = 0;
 export let slotGas: i64 = 0;
 export let coldSlotGas: i64 = 0;
 export let coldAccountGas: i64 = 0;
-export let resetGas: i64 = 0;
-export let clearRefund: i64 = 0;
+export let resetGas: i64 = 0; // The cost of an SSTORE that changes a nonzero slot.
+export let clearRefund: i64 = 0; // The refund for setting a slot to 0.
 export let isNetMetered: bool = false;
 
 /** The minimum stack size of an invalid opcode. No stack passes its check, since sizes are multiples of 32. */
@@ -73,7 +70,7 @@ export function useFork(number: i32): void {
 }
 
 function arithmetic(number: i32): void {
-  row(0x00, 0, 0, 0);
+  row(0x00, 0, 0, 0); // opcodes.ts has the names. A `row` overrides an earlier `range`.
   range(0x01, 0x07, 2, 1, 5);
   row(0x01, 2, 1, 3);
   row(0x03, 2, 1, 3);

@@ -53,7 +53,7 @@ function enter(frame: Frame): Frame {
   store<u16>(here, place | SEEN);
   const isCreation = frame.isCreation;
   const next = interpret(frame);
-  // Init code is gone with its frame.
+  // Count the gas for the JIT, without what a callee got. Skip init code, which is freed with its frame.
   if (!isCreation)
     code.used += min(SLICE_GAS, gas - frame.gas - (changetype<usize>(next) > changetype<usize>(frame) ? next.gas : 0));
   return next;

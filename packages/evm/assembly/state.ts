@@ -17,11 +17,12 @@ export class Account {
   touched: u32;
   created: u32;
   destroyed: u32;
-  /** How often its storage was cleared in this block. */
+  /** How often its storage was cleared in this block. Incrementing this invalidates all its cached slots. */
   clearings: u32;
   /** Bits: 1, a precompile runs here; 2, the account is warm from the start. */
   precompile: u32;
   isLoaded: u32;
+  /** A word takes four fields, because AssemblyScript has no inline arrays. */
   address: u64;
   address1: u64;
   address2: u64;
@@ -55,7 +56,7 @@ export class Account {
 export class Slot {
   hash: u32;
   warm: u32;
-  /** The transaction to which `original` belongs, and that of `transient`. */
+  /** The numbers of the transactions in which `original` (EIP-2200) and `transient` (EIP-1153) were set. */
   seen: u32;
   transientSeen: u32;
   /** The account's `clearings` + 1 at the time when `value` was loaded; 0 if it is not loaded. */
@@ -104,8 +105,9 @@ export const emptyCodeHash = memory.data<u64>([
 
 const accounts = changetype<Table>(memory.data(offsetof<Table>(), 8));
 const slots = changetype<Table>(memory.data(offsetof<Table>(), 8));
-const answer = memory.data(72, 8);
+const answer = memory.data(72, 8); // Scratch buffers for the result and the argument of a call to the host.
 const question = memory.data(32, 8);
+/** The head of the linked list of all cached accounts. */
 export let lastAccount: usize = 0;
 /** The ether that was burnt with the accounts destroyed in this block. */
 export const lostBalance = memory.data(32, 8);
@@ -126,13 +128,13 @@ export function forgetState(): void {
 
 export function nextTransaction(): void {
   current++;
-  // A transaction that was refused or aborted has left its entries.
+  // A refused or aborted transaction never reaches `removeAccounts`, which empties this list.
   touchedCount = 0;
 }
 
 /**
- * Addresses where precompiles run or that are warm from the start, 40 bytes each: the word, and `Account.precompile`.
- * They stay from block to block.
+ * The list of precompiles and always-warm accounts. It outlives blocks. An entry has 40 bytes: the address as a word,
+ * then the flags of `Account.precompile`.
  */
 let places: usize = 0;
 let placesCapacity: u32 = 0;
@@ -157,7 +159,7 @@ function markPrecompiles(): void {
   for (let i: u32 = 0; i < placesCount; i++) find(places + i * 40).precompile = load<u32>(places + i * 40, 32);
 }
 
-/** The account's record, whether or not there is such an account; its contents may not be loaded. */
+/** Finds or creates the cache record for an address. Unlike `account`, does not load it from the host. */
 export function find(address: usize): Account {
   const hash = hashOf(address, 0);
   let i = hash & accounts.mask;
@@ -187,6 +189,7 @@ export function loadAccount(found: Account): void {
   const at = changetype<usize>(found);
   swap(question, at + accountAddress);
   found.isLoaded = 1;
+  // An address is the last 20 bytes of a word.
   if (host.account(question + 12, answer)) {
     found.exists = 1;
     found.nonce = load<u64>(answer);
@@ -269,7 +272,7 @@ function readSlot(found: Slot, owner: Account): void {
   found.known = owner.clearings + 1;
 }
 
-/** To be called before the account's contents change: it exists from now on, unless it is found empty at the end. */
+/** Call this before changing an account. It then exists, unless `removeAccounts` finds it empty. */
 export function touch(found: Account): void {
   const at = changetype<usize>(found);
   if (found.touched != current) {

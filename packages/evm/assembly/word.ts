@@ -71,7 +71,7 @@ export function push(to: usize, from: usize, size: usize): void {
   v128.store(to, v128.and(reversed(v128.load(end - 32)), v128.load(mask, 16)), 16);
 }
 
-/** The word's lowest 20 bytes. */
+/** Truncates a word to an address: its lowest 20 bytes. */
 // @ts-expect-error: decorator
 @inline
 export function toAddress(to: usize, from: usize): void {
@@ -82,7 +82,7 @@ export function toAddress(to: usize, from: usize): void {
   store<u64>(to, 0, 24);
 }
 
-/** The word as an offset or a size: larger values become 2^40, which no gas can pay for. */
+/** Reads a word as a memory offset or size, saturating at 2^40, which no amount of gas can pay for. */
 // @ts-expect-error: decorator
 @inline
 export function clip(at: usize): u64 {
@@ -96,7 +96,7 @@ export function add(sp: usize): void {
   addTo(sp + 32, sp);
 }
 
-/** to += from */
+/** to += from; returns the carry. */
 // @ts-expect-error: decorator
 @inline
 export function addTo(to: usize, from: usize): u64 {
@@ -235,7 +235,7 @@ function shiftDown(at: usize, by: u64, fill: u64): void {
 // @ts-expect-error: decorator
 @inline
 function amount(at: usize): u64 {
-  return (load<u64>(at, 8) | load<u64>(at, 16) | load<u64>(at, 24)) == 0 ? load<u64>(at) : 256;
+  return (load<u64>(at, 8) | load<u64>(at, 16) | load<u64>(at, 24)) == 0 ? load<u64>(at) : 256; // Out of range.
 }
 
 // @ts-expect-error: decorator

@@ -21,10 +21,7 @@ export interface Backend {
   readonly pool: PoolAccess;
   /** Access to the keys that this node holds. Undefined if it holds none, which is normal outside of development. */
   readonly signer?: Signer;
-  /**
-   * Custom JSON-RPC methods that run on the chain's thread, such as `evm_mine`. They replace standard methods of the
-   * same name.
-   */
+  /** Custom methods that run on the chain's thread, such as `evm_mine`. They replace standard ones of the same name. */
   readonly extension?: Extension;
   /** Calls the listener for each later event, in order, until the returned function is called. */
   subscribe(listener: (event: ChainEvent) => void): () => void;
@@ -151,19 +148,13 @@ export interface Extension {
 }
 
 export type ChainEvent =
-  /**
-   * The canonical chain lost the blocks in `disconnected`, newest first, and then gained those in `connected`, oldest
-   * first.
-   */
+  /** The chain lost the blocks in `disconnected` (newest first), then gained those in `connected` (oldest first). */
   | { readonly type: "head"; readonly disconnected: readonly Hash[]; readonly connected: readonly Hash[] }
   | { readonly type: "pending"; readonly transactions: readonly Hash[] }
   /** Other nodes have blocks that this one lacks. Clients that wait for events should connect to another node. */
   | { readonly type: "behind"; readonly reason: string };
 
-/**
- * Tells the thread of JSON-RPC how to get its backend. It imports `module` and awaits that module's
- * `createBackend(data)`.
- */
+/** Tells the JSON-RPC thread how to get its backend: it imports `module` and awaits its `createBackend(data)`. */
 export interface BackendSource {
   readonly module: string;
   /** Called for each new thread, also when one has died and is replaced. */

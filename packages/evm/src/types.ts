@@ -102,10 +102,7 @@ export interface Executable {
   readonly blobVersionedHashes?: readonly Hash[];
   /** Set only in EIP-7702's transactions, even if empty. */
   readonly authorizationList?: readonly Authorization[];
-  /**
-   * Whether the chain itself sends this transaction, without paying fees. The caller must have checked that this is
-   * allowed.
-   */
+  /** Whether the chain itself sends this transaction, without fees. The caller must check that this is allowed. */
   readonly isSystem?: boolean;
 }
 

@@ -82,8 +82,7 @@ const writeTransaction = ({ type, encoded }: Transaction): RlpInput => (type ===
 function readTransaction(item: Rlp, index: number, decode: (bytes: Bytes) => Transaction): Transaction {
   if (!(item instanceof Uint8Array)) return decode(encodeRlp(item));
   const transaction = decode(item);
-  // A legacy transaction within a string would be a second encoding of the same block. Sidecars are never part of a
-  // block.
+  // A legacy transaction within a string would be a second encoding of the block. Blocks never have sidecars.
   if (transaction.type === 0 || transaction.sidecar)
     throw new EvmError("malformed", "A block holds a transaction in a form that has no place there.");
   // A system transaction has no valid signature, so its sender can't be recovered. `executeBlock` checks whether this

@@ -26,9 +26,7 @@ export const systemContracts = {
 type Caller = Pick<Machine, "systemCall" | "startCalls">;
 type Collector = Pick<Machine, "systemCall" | "account">;
 
-/**
- * Makes the system calls before a block's first transaction. They store the parent's hash and the beacon chain's root.
- */
+/** Makes the system calls before a block's first transaction, which store the parent hash and the beacon root. */
 export function startBlock(machine: Caller, header: Header, rules: ChainRules): void {
   if (rules.isCancun && header.parentBeaconBlockRoot)
     machine.systemCall(systemContracts.beaconRoots, header.parentBeaconBlockRoot);
@@ -38,7 +36,7 @@ export function startBlock(machine: Caller, header: Header, rules: ChainRules): 
 
 /** Pays withdrawals from the beacon chain (EIP-4895). */
 export function payWithdrawals(machine: Pick<Machine, "addBalance">, withdrawals: readonly Withdrawal[]): void {
-  for (const { address, amount } of withdrawals) machine.addBalance(address, amount * 1_000_000_000n);
+  for (const { address, amount } of withdrawals) machine.addBalance(address, amount * 1_000_000_000n); // From gwei.
 }
 
 /**

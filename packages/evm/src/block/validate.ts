@@ -51,10 +51,7 @@ const commonRules: readonly Rule[] = [
   ["lacks requests, or has them too early", ({ header, rules }) => matchesFork(header.requestsHash, rules.isPrague)],
 ];
 
-/**
- * The rules for mined blocks. The proof of work is not checked, because nobody mines any more and tests use chains
- * without it.
- */
+/** The rules for mined blocks. The proof of work is not checked: nobody mines any more, and test chains lack it. */
 const proofOfWorkRules: readonly Rule[] = [
   ["is mined, though its parent is not", ({ parent }) => parent.difficulty > 0n],
   [

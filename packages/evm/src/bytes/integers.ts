@@ -54,10 +54,7 @@ function integerAt(bytes: Bytes, from: number, end: number): bigint {
   return (limbs.getBigUint64(0) << 192n) | (limbs.getBigUint64(8) << 128n) | low;
 }
 
-/**
- * Reads an integer as RLP requires it: without leading zeros, and at most `maxBytes` long. Throws `malformed`
- * otherwise.
- */
+/** Reads an integer as RLP requires: without leading zeros, in at most `maxBytes`. Throws `malformed` otherwise. */
 export const toCanonicalInteger = (bytes: Bytes, maxBytes = 32): bigint =>
   canonicalIntegerAt(bytes, 0, bytes.length, maxBytes);
 

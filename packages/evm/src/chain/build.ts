@@ -30,9 +30,7 @@ export interface BlockTemplate {
   readonly withdrawals?: readonly Withdrawal[];
   /** The system transaction that opens the block. Allowed only with `ChainOptions.hasSystemTransactions`. */
   readonly systemCall?: SystemCall;
-  /**
-   * Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one can't be in the block.
-   */
+  /** Exactly these transactions, instead of the pool's. Building throws `invalid-block` if one is invalid. */
   readonly transactions?: readonly Transaction[];
   /** Transactions that come before those of the pool. Building throws `invalid-block` if one can't be in the block. */
   readonly first?: readonly Transaction[];
@@ -74,10 +72,7 @@ export function blockStartAfter(
   };
 }
 
-/**
- * Executes the best transactions of the pool until the block is full. Transactions that turn out to be invalid are
- * removed from the pool.
- */
+/** Executes the pool's best transactions until the block is full. Removes those that turn out to be invalid. */
 export function fillFromPool(
   run: BlockRun,
   start: BlockStart,

@@ -62,7 +62,7 @@ export class Chain {
   readonly forks: ForkSchedule;
   readonly #deps: ChainDependencies;
   readonly #listeners = new Set<(event: HeadEvent) => void>();
-  readonly #genesis: bigint;
+  readonly #genesisNumber: bigint;
   #headHash: Hash;
   #head: Header;
 
@@ -71,7 +71,7 @@ export class Chain {
     this.#deps = deps;
     this.forks = deps.forks;
     this.reader = new StoredChain(deps.store, deps.states, deps.forks);
-    this.#genesis = (this.reader.header(this.genesisHash) as Header).number;
+    this.#genesisNumber = (this.reader.header(this.genesisHash) as Header).number;
     this.#headHash = this.reader.heads().latest;
     this.#head = this.reader.header(this.#headHash) as Header;
   }
@@ -90,18 +90,18 @@ export class Chain {
 
   /** The state on which the next block builds. */
   get state(): StateReader {
-    return this.#deps.states.reader(this.#root);
+    return this.#deps.states.reader(this.#stateRoot);
   }
 
   /** The configured number of historical states, and the height of the oldest one that is retained. */
   get stateHistory(): { readonly limit: number; readonly oldest: bigint } {
     const { history, oldest } = this.#deps.states;
-    return { limit: history, oldest: oldest?.block.number ?? this.#genesis };
+    return { limit: history, oldest: oldest?.block.number ?? this.#genesisNumber };
   }
 
   /** Lists the accounts of `state`. Needs `ChainOptions.keepsPreimages`. */
   accounts(): Iterable<ListedAccount> {
-    return this.#deps.states.accounts(this.#root);
+    return this.#deps.states.accounts(this.#stateRoot);
   }
 
   get position(): ChainPosition {
@@ -126,7 +126,7 @@ export class Chain {
     return { block, state: this.#deps.store.changedState(block) };
   }
 
-  get #root(): Hash {
+  get #stateRoot(): Hash {
     return this.reader.stateRoot(this.#headHash) as Hash;
   }
 
@@ -137,8 +137,8 @@ export class Chain {
   }
 
   /**
-   * Sets a function that looks up senders by transaction, normally in a pool. Most transactions in other nodes' blocks
-   * are already there, and recovering their senders again would cost more than executing transfers.
+   * Sets a look-up of senders by transaction hash, normally in the pool, which has most transactions of other nodes'
+   * blocks. Recovering their senders again would cost more than executing transfers.
    */
   useSenders(senderOf: (hash: Hash) => Address | undefined): void {
     this.#deps.executor.senderOf = senderOf;
@@ -157,18 +157,15 @@ export class Chain {
     return candidate;
   }
 
-  /**
-   * Executes another node's next block without adding it. Throws `invalid-block` if it breaks a rule or does not build
-   * on the head.
-   */
+  /** Executes another node's block without adding it. Throws `invalid-block` unless it is valid on the head. */
   check(block: Block): Candidate {
-    if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, hashHeader(block.header));
+    if (!areEqual(block.header.parentHash, this.#headHash))
+      throw this.#wrongParentError(block.header, hashHeader(block.header));
     return this.#deps.executor.check(block, this.#parent, this.#head);
   }
 
-  /** The state and the chain on which the next block builds. */
   get #parent() {
-    return { root: this.#root, states: this.#deps.states, chain: this.reader };
+    return { root: this.#stateRoot, states: this.#deps.states, chain: this.reader };
   }
 
   /** Builds a block on the head without adding it. */
@@ -181,14 +178,17 @@ export class Chain {
     const packed = packBlock(candidate);
     const { block, state, changed } = candidate;
     const { number } = block.header;
-    if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#notNext(block.header, packed.hash);
+    if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#wrongParentError(block.header, packed.hash);
     const keepFrom = this.#deps.keepFrom?.(number);
     // Store the state before the block. A state without its block is found and undone at the next start, but a block
     // without its state would have to be executed again.
     this.#deps.states.keep(state, { number: this.#nextStateNumber(number), hash: packed.hash });
     this.#deps.store.write((writer) => {
       if (keepFrom !== undefined)
-        prune(this.reader, writer, { genesis: this.#genesis, keepFrom: keepFrom < number ? keepFrom : number - 1n });
+        prune(this.reader, writer, {
+          genesis: this.#genesisNumber,
+          keepFrom: keepFrom < number ? keepFrom : number - 1n,
+        });
       writer.block(packed);
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
@@ -222,10 +222,7 @@ export class Chain {
     writer.mark("finalized", final);
   }
 
-  /**
-   * Changes the state outside of any block, which only development chains may do. The next block builds on the changed
-   * state.
-   */
+  /** Changes the state outside of any block, for development chains only. The next block builds on the result. */
   changeState(changes: StateChanges): void {
     const state = this.#commitChanges(changes);
     this.#deps.store.write((writer) => writer.changedState(this.#headHash, state));
@@ -245,9 +242,9 @@ export class Chain {
 
   #commitChanges(changes: StateChanges): ChangedState {
     const { states } = this.#deps;
-    const draft = states.draft(this.#root, changes);
+    const draft = states.draft(this.#stateRoot, changes);
     const number = this.#nextStateNumber(this.#head.number);
-    // The id must differ even if two changes lead to the same state.
+    // This state has no block, so make up a hash for it. It must differ even if two changes lead to the same root.
     const id = keccak256(Buffer.from(`${toHex(this.#headHash)} ${number} ${toHex(draft.root)}`));
     states.keep(draft, { number, hash: id });
     return { id, root: draft.root };
@@ -287,10 +284,7 @@ export class Chain {
     this.#notify({ type: "head", ...change, changed: undefined });
   }
 
-  /**
-   * Replaces everything with a copy of the same chain; see `restoreChain`. If this rejects, close the chain and open it
-   * again.
-   */
+  /** Replaces everything with a copy of the same chain; see `restoreChain`. If this rejects, reopen the chain. */
   async restore(chunks: AsyncIterable<Bytes>, expected?: Hash): Promise<Hash> {
     const hash = await restoreChain(this.#deps, chunks, expected);
     this.#moveTo(hash, this.reader.header(hash) as Header);
@@ -298,13 +292,10 @@ export class Chain {
     return hash;
   }
 
-  /**
-   * Exports the state after the newest block, with these changes applied. Use the result as another chain's
-   * `Genesis.state`.
-   */
+  /** Exports the head's state with these changes applied, for use as another chain's `Genesis.state`. */
   exportState(changes: StateChanges = { accounts: [], codes: [] }): ExportedState {
     const { states } = this.#deps;
-    const draft = states.draft(this.#root, changes);
+    const draft = states.draft(this.#stateRoot, changes);
     const chunks = Array.from(states.snapshot(draft), (chunk) => Buffer.from(chunk).toString("base64"));
     return { root: toHex(draft.root), chunks };
   }
@@ -348,13 +339,13 @@ export class Chain {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** The state store needs increasing numbers, and state changes outside of blocks use some of them up. */
+  /** Normally the block's number. But the state store needs increasing numbers, and each `changeState` uses one up. */
   #nextStateNumber(number: bigint): bigint {
     const newest = this.#deps.states.head?.block.number ?? -1n;
     return newest < number ? number : newest + 1n;
   }
 
-  #notNext({ number, parentHash }: Header, hash: Hash): EvmError {
+  #wrongParentError({ number, parentHash }: Header, hash: Hash): EvmError {
     return new EvmError(
       "invalid-block",
       `Block ${number} (${toHex(hash)}) builds on ${toHex(parentHash)}, but the head is block ${this.#head.number} (${toHex(this.#headHash)}). ` +

@@ -22,10 +22,7 @@ export const COPY_NAME = Buffer.from("coracle chain");
 export const COPY_VERSION = 1n;
 
 export interface CopyOptions {
-  /**
-   * How many of the newest blocks to copy. Default: all that are stored. Contracts can ask for the hashes of the last
-   * 256.
-   */
+  /** How many of the newest blocks to copy. Default: all. Contracts can ask for the hashes of the last 256. */
   readonly blocks?: number | undefined;
 }
 

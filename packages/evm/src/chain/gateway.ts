@@ -47,7 +47,7 @@ type NodeStatus = Awaited<ReturnType<typeof nodeStatusOf>>;
 /** Bytes are posted as strings: cloning a Uint8Array allocates a buffer, which takes several times as long. */
 const asText = (bytes: Bytes): string => toText(bytes, "latin1");
 
-/** The functions for each call. They return only plain data, because the results are sent to another thread. */
+/** The server's handlers. They return only plain data, because the results are sent to another thread. */
 const calls = {
   add: async ({ pool }: NodeService, raw: string, sender?: string) =>
     asText(await pool.add(fromText(raw), sender === undefined ? undefined : fromText(sender))),
@@ -72,9 +72,9 @@ const calls = {
 
 type Calls = typeof calls;
 type CallName = keyof Calls;
-type Rest<F> = F extends (service: NodeService, ...rest: infer R) => unknown ? R : never;
-type Answer<F> = F extends (...all: never[]) => infer R ? Awaited<R> : never;
-type Call = <C extends CallName>(call: C, ...values: Rest<Calls[C]>) => Promise<Answer<Calls[C]>>;
+type ArgumentsOf<F> = F extends (service: NodeService, ...rest: infer R) => unknown ? R : never;
+type ResultOf<F> = F extends (...all: never[]) => infer R ? Awaited<R> : never;
+type Call = <C extends CallName>(call: C, ...values: ArgumentsOf<Calls[C]>) => Promise<ResultOf<Calls[C]>>;
 
 /** A tuple, because that is faster to send than an object. */
 type Request = readonly [id: number, call: CallName, ...values: unknown[]];
@@ -94,7 +94,7 @@ type Reply =
 /** Answers calls from the port until the returned function is called. */
 export function serveNode(service: NodeService, port: MessagePort): () => void {
   let openCalls = 0;
-  const post = batchedPost<Reply>(port, () => openCalls > 0);
+  const post = batchedPost<Reply>(port, () => openCalls > 0); // Urgent while a caller waits.
   const reply = afterWrites(service, holdingUpdates(service, post));
   const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
   const answer = async ([id, call, ...values]: Request) => {
@@ -147,7 +147,7 @@ const MAX_HELD_UPDATES = 20_000;
 const HELD_POLL_MS = 100;
 
 /**
- * Returns a function that holds back the pool's updates while the disk refuses writes, or a mined transaction would be
+ * Wraps `post` to hold back the pool's updates while the disk refuses writes. Otherwise a mined transaction would be
  * neither in the mirror nor in the files. Other replies pass, so that calls are still answered.
  */
 function holdingUpdates({ hasFailedWrite, settled }: NodeService, post: Post): Post {
@@ -242,7 +242,7 @@ export function connectNode(
     for (const reply of replies) handle(reply);
   };
   port.on("message", receive);
-  /** Drains the port first, because a client may already know of a change whose message is still queued. */
+  /** Undefined until the mirror is filled. Drains the port first: a client may know of a change still queued there. */
   const currentMirror = async () => {
     // If the caller is an event listener, the rest of the current batch must be processed first.
     await undefined;
@@ -280,10 +280,10 @@ export function connectNode(
   };
 }
 
-/** Sends calls. Pass their answers to `settle`. */
+/** Matches replies to calls: `call` sends a request, and `settle` resolves it with its reply. */
 function callerOf(port: MessagePort) {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  // While other calls are under way, more are likely to come in this turn.
+  // Post a lone call at once. If others are in flight, more are likely to come in this turn, so batch them.
   const post = batchedPost<Request>(port, () => waiting.size === 1);
   let nextId = 0;
   const call: Call = (call, ...values) =>

@@ -9,10 +9,7 @@ import type { ChainRules } from "../forks/rules.ts";
 import { ForkSchedule, type GenesisConfig } from "../forks/schedule.ts";
 import type { Bytes, Hash } from "../types.ts";
 
-/**
- * A complete state. Accounts are identified by the hashes of their addresses, because chains do not store all
- * addresses.
- */
+/** A complete state. Accounts are keyed by the hashes of their addresses, since chains don't store all addresses. */
 export interface ExportedState {
   /** The state's root, in hex. */
   readonly root: string;
@@ -79,10 +76,7 @@ function quantity(genesis: Genesis, field: string): bigint | undefined {
   throw invalidField(field, "a whole number", value);
 }
 
-/**
- * Reads bytes in hex. If the field is missing, returns zeros. Accepts an odd number of digits, which is common for the
- * nonce.
- */
+/** Reads hex, or returns zeros if the field is missing. Accepts an odd number of digits, as is common in `nonce`. */
 function bytes(genesis: Genesis, field: string, length?: number): Bytes {
   const value = genesis[field];
   if (value === undefined || value === null) return new Uint8Array(length ?? 0);

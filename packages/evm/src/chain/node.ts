@@ -48,8 +48,8 @@ export class ChainNode {
   #nextExpiry = 0;
   readonly #throttle: TimeThrottle;
   readonly #hasBuildDeadline: boolean;
-  #pending: { readonly candidate: Candidate; readonly until: number; readonly count: number } | undefined;
-  #pendingBuild: Promise<Candidate> | undefined;
+  #pendingCache: { readonly candidate: Candidate; readonly until: number; readonly count: number } | undefined;
+  #pendingBuildInFlight: Promise<Candidate> | undefined;
 
   constructor(chain: Chain, { limits = {}, now = Date.now, callerShare = 0.1 }: NodeOptions = {}) {
     this.chain = chain;
@@ -101,7 +101,7 @@ export class ChainNode {
     if (transaction.type === 3) requireBlobs(transaction, this.#poolHead.maxBlobs);
     try {
       checkTransaction(transaction, rules);
-      transaction.sender;
+      transaction.sender; // The getter recovers the sender, and throws if the signature is invalid.
     } catch (error) {
       if (error instanceof EvmError) throw new PoolError("INVALID_SENDER", error.message);
       throw error;
@@ -115,7 +115,7 @@ export class ChainNode {
   /** Like `submit`, for a transaction that was already decoded and checked. */
   add(transaction: Transaction, size: number): void {
     const { pending } = this.pool.add(transaction, size, this.#now());
-    this.#pending = undefined;
+    this.#pendingCache = undefined;
     if (pending.length > 0) this.#notify({ type: "pending", transactions: pending.map(({ hash }) => hash) });
   }
 
@@ -131,25 +131,22 @@ export class ChainNode {
     return this.chain.build({ timestamp: timestamp > parent ? timestamp : parent + 1n, ...template }, this.pool);
   }
 
-  /**
-   * Returns the pending block. Builds it again only if something has changed, and only once for all callers that wait
-   * for it.
-   */
+  /** Returns the pending block. It is cached until something changes, and concurrent callers share one build. */
   async #pendingBlock(): Promise<Candidate> {
-    const known = this.#pending;
+    const known = this.#pendingCache;
     if (known && this.#now() < known.until && known.count === this.pool.size.all) return known.candidate;
-    this.#pendingBuild ??= this.#throttle
+    this.#pendingBuildInFlight ??= this.#throttle
       .run(() => this.#makePending())
       .finally(() => {
-        this.#pendingBuild = undefined;
+        this.#pendingBuildInFlight = undefined;
       });
-    return this.#pendingBuild;
+    return this.#pendingBuildInFlight;
   }
 
   #makePending(): Candidate {
     const end = this.#now() + PENDING_BUILD_MS;
     const candidate = this.build(this.#hasBuildDeadline ? { isTimeUp: () => this.#now() > end } : {});
-    this.#pending = { candidate, until: this.#now() + PENDING_FOR_MS, count: this.pool.size.all };
+    this.#pendingCache = { candidate, until: this.#now() + PENDING_FOR_MS, count: this.pool.size.all };
     return candidate;
   }
 
@@ -167,11 +164,11 @@ export class ChainNode {
   /** Call this after changing the state outside of a block. */
   refresh(changed: readonly Address[]): void {
     this.pool.advance(this.#poolHead, changed);
-    this.#pending = undefined;
+    this.#pendingCache = undefined;
   }
 
   #onHead({ changed, ...event }: HeadEvent): void {
-    this.#pending = undefined;
+    this.#pendingCache = undefined;
     this.#poolHead = this.#nextPoolHead();
     this.pool.advance(this.#poolHead, changed);
     for (const hash of event.disconnected.toReversed()) this.#reinject(hash);

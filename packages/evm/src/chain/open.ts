@@ -113,7 +113,7 @@ function repair(store: ChainStore, states: StateStore, forks: ForkSchedule, exec
   const chain = new StoredChain(store, states, forks);
   const latest = chain.heads().latest;
   const idOf = (hash: Hash) => store.changedState(hash)?.id ?? hash;
-  const missing: Hash[] = [];
+  const withoutState: Hash[] = [];
   let hash = latest;
   for (;;) {
     const version = states.find(idOf(hash));
@@ -121,16 +121,16 @@ function repair(store: ChainStore, states: StateStore, forks: ForkSchedule, exec
       states.rewind(version.block);
       break;
     }
-    missing.push(hash);
+    withoutState.push(hash);
     const header = chain.header(hash);
-    if (!header || header.number === 0n || missing.length > 100_000)
+    if (!header || header.number === 0n || withoutState.length > 100_000)
       throw new EvmError(
         "corrupt",
         "The states of this chain's last blocks are lost. Restore the folder, or begin anew in an empty one and import the blocks.",
       );
     hash = header.parentHash;
   }
-  for (const next of missing.reverse()) {
+  for (const next of withoutState.reverse()) {
     const block = chain.block(next);
     if (!block) throw new EvmError("corrupt", `Block ${toHex(next)} is lost. Restore the folder from a copy.`);
     const root = chain.stateRoot(block.header.parentHash) as Hash;

@@ -31,6 +31,7 @@ export type PoolUpdate = readonly [
   nextNonce: bigint | undefined,
   /** The hash of the added transaction, or those of the removed ones. */
   hashes: string | readonly string[],
+  /** The added transaction's bytes in latin1. Empty if it is larger than `MAX_COPIED_BYTES`. */
   raw?: string,
 ];
 
@@ -56,17 +57,18 @@ export function sendUpdates(pool: MirroredPool, { atOnce, afterWrites }: UpdateS
 }
 
 export class PoolMirror {
-  /** The newest update of each sender, the one that added each transaction, and the newest of all. */
+  /** The newest update of each sender, for its next nonce. */
   readonly #senders = new Map<string, PoolUpdate>();
+  /** By hash, the update that added each transaction. */
   readonly #transactions = new Map<string, PoolUpdate>();
-  #newest: PoolUpdate | undefined;
+  #newestUpdate: PoolUpdate | undefined;
   /** An index of `#transactions`. A sender without any has no entry. */
   readonly #bySender = new Map<string, Map<string, PoolUpdate>>();
 
   apply(update: PoolUpdate): void {
     const [version, , , sender, nextNonce, hashes] = update;
     const isNewerThan = (known: PoolUpdate | undefined) => known === undefined || known[0] < version;
-    if (isNewerThan(this.#newest)) this.#newest = update;
+    if (isNewerThan(this.#newestUpdate)) this.#newestUpdate = update;
     if (typeof hashes === "string") this.#add(sender, hashes, update);
     else for (const hash of hashes) if (isNewerThan(this.#transactions.get(hash))) this.#remove(sender, hash);
     if (!isNewerThan(this.#senders.get(sender))) return;
@@ -75,7 +77,7 @@ export class PoolMirror {
   }
 
   get status(): { readonly pending: number; readonly queued: number } {
-    const [, pending = 0, all = 0] = this.#newest ?? [];
+    const [, pending = 0, all = 0] = this.#newestUpdate ?? [];
     return { pending, queued: all - pending };
   }
 

@@ -83,13 +83,13 @@ export class StoredChain implements ChainReader {
   #ifKept<T>(hash: Hash, read: (root: Hash) => T): T | undefined {
     const root = this.stateRoot(hash);
     if (!root) return undefined;
-    for (const isLast of [false, true]) {
+    for (const isRetry of [false, true]) {
       try {
         return read(root);
       } catch (error) {
         if (!(error instanceof EvmError && error.code === "unknown-state")) throw error;
         // This thread may see the block before its state, so look again after a refresh.
-        if (!isLast) this.#states.refresh();
+        if (!isRetry) this.#states.refresh();
       }
     }
     return undefined;

@@ -17,10 +17,7 @@ import { rlpItems } from "./import.ts";
 import type { StoredChain } from "./reader.ts";
 
 export interface RebuildOptions {
-  /**
-   * A folder that only this function uses. It keeps the progress, so that a later call for newer blocks continues from
-   * there.
-   */
+  /** A folder that only this function uses. It keeps the progress, from which a call for newer blocks continues. */
   readonly dir: string;
   readonly genesis: Genesis;
   /** A file of `writeCopy` with an earlier state, for a chain whose first blocks are pruned. */
@@ -37,6 +34,7 @@ export async function beginAtCheckpoint(chain: StoredChain, height: bigint, { di
   try {
     let restore: StateRestorer | undefined;
     for await (const item of rlpItems(createReadStream(checkpoint))) {
+      // See copy.ts: an item of one part is a chunk of the state, and the first [block, receipts] is the newest block.
       const [first, second] = asRlpList(decodeRlp(item));
       if (first && !second) restore?.add(asRlpBytes(first));
       if (!second || restore || areEqual(asRlpBytes(first), COPY_NAME)) continue;

@@ -1,6 +1,6 @@
 /**
- * Fills a chain from a copy of another one (copy.ts). Nothing in the copy is trusted: each item is checked by hashes
- * that lead back to the newest block.
+ * Fills a chain from a copy of another one; copy.ts describes the format. Nothing in the copy is trusted: each item is
+ * checked by hashes that lead back to the newest block.
  */
 import { setImmediate as turn } from "node:timers/promises";
 import { decodeBlock } from "../block/block.ts";
@@ -21,15 +21,12 @@ import { COPY_NAME, COPY_VERSION } from "./copy.ts";
 import { rlpItems } from "./import.ts";
 import type { ChainStore, ChainWriter, StoredBlock } from "./store.ts";
 
-/**
- * Blocks are written in one transaction once they have this size, because a transaction per block would cost more than
- * writing the block.
- */
+/** Blocks are written in batches of this size: a transaction per block would cost more than the block's write. */
 const WRITE_BYTES = 256 << 10;
 /** How many blocks or transactions are processed before yielding. Either takes about 0.1 ms. */
 const STEPS_PER_TURN = 256;
 
-/** A block that waits to be written. Decoded, it would take ten times the memory. */
+/** A verified block that waits to be written. It is kept encoded, which takes a tenth of the memory. */
 interface CheckedBlock {
   readonly number: bigint;
   readonly packed: StoredBlock;
@@ -101,11 +98,11 @@ class ChainRestorer {
   #expectedHash: Hash | undefined;
   #head: { readonly hash: Hash; readonly header: Header } | undefined;
   #oldest: { readonly hash: Hash; readonly header: Header } | undefined;
-  #waiting: CheckedBlock[] = [];
-  #waitingBytes = 0;
+  #unwritten: CheckedBlock[] = [];
+  #unwrittenBytes = 0;
   /** The blocks and transactions since the event loop last had a turn. */
-  #steps = 0;
-  #state: StateRestorer | undefined;
+  #stepsSinceYield = 0;
+  #stateRestorer: StateRestorer | undefined;
 
   constructor(store: ChainStore, states: StateStore, expected: Hash | undefined) {
     this.#store = store;
@@ -114,15 +111,15 @@ class ChainRestorer {
     this.#expectedHash = expected;
   }
 
-  /** Takes one item. Returns whether more must follow. */
+  /** Takes one item, whose shape tells its kind (see copy.ts). Returns whether more must follow. */
   async take(item: Bytes): Promise<boolean> {
     const parts = asRlpList(decodeRlp(item));
     if (parts.length === 0) this.#hasEnded = true;
     else if (!this.#hasBegun) this.#begin(parts);
     else if (parts.length === 1 && Array.isArray(parts[0])) this.#takeHeader(asRlpBytes(parts[0][0]));
-    else if (parts.length === 2 && !this.#state && !this.#isPruned)
+    else if (parts.length === 2 && !this.#stateRestorer && !this.#isPruned)
       await this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
-    else if (parts.length === 1) this.#stateAfterHead().add(asRlpBytes(parts[0]));
+    else if (parts.length === 1) this.#openStateRestorer().add(asRlpBytes(parts[0]));
     else throw new EvmError("malformed", "This copy of a chain has an item that does not belong there.");
     return !this.#hasEnded;
   }
@@ -152,17 +149,17 @@ class ChainRestorer {
       recoverSenders(slice);
     }
     const packed = packBlock({ block, receipts });
-    this.#waiting.push({ number: header.number, packed, transactions: transactions.map(({ hash }) => hash) });
-    this.#waitingBytes += encoded.length + packedReceipts.length;
+    this.#unwritten.push({ number: header.number, packed, transactions: transactions.map(({ hash }) => hash) });
+    this.#unwrittenBytes += encoded.length + packedReceipts.length;
     await this.#yieldIfDue(1);
-    if (this.#waitingBytes >= WRITE_BYTES) this.#write();
+    if (this.#unwrittenBytes >= WRITE_BYTES) this.#write();
   }
 
   /** Yields to the event loop periodically. Reading buffered chunks never does, and would starve probes and peers. */
   async #yieldIfDue(count: number): Promise<void> {
-    this.#steps += count;
-    if (this.#steps < STEPS_PER_TURN) return;
-    this.#steps = 0;
+    this.#stepsSinceYield += count;
+    if (this.#stepsSinceYield < STEPS_PER_TURN) return;
+    this.#stepsSinceYield = 0;
     await turn();
   }
 
@@ -204,24 +201,24 @@ class ChainRestorer {
   }
 
   #write(): void {
-    const blocks = this.#waiting.splice(0);
-    this.#waitingBytes = 0;
+    const blocks = this.#unwritten.splice(0);
+    this.#unwrittenBytes = 0;
     this.#store.write((writer) => {
       for (const block of blocks) writeBlock(writer, block);
     });
   }
 
-  #stateAfterHead(): StateRestorer {
+  #openStateRestorer(): StateRestorer {
     if (!this.#head) throw new EvmError("malformed", "This copy of a chain has no block.");
     const { hash, header } = this.#head;
-    this.#state ??= this.#states.restore(header.stateRoot, { number: header.number, hash });
-    return this.#state;
+    this.#stateRestorer ??= this.#states.restore(header.stateRoot, { number: header.number, hash });
+    return this.#stateRestorer;
   }
 
   /** Checks that the copy is complete. `oldest` is undefined if no block is missing since block 0. */
   finish(): { readonly hash: Hash; readonly oldest: Hash | undefined } {
     this.#write();
-    if (!this.#hasEnded || !this.#head || !this.#oldest || !this.#stateAfterHead().isComplete)
+    if (!this.#hasEnded || !this.#head || !this.#oldest || !this.#openStateRestorer().isComplete)
       throw new EvmError("malformed", "This copy of a chain is not whole: it was cut off.");
     const isWhole = this.#oldest.header.number <= this.#genesisNumber + 1n;
     const genesis = this.#genesisNumber > 0n ? this.#store.mark("genesis") : undefined;

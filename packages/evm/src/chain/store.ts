@@ -39,11 +39,9 @@ export interface ChangedState {
   readonly root: Hash;
 }
 
-/**
- * LMDB's flags. The first undoes the writes of a failed transaction. With the second, other threads see a commit while
- * this one still waits for the disk.
- */
+/** LMDB's flag that rolls back a failed transaction. */
 const ABORTABLE = 1;
+/** LMDB's flag that lets other threads see a commit while this one still waits for the disk. */
 const NO_SYNC_FLUSH = 0x10000;
 
 const MAX_CACHED = 1_024;
@@ -60,7 +58,7 @@ export interface StoreOptions {
   /** Set this if another thread or process writes to the store. */
   readonly isReadOnly?: boolean;
   /**
-   * If set, writes of other threads become visible only with `refresh`, all at once. Otherwise a caller could see a
+   * If set, other threads' writes become visible only with `refresh`, all at once. Otherwise a caller could see a
    * transaction's receipt but still read the balances from before it.
    */
   readonly manualRefresh?: boolean;
@@ -80,7 +78,7 @@ export class ChainStore {
   readonly #canonical: Table;
   readonly #positions: Table;
   readonly #marks: Table;
-  readonly #changed: Table;
+  readonly #changedStates: Table;
 
   /** Caches marks and state roots until the next write or refresh. Almost every request needs the head's. */
   readonly #cache = new Map<string, Hash | undefined>();
@@ -88,7 +86,7 @@ export class ChainStore {
   readonly queue: WriteQueue | undefined;
   readonly #writeBehind: WriteBehind | undefined;
   readonly #manualRefresh: boolean;
-  #view: View | undefined;
+  #readView: View | undefined;
 
   constructor(
     dir: string,
@@ -111,7 +109,7 @@ export class ChainStore {
     this.#canonical = table("canonical");
     this.#positions = table("positions");
     this.#marks = table("marks");
-    this.#changed = table("changed");
+    this.#changedStates = table("changed");
   }
 
   read(part: BlockPart, hash: Hash): Bytes | undefined {
@@ -141,8 +139,8 @@ export class ChainStore {
   #get(table: Table, name: Bytes): Buffer | undefined {
     const changed = this.#writeBehind?.find(table, name);
     if (changed) return changed.value && Buffer.from(changed.value);
-    if (this.#manualRefresh) this.#view ??= { transaction: this.#root.useReadTransaction() };
-    return (table.getBinary as unknown as GetBinary).call(table, name, this.#view);
+    if (this.#manualRefresh) this.#readView ??= { transaction: this.#root.useReadTransaction() };
+    return (table.getBinary as unknown as GetBinary).call(table, name, this.#readView);
   }
 
   #cached(name: string, read: () => Hash | undefined): Hash | undefined {
@@ -154,12 +152,9 @@ export class ChainStore {
     return found;
   }
 
-  /**
-   * Returns the state on which the block's children build, if it was changed outside of blocks, as development chains
-   * can do.
-   */
+  /** The state on which the block's children build, if a development chain has changed it outside of blocks. */
   changedState(hash: Hash): ChangedState | undefined {
-    const found = this.#get(this.#changed, hash);
+    const found = this.#get(this.#changedStates, hash);
     return found && { id: found.subarray(0, 32), root: found.subarray(32) };
   }
 
@@ -170,9 +165,9 @@ export class ChainStore {
 
   /** Performs all writes of `action`, or none if it throws. `flush` waits until they are on the disk. */
   write(action: (writer: ChainWriter) => void): void {
-    const behind = this.#writeBehind;
+    const writeBehind = this.#writeBehind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
-      if (behind) behind.put(table, name, value);
+      if (writeBehind) writeBehind.put(table, name, value);
       else if (value) table.putSync(name, scratchCopy(value));
       else table.removeSync(name);
     };
@@ -186,14 +181,20 @@ export class ChainStore {
         canonical: (number, hash) => put(this.#canonical, heightKey(number), hash),
         position: (transaction, location) => put(this.#positions, transaction, location && encodePosition(location)),
         mark: (name, hash) => put(this.#marks, Buffer.from(name), hash),
-        changedState: (hash, state) => put(this.#changed, hash, state && concat(state.id, state.root)),
+        changedState: (hash, state) => put(this.#changedStates, hash, state && concat(state.id, state.root)),
         clear: () => {
-          const tables = [...Object.values(this.#parts), this.#canonical, this.#positions, this.#marks, this.#changed];
-          for (const table of tables) behind ? behind.clear(table) : table.clearSync();
+          const tables = [
+            ...Object.values(this.#parts),
+            this.#canonical,
+            this.#positions,
+            this.#marks,
+            this.#changedStates,
+          ];
+          for (const table of tables) writeBehind ? writeBehind.clear(table) : table.clearSync();
         },
       });
     };
-    if (behind) behind.transact(change);
+    if (writeBehind) writeBehind.transact(change);
     else this.#root.transactionSync(change, ABORTABLE | NO_SYNC_FLUSH);
     this.#cache.clear();
   }
@@ -201,7 +202,7 @@ export class ChainStore {
   /** Makes everything that other threads have written so far visible. */
   refresh(): void {
     this.#cache.clear();
-    this.#release();
+    this.#releaseReadView();
     this.#root.resetReadTxn();
   }
 
@@ -211,13 +212,13 @@ export class ChainStore {
 
   async close(): Promise<void> {
     await this.queue?.settled();
-    this.#release();
+    this.#releaseReadView();
     await this.#root.close();
   }
 
-  #release(): void {
-    this.#view?.transaction.done();
-    this.#view = undefined;
+  #releaseReadView(): void {
+    this.#readView?.transaction.done();
+    this.#readView = undefined;
   }
 }
 

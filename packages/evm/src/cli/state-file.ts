@@ -62,7 +62,7 @@ export interface StateDumper {
 
 /** Dumps the chain at intervals. Throws at once if this chain can't be dumped. */
 export function startDumping(file: string, chain: Chain, intervalMs: number, output: Output): StateDumper {
-  Array.from(chain.accounts());
+  Array.from(chain.accounts()); // Throws if the chain has not kept its addresses.
   let dumped = "";
   const dump = (): void => {
     const { block, state } = chain.position;

@@ -64,7 +64,7 @@ export class Core {
   readonly view: MemoryView;
   /** The address in memory where arguments and results are exchanged. */
   readonly #exchangeAt: number;
-  /** Filled in before the machine runs. Its imports read from here. */
+  /** What the module's imports read. The constructor and `begin` fill it in. */
   readonly #environment = {} as { view: MemoryView; reader: StateReader; block: BlockContext };
 
   readonly layout: CoreLayout;
@@ -78,7 +78,7 @@ export class Core {
     this.view = this.#environment.view = new MemoryView(this.exports);
     this.#exchangeAt = this.exports.exchange.value;
     const seed = randomBytes(16);
-    this.exports.setSeed(seed.readBigInt64LE(), seed.readBigInt64LE(8));
+    this.exports.setSeed(seed.readBigInt64LE(), seed.readBigInt64LE(8)); // For the core's hash tables.
   }
 
   /**
@@ -96,7 +96,7 @@ export class Core {
       this.#writeArguments(Buffer.from(address, "hex"));
       this.exports.setPrecompile(flags);
     }
-    this.setEnvironment(0x41, toInteger(block.coinbase));
+    this.setEnvironment(0x41, toInteger(block.coinbase)); // The opcodes COINBASE, TIMESTAMP and so on.
     this.setEnvironment(0x42, block.timestamp);
     this.setEnvironment(0x43, block.number);
     this.setEnvironment(0x44, rules.isMerge ? toInteger(block.prevRandao) : block.difficulty);
@@ -108,7 +108,7 @@ export class Core {
 
   /** Sets the value that an opcode pushes. */
   setEnvironment(opcode: number, value: bigint): void {
-    this.view.writeLimbs(this.layout.environmentAt + (opcode - 0x30) * 32, value);
+    this.view.writeLimbs(this.layout.environmentAt + (opcode - 0x30) * 32, value); // The table starts at 0x30.
   }
 
   account(address: Address): Account | undefined {
@@ -151,7 +151,7 @@ export class Core {
     return this.view.read(at, this.view.data.getUint32(this.#exchangeAt, true));
   }
 
-  /** Returns the address of the core's record for this code, or 0 if it has none. `hash` is in hexadecimal digits. */
+  /** Returns a pointer to the core's cache entry for this code, or 0. `hash` is in hex, without 0x. */
   findCode(hash: string): number {
     this.#writeArguments(Buffer.from(hash, "hex"));
     return this.exports.findCode();

@@ -116,7 +116,7 @@ export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment
       if (!result || result.gasUsed > gas) return -1n;
       setPending(result.output);
       const left = gas - result.gasUsed;
-      return result.isReverted ? -2n - left : left;
+      return result.isReverted ? -2n - left : left; // One i64 carries both results: see assembly/host.ts.
     },
     outputSize: () => pendingBytes.length,
   };

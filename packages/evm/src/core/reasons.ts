@@ -1,7 +1,4 @@
-/**
- * The reasons why a frame ended, indexed by the numbers of assembly/frame.ts. The texts are geth's, because clients
- * compare them.
- */
+/** Why a frame ended, indexed by the numbers of assembly/frame.ts. The texts are geth's: clients compare them. */
 export const reasons = [
   undefined,
   "execution reverted",

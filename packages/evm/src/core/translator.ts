@@ -6,18 +6,12 @@ import { compile, compileNow, type Module, start } from "../wasm/module.ts";
 import type { Core } from "./core.ts";
 
 export interface TranslateOptions {
-  /**
-   * How much gas is spent on interpreting a contract before it is translated. 0 means that each contract is translated
-   * before it first runs.
-   */
+  /** How much gas a contract uses in the interpreter before it is translated. 0: before it first runs. */
   readonly afterGas: bigint;
 }
 
 const limits: TranslationLimits = { maxInstructions: 300, maxFunctions: 4_000, maxBytes: 4 << 20 };
-/**
- * The maximum size of all modules of one machine. If it is exceeded, all are dropped, and contracts that are still used
- * are translated again.
- */
+/** The total size of one machine's modules. Beyond it all are dropped, and hot contracts are translated again. */
 const MAX_BYTES = 32 << 20;
 /** How long a translation may block its thread before it yields. */
 const SLICE_MS = 1;
@@ -66,7 +60,7 @@ export class Translator {
     this.#fork = fork;
   }
 
-  /** Called by the interpreter when a contract is hot. Returns how much more gas to interpret before calling again. */
+  /** Called with a pointer to a hot `Code` (assembly/code.ts). Returns the gas to interpret until the next call. */
   onHot(code: number): bigint {
     const job = this.#jobFor(code);
     const known = this.#translated.get(job.hash);
@@ -90,6 +84,7 @@ export class Translator {
     const field = (offset: number) => view.data.getUint32(code + offset, true);
     const size = field(layout.codeSize);
     const bytes = view.read(field(layout.codeBytes), size);
+    // For each code offset: 1 if it is a valid jump target, plus 2 if the interpreter has been there.
     const targets = new Uint16Array(view.read(field(layout.codePlaces), size * 2).buffer);
     const isEager = this.#afterGas === 0n;
     const isSeen = (at: number) => isEager || ((targets[at] ?? 0) & 2) !== 0;
@@ -104,6 +99,7 @@ export class Translator {
     return { hash, contract, entries: entriesOf(contract, isEager), fork: this.#fork };
   }
 
+  /** Decodes the interpreter's opcode table (assembly/rules.ts). An odd stack size marks an invalid opcode. */
   #rules(): readonly (Rule | undefined)[] {
     const { view, layout } = this.#core;
     return Array.from({ length: 256 }, (_, opcode) => {
@@ -168,6 +164,7 @@ export class Translator {
     if (code !== 0) this.#attach(code, translated);
   }
 
+  /** Writes each function's number above the two flag bits of its offset, where the interpreter finds it. */
   #attach(code: number, { functions, entries }: TranslatedCode): void {
     const { exports, view, layout } = this.#core;
     exports.detach(code);
@@ -194,17 +191,14 @@ export class Translator {
   }
 }
 
-/**
- * Returns the entry points, where translated functions begin: offset 0 and the branch targets that the interpreter has
- * reached. With `isEager`, every possible target.
- */
+/** The offsets where functions begin: 0 and the targets that the interpreter has reached, or with `isEager` all. */
 function entriesOf({ code, isJumpable, isSeen }: Contract, isEager: boolean): readonly number[] {
   const entries = new Set([0]);
   for (let at = 0; at < code.length; ) {
     const opcode = code[at] as number;
-    const next = at + (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1);
+    const next = at + (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1); // Skip the data of a PUSH.
     if (isEager ? isJumpable(at) : isSeen(at)) entries.add(at);
-    // After a call the frame is entered again, and after a conditional jump other functions may end.
+    // Execution can also resume after a JUMPI (0x57), and after a call or creation (0xf0 to 0xfa, except RETURN).
     if (isEager && (opcode === 0x57 || (opcode >= 0xf0 && opcode !== 0xf3 && opcode < 0xfd))) entries.add(next);
     at = next;
   }

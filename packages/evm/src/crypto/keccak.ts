@@ -5,10 +5,7 @@ import { prefixSize, writePrefix } from "../rlp/encode.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { type CoreImports, instantiate } from "../wasm/module.ts";
 
-/**
- * An instance of the EVM's WebAssembly module, used only for its hash function. That function calls no imports, so they
- * are stubs.
- */
+/** An instance of the EVM's module, only for its hash function. That calls no imports, so they are all stubs. */
 const core = instantiate(new Proxy({}, { get: () => () => 0 }) as CoreImports);
 /** Longer inputs are rare. They are hashed in JavaScript instead of being copied into the module's memory. */
 const MAX_INPUT_BYTES = 1 << 15;

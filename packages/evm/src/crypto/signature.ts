@@ -26,10 +26,7 @@ export const isLowS = ({ s }: Signature): boolean => s <= HALF_ORDER;
 const compact = new Uint8Array(64);
 const compactView = new DataView(compact.buffer);
 
-/**
- * Returns the signer's address, or undefined if the signature is invalid. Accepts high values of s; use `isLowS` to
- * refuse them.
- */
+/** Returns the signer's address, or undefined if the signature is invalid. Accepts a high s; see `isLowS`. */
 export function recoverAddress(hash: Hash, { r, s, yParity }: Signature): Address | undefined {
   if (yParity !== 0 && yParity !== 1) return undefined;
   if (r <= 0n || s <= 0n || r >= CURVE_ORDER || s >= CURVE_ORDER) return undefined;

@@ -1,4 +1,4 @@
-/** Reads a dump of anvil or of `dump.ts`. All of it is checked here, so a faulty dump changes nothing. */
+/** Reads the state dumps of anvil and of `dump.ts`. All of a dump is checked first, so a faulty one changes nothing. */
 import { gunzipSync } from "node:zlib";
 import { parseJson } from "@coracle/base/text";
 import { bloomOf } from "../block/bloom.ts";
@@ -53,7 +53,7 @@ const object = <F extends Readonly<Record<string, Parameter<unknown>>>>(fields: 
     },
   }) as Parameter<{ readonly [K in keyof F]: ValueOf<F[K]> }>;
 
-const bits = (count: bigint): Parameter<bigint> => ({
+const unsignedOfBits = (count: bigint): Parameter<bigint> => ({
   read(value) {
     const read = number.read(value);
     if (read >> count !== 0n) throw new ParameterTypeError(`${read} has more than ${count} bits`);
@@ -61,7 +61,12 @@ const bits = (count: bigint): Parameter<bigint> => ({
   },
 });
 
-const account = object({ nonce: bits(64n), balance: bits(256n), code: bytes, storage: dictionary(word, word) });
+const account = object({
+  nonce: unsignedOfBits(64n),
+  balance: unsignedOfBits(256n),
+  code: bytes,
+  storage: dictionary(word, word),
+});
 
 const headerFields = object({
   ...{ parentHash: hash, sha3Uncles: hash, miner: address, stateRoot: hash, transactionsRoot: hash },
@@ -85,7 +90,7 @@ const log: Parameter<Log> = object({ address, topics: list(hash), data: bytes })
 const minedTransaction = object({
   block_hash: hash,
   info: object({ transaction_index: number, from: address }),
-  receipt: object({ status: bits(1n), cumulativeGasUsed: number, logs: list(log) }),
+  receipt: object({ status: unsignedOfBits(1n), cumulativeGasUsed: number, logs: list(log) }),
 });
 const dump = object({
   accounts: dictionary(address, account),
@@ -98,7 +103,7 @@ const dump = object({
 /** Takes JSON, which may be compressed with gzip. Throws JSON-RPC's error for invalid parameters. */
 export function readDump(given: Bytes, maxBytes = MAX_DUMP_BYTES): Dump {
   try {
-    // A nonce may be too large for `JSON.parse`.
+    // Put quotes around long nonces, which `JSON.parse` would round.
     const read = dump.read(parseJson(textOf(given, maxBytes).replace(/("nonce":\s*)(\d{16,20})\b/g, '$1"$2"')));
     if (read.historical_states?.length)
       throw new ParameterTypeError("historical_states can't be loaded: remove that field");
@@ -111,7 +116,7 @@ export function readDump(given: Bytes, maxBytes = MAX_DUMP_BYTES): Dump {
 function textOf(given: Bytes, maxBytes: number): string {
   const tooLarge = new ParameterTypeError(`it has more than ${maxBytes} bytes of JSON`);
   if (given.length > maxBytes) throw tooLarge;
-  if (given[0] !== 0x1f || given[1] !== 0x8b) return new TextDecoder().decode(given);
+  if (given[0] !== 0x1f || given[1] !== 0x8b) return new TextDecoder().decode(given); // Not gzip's magic bytes.
   try {
     return gunzipSync(given, { maxOutputLength: maxBytes }).toString();
   } catch (error) {
@@ -159,6 +164,7 @@ function executedBlockOf(
 }
 
 function transactionOf(given: unknown, sender: Address): Transaction {
+  // A legacy `v` is 27 or 35 + 2 * chainId, plus the parity. So an odd `v` means parity 0.
   const { type, r, s, v = 0n, yParity = (v + 1n) % 2n } = signatureFields.read(given);
   if (type > 4n) throw new ParameterTypeError(`transactions of type ${type} are not Ethereum's`);
   const call = callArguments.read(given);

@@ -46,6 +46,7 @@ const action: typeof method = (names, parameters, run) =>
     return true;
   });
 
+/** Returns the dump as gzip in hex, as anvil does. Hex takes two characters per byte. */
 function compressed(dump: string): string {
   const { maxAnswerBytes } = resolveLimits();
   const packed = gzipSync(dump);
@@ -53,7 +54,6 @@ function compressed(dump: string): string {
   throw new RpcError(codes.responseTooLarge, `the answer has more than ${maxAnswerBytes} bytes: use --dump-state`);
 }
 
-/** The methods that scripts and tests for Hardhat and Foundry use. */
 const methods: readonly DevelopmentMethod[] = [
   method("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
   method("evm_revert anvil_revert", [number], (node, id) => node.revert(id)),

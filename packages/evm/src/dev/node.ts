@@ -57,8 +57,8 @@ export class DevelopmentNode {
   readonly #impersonated = new Set<string>();
   #isImpersonatingAll = false;
   /** Settings for the next block. Only `coinbase` and `gasLimit` stay for later blocks. */
-  #next: Partial<BlockTemplate> = {};
-  #start: ChainPosition;
+  #nextTemplate: Partial<BlockTemplate> = {};
+  #resetPosition: ChainPosition;
 
   constructor(node: ChainNode, { accounts, miningIntervalMs = 0, now = seconds }: DevelopmentOptions) {
     this.#node = node;
@@ -69,7 +69,7 @@ export class DevelopmentNode {
       { mineWaiting: () => this.#mineWaiting(), mineOne: () => this.#mineOne() },
       { isAutomatic: miningIntervalMs === 0, intervalMs: miningIntervalMs },
     );
-    this.#start = this.#chain.position;
+    this.#resetPosition = this.#chain.position;
   }
 
   /** The interface for JSON-RPC. If mining is automatic, sending a transaction resolves once it is mined. */
@@ -85,7 +85,7 @@ export class DevelopmentNode {
           return hash;
         },
         pendingBlock: async () =>
-          this.#node.build({ ...this.#next, timestamp: this.clock.peek(this.#chain.head.timestamp) }),
+          this.#node.build({ ...this.#nextTemplate, timestamp: this.clock.peek(this.#chain.head.timestamp) }),
       },
       signer: {
         accounts: async () => [...this.#keys.values()].map(({ address }) => address),
@@ -115,8 +115,8 @@ export class DevelopmentNode {
   }
 
   /**
-   * Mines blocks that are `seconds` apart. The first one contains the waiting transactions. With `waitsFirst`, as in
-   * anvil, that time also passes before the first one.
+   * Mines `count` blocks that are `seconds` apart. The first one contains the waiting transactions. With `waitsFirst`,
+   * as in anvil, that time also passes before the first one.
    */
   async mine(count = 1n, seconds = 1n, { waitsFirst = false } = {}): Promise<void> {
     if (count > MAX_BLOCKS) throw failed(`can't mine ${count} blocks at once: at most ${MAX_BLOCKS}`);
@@ -131,17 +131,18 @@ export class DevelopmentNode {
     }
   }
 
+  /** Returns the number of transactions in the new block. */
   #mineOne(): number {
     const timestamp = this.clock.take(this.#chain.head.timestamp);
-    const { block } = this.#node.mine({ ...this.#next, timestamp });
-    const { coinbase, gasLimit } = this.#next;
-    this.#next = { ...(coinbase && { coinbase }), ...(gasLimit && { gasLimit }) };
+    const { block } = this.#node.mine({ ...this.#nextTemplate, timestamp });
+    const { coinbase, gasLimit } = this.#nextTemplate;
+    this.#nextTemplate = { ...(coinbase && { coinbase }), ...(gasLimit && { gasLimit }) };
     return block.transactions.length;
   }
 
   /** Mines all transactions that can be in a block now, in several blocks if necessary. */
   #mineWaiting(): void {
-    while (this.#node.hasPending(this.#next.baseFee)) if (this.#mineOne() === 0) return;
+    while (this.#node.hasPending(this.#nextTemplate.baseFee)) if (this.#mineOne() === 0) return;
   }
 
   setNextTime(time: bigint): void {
@@ -149,7 +150,7 @@ export class DevelopmentNode {
   }
 
   setNext(template: Partial<BlockTemplate>): void {
-    this.#next = { ...this.#next, ...template };
+    this.#nextTemplate = { ...this.#nextTemplate, ...template };
   }
 
   // Accounts
@@ -202,10 +203,7 @@ export class DevelopmentNode {
     );
   }
 
-  /**
-   * Sends a transaction in anybody's name. Fills in missing fields. As in anvil, the default gas limit is the maximum
-   * for a transaction.
-   */
+  /** Sends a transaction in anybody's name. Fills in missing fields; as in anvil, the gas limit with the maximum. */
   sendUnsigned({ from, ...given }: CallArguments): Promise<Hash> {
     if (!from) throw failed("an unsigned transaction needs `from`");
     const { baseFee, gasLimit: blockGasLimit } = this.#node.poolHead;
@@ -237,7 +235,12 @@ export class DevelopmentNode {
 
   snapshot(): bigint {
     const waiting = this.#pooled;
-    return this.#snapshots.take({ position: this.#chain.position, clock: this.clock.state, next: this.#next, waiting });
+    return this.#snapshots.take({
+      position: this.#chain.position,
+      clock: this.clock.state,
+      next: this.#nextTemplate,
+      waiting,
+    });
   }
 
   get #pooled(): readonly Transaction[] {
@@ -251,16 +254,16 @@ export class DevelopmentNode {
     if (!snapshot || !this.#chain.canRewind(snapshot.position)) return false;
     this.#rewindTo(snapshot.position, snapshot.waiting);
     this.clock.restore(snapshot.clock);
-    this.#next = snapshot.next;
+    this.#nextTemplate = snapshot.next;
     return true;
   }
 
   /** Returns the chain to the state in which it was when this program started. */
   reset(): void {
-    this.#rewindTo(this.#start, []);
+    this.#rewindTo(this.#resetPosition, []);
     this.clock.restore({ offset: 0n, next: undefined, interval: undefined });
     this.clock.catchUp(this.#chain.head.timestamp);
-    this.#next = {};
+    this.#nextTemplate = {};
   }
 
   /** Undoes the last blocks and their transactions. Transactions in the pool stay there if they are still valid. */
@@ -270,7 +273,7 @@ export class DevelopmentNode {
     this.#reinject(waiting);
   }
 
-  /** Replaces the last blocks. The new ones contain only these transactions, each in the block with its index. */
+  /** Replaces the last `depth` blocks. The new ones have only these transactions, each in the block at its `index`. */
   reorganize(depth: bigint, transactions: readonly (readonly [raw: Bytes, index: bigint])[]): void {
     if (transactions.some(([, index]) => index >= depth))
       throw invalidParameters(`a transaction's block must be one of the ${depth} new ones, the first of which is 0`);
@@ -294,8 +297,8 @@ export class DevelopmentNode {
     const position = depth > number ? undefined : this.#chain.positionAt(number - depth);
     if (!position) throw invalidParameters(`can't go back ${depth} blocks: the chain has ${number}`);
     this.#rewindTo(position, []);
-    // With a chain from an earlier run, the rewind can go back past `#start`.
-    if (!this.#chain.canRewind(this.#start)) this.#start = position;
+    // With a chain from an earlier run, the rewind can go back past `#resetPosition`.
+    if (!this.#chain.canRewind(this.#resetPosition)) this.#resetPosition = position;
   }
 
   #reinject(transactions: readonly Transaction[]): void {
@@ -330,10 +333,10 @@ export class DevelopmentNode {
     this.clock.catchUp(this.#chain.head.timestamp);
   }
 
-  /** Like `load`, and `reset` returns here. */
+  /** Like `load`, and makes the result the state to which `reset` returns. */
   beginWith(dump: Dump): void {
     this.load(dump);
-    this.#start = this.#chain.position;
+    this.#resetPosition = this.#chain.position;
   }
 
   // The pool
@@ -349,7 +352,7 @@ export class DevelopmentNode {
     for (const transaction of [...queued, ...pending.toReversed()]) this.#node.pool.remove(transaction);
   }
 
-  // Information about this node.
+  // Node information
 
   metadata() {
     return metadataOf(this.#node);
@@ -361,5 +364,5 @@ export class DevelopmentNode {
 }
 
 const seconds = (): bigint => BigInt(Math.floor(Date.now() / 1000));
-/** Contains the sender, so that the same transaction from two accounts has two hashes. */
+/** For impersonated accounts. Contains the sender, so that the same transaction from two accounts has two hashes. */
 const fakeSignature = (sender: Address) => ({ r: BigInt(toHex(sender)) || 1n, s: 1n, yParity: 0 });

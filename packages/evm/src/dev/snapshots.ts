@@ -1,7 +1,4 @@
-/**
- * The snapshots of `evm_snapshot`, by number. Returning to one deletes it and all later ones, as in Ganache, Hardhat
- * and anvil.
- */
+/** The snapshots of `evm_snapshot`. Reverting to one deletes it and all later ones, as in Hardhat and anvil. */
 export class Snapshots<T> {
   readonly #taken = new Map<bigint, T>();
   #count = 0n;

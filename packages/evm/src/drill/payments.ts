@@ -138,10 +138,7 @@ export class Payments {
       .map(({ hash }) => hash);
   }
 
-  /**
-   * Compares a node's state after block `height` with the payments, and returns the differences. All payments must be
-   * final.
-   */
+  /** Lists how a node's state after block `height` differs from the payments, which must all be final. */
   async problemsAt({ name, ask: call }: ChainPeer, height: number): Promise<readonly string[]> {
     const at = quantity(height);
     const paid = BigInt((await call<string>("eth_getBalance", toHex(this.#payee), at)) ?? -1);

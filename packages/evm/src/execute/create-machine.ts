@@ -39,7 +39,7 @@ class WasmMachine implements Machine {
   #block!: BlockContext;
   #rules!: ForkRules;
   #reader: StateReader | undefined;
-  /** The gas that calls have used since `beginCalls`. Undefined once anything other than a call was executed. */
+  /** The gas of the calls that share the state cache since `beginCalls`. Undefined once anything else has run. */
   #callGas: bigint | undefined;
   #precompiles: ReadonlyMap<string, Precompile> = new Map();
   #gasLeft = 0n;
@@ -60,7 +60,7 @@ class WasmMachine implements Machine {
 
   begin(block: BlockContext, rules: ForkRules, reader: StateReader): void {
     const precompiles = this.#options.precompiles(rules);
-    const isAsBefore = rules === this.#rules && precompiles === this.#precompiles;
+    const hasSamePrecompiles = rules === this.#rules && precompiles === this.#precompiles;
     this.#block = block;
     this.#rules = rules;
     this.#precompiles = precompiles;
@@ -68,18 +68,18 @@ class WasmMachine implements Machine {
     this.#callGas = undefined;
     this.#gasLeft = block.gasLimit;
     this.#checkpoints.clear();
-    this.#core.begin(block, rules, reader, isAsBefore ? undefined : this.#addressFlagsOf(rules));
+    this.#core.begin(block, rules, reader, hasSamePrecompiles ? undefined : this.#addressFlagsOf(rules));
   }
 
   beginCalls(block: BlockContext, rules: ForkRules, reader: StateReader): void {
-    const isSame = block === this.#block && rules === this.#rules && reader === this.#reader;
-    const isFresh = this.#callGas !== undefined && this.#callGas < MAX_CACHED_CALL_GAS;
-    if (isSame && isFresh && this.#options.precompiles(rules) === this.#precompiles) return;
+    const isSameState = block === this.#block && rules === this.#rules && reader === this.#reader;
+    const isCacheUsable = this.#callGas !== undefined && this.#callGas < MAX_CACHED_CALL_GAS;
+    if (isSameState && isCacheUsable && this.#options.precompiles(rules) === this.#precompiles) return;
     this.begin(block, rules, reader);
     this.#callGas = 0n;
   }
 
-  /** Returns where precompiles run and which accounts are warm, in the format of `Core.begin`. */
+  /** Returns flags by address, for `Core.begin`: 1 if a precompile runs there, plus 2 if the account starts warm. */
   #addressFlagsOf(rules: ForkRules): ReadonlyMap<string, number> {
     const { warm, hostPrecompiles = new Map<string, HostPrecompile>() } = this.#options;
     const running = [...this.#precompiles.keys(), ...hostPrecompiles.keys()];
@@ -104,14 +104,13 @@ class WasmMachine implements Machine {
     const journalPosition = this.checkpoint();
     const { baseFee, blobBaseFee } = this.#block;
     const gasPrice = message.gasPrice ?? 0n;
-    // A call without a gas price runs in a block without fees. Otherwise contracts could see a price below the base
-    // fee.
+    // A call without a gas price runs without fees, or contracts could see a price below the base fee.
     const isFree = gasPrice === 0n && (baseFee > 0n || blobBaseFee > 0n);
     const block = isFree ? { ...this.#block, baseFee: 0n, blobBaseFee: 0n } : this.#block;
     try {
       for (const override of options.overrides ?? []) this.#override(override);
       const transaction = this.#unsigned(message, gasPrice);
-      if (isFree) this.#core.setEnvironment(0x48, 0n);
+      if (isFree) this.#core.setEnvironment(0x48, 0n); // BASEFEE
       const result = this.#atomically(options, () => {
         this.#validate(transaction, message.gasLimit, skippedChecks);
         return transact(this.#core, transaction, block, this.#rules);
@@ -129,8 +128,8 @@ class WasmMachine implements Machine {
   systemCall(to: Address, data: Bytes, options: Pick<TransactOptions, "shouldAbort"> = {}): TransactionResult {
     return this.#atomically(options, () => {
       const core = this.#core;
-      core.setEnvironment(0x32, toInteger(SYSTEM_ADDRESS));
-      core.setEnvironment(0x3a, 0n);
+      core.setEnvironment(0x32, toInteger(SYSTEM_ADDRESS)); // ORIGIN
+      core.setEnvironment(0x3a, 0n); // GASPRICE
       const execution = { from: SYSTEM_ADDRESS, to, value: 0n, data, gas: SYSTEM_GAS };
       const { gasLeft, error, output } = core.execute(execution);
       core.exports.endTransaction();
@@ -242,7 +241,7 @@ class WasmMachine implements Machine {
 
   #stateFor({ isStatic, isDelegated }: PrecompileCall): HostState {
     const core = this.#core;
-    const writing =
+    const ifWritable =
       <A extends readonly unknown[]>(write: (...values: A) => void) =>
       (...values: A) => {
         if (isStatic || isDelegated)
@@ -252,16 +251,16 @@ class WasmMachine implements Machine {
     return {
       account: (address) => core.account(address),
       storage: (address, key) => core.storage(address, key),
-      setBalance: writing((address, balance) => core.setBalance(address, balance)),
-      setStorage: writing((address, key, value) => core.setStorage(address, key, value)),
-      log: writing((log) => core.log(log)),
+      setBalance: ifWritable((address, balance) => core.setBalance(address, balance)),
+      setStorage: ifWritable((address, key, value) => core.setStorage(address, key, value)),
+      log: ifWritable((log) => core.log(log)),
     };
   }
 }
 
 const skippedChecks = { code: true, nonce: true, fee: true } as const;
 
-/** Interpreting 100 million gas takes about a tenth of a second. */
+/** By default a contract is translated after 100 million gas, which takes about 0.1 s to interpret. */
 const translateOptions = (given: MachineOptions["translate"] = true): TranslateOptions | undefined =>
   given === true ? { afterGas: 100_000_000n } : given || undefined;
 

@@ -19,19 +19,13 @@ import type { Tracer } from "./tracer.ts";
 export interface MachineOptions {
   /** Returns the precompiles of these rules, by address in hex without 0x. */
   readonly precompiles: (rules: ForkRules) => ReadonlyMap<string, Precompile>;
-  /**
-   * Returns the accounts that are warm from the start. Default: the precompiles. Needed for calls that move precompiles
-   * to other addresses.
-   */
+  /** Returns the accounts that start warm. Default: the precompiles. For calls that move precompiles elsewhere. */
   readonly warm?: (rules: ForkRules) => Iterable<string>;
   /** Custom precompiles, by address in hex without 0x. They know their caller and may change the state. */
   readonly hostPrecompiles?: ReadonlyMap<string, HostPrecompile>;
   /** The chain's own system calls, made before each block's first transaction. */
   readonly startCalls?: readonly { readonly to: Address; readonly data: Bytes }[];
-  /**
-   * Whether contracts that use much gas are translated to WebAssembly. Their behaviour and gas costs stay the same.
-   * Default: true.
-   */
+  /** Whether hot contracts are translated to WebAssembly, with the same behaviour and gas costs. Default: true. */
   readonly translate?: boolean | TranslateOptions;
   /** Whether contracts may send transactions, despite EIP-3607. For development chains, which impersonate them. */
   readonly allowsContractSenders?: boolean;
@@ -103,10 +97,7 @@ export interface Machine extends Pick<MachineOptions, "startCalls"> {
   transact(transaction: Executable, options?: TransactOptions): TransactionResult;
   /** Executes a message like `eth_call`: without checks of signature, nonce and block limits. Changes nothing. */
   call(message: Message, options?: CallOptions): TransactionResult;
-  /**
-   * Makes a system call (EIP-4788, 2935, 7002, 7251), with 30 million gas and without fees. Does nothing if there is no
-   * code at the address.
-   */
+  /** Makes a system call (EIP-4788, 2935, 7002, 7251): 30 million gas, no fees. Does nothing if `to` has no code. */
   systemCall(to: Address, data: Bytes, options?: Pick<TransactOptions, "shouldAbort">): TransactionResult;
   account(address: Address): Account | undefined;
   /** Adds a withdrawal or a block reward. Creates the account if necessary. Adding 0 touches the account. */

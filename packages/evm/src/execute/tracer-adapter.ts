@@ -5,6 +5,7 @@ import type { Address, Bytes } from "../types.ts";
 import { ExecutionAborted } from "./errors.ts";
 import type { CallKind, Step, Tracer } from "./tracer.ts";
 
+/** By opcode, 0xf0 to 0xff. */
 const kinds: Readonly<Record<number, CallKind>> = {
   240: "CREATE",
   241: "CALL",
@@ -22,10 +23,7 @@ export class TracerAdapter implements Omit<CoreHost, "precompile"> {
   core!: Core;
   tracer: Tracer | undefined;
   shouldAbort: (() => boolean) | undefined;
-  /**
-   * For each open frame, the gas at its start, and the gas before its last step if the cost of that step is not known
-   * yet.
-   */
+  /** For each open frame: the gas at its start, and the gas before its last step until that step's cost is reported. */
   readonly #frames: { gas: bigint; before: bigint | undefined }[] = [];
   #steps = 0;
 
@@ -34,7 +32,7 @@ export class TracerAdapter implements Omit<CoreHost, "precompile"> {
     this.shouldAbort = shouldAbort;
     this.#frames.length = 0;
     this.core.exports.setTraced(tracer ? 1 : 0);
-    this.core.exports.watch(tracer?.step ? 2 : shouldAbort ? 1 : 0);
+    this.core.exports.watch(tracer?.step ? 2 : shouldAbort ? 1 : 0); // The levels of assembly/watch.ts.
   }
 
   readonly isTimeUp = (): number => (this.shouldAbort?.() ? 1 : 0);

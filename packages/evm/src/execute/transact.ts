@@ -28,7 +28,7 @@ export function transact(
   const createdAddress = to || error ? undefined : core.createdAddress();
 
   const spent = gasLimit - gasLeft;
-  const max = spent / (rules.isLondon ? 5n : 2n);
+  const max = spent / (rules.isLondon ? 5n : 2n); // The cap on refunds (EIP-3529).
   const refund = core.exports.refunded();
   const gasRefunded = refund < max ? refund : max;
   const floor = floorGas(data, rules);
@@ -50,10 +50,7 @@ export function addBalance(core: Core, address: Uint8Array, amount: bigint): voi
   core.setBalance(address, (core.account(address)?.balance ?? 0n) + amount);
 }
 
-/**
- * Returns the sender's price per unit of gas. The base fee (0 before London) is burnt, and the block's producer gets
- * the rest.
- */
+/** The sender's price per gas. The base fee (0 before London) is burnt, and the block's producer gets the rest. */
 function priceOf({ maxFeePerGas, maxPriorityFeePerGas }: Executable, { baseFee }: BlockContext): bigint {
   const price = baseFee + maxPriorityFeePerGas;
   return price < maxFeePerGas ? price : maxFeePerGas;

@@ -22,10 +22,7 @@ export interface ValidationContext {
   readonly allowsContractSenders?: boolean;
 }
 
-/**
- * Throws `InvalidTransaction` if the transaction can't be in the block. Checks in geth's order, so that the reason is
- * the same as geth's.
- */
+/** Throws `InvalidTransaction` if it can't be in the block. Checks in geth's order, to give the same reason. */
 export function validate(transaction: Executable, context: ValidationContext): void {
   if (!context.unchecked.nonce) checkNonce(transaction, context);
   if (!context.unchecked.code && !context.allowsContractSenders) checkSender(context);
@@ -65,6 +62,7 @@ export const isDelegation = (code: Bytes): boolean =>
   code.length === 23 && code[0] === 0xef && code[1] === 1 && code[2] === 0;
 
 function checkGas({ gasLimit }: Executable, { rules, gasLeft, unchecked }: ValidationContext): void {
+  // Only calls and simulations set `unchecked.code`, and they are exempt from EIP-7825's cap too.
   if (rules.isOsaka && gasLimit > MAX_TRANSACTION_GAS && !unchecked.code) {
     throw new InvalidTransaction("GAS_LIMIT_TOO_HIGH", `cap ${MAX_TRANSACTION_GAS}, tx ${gasLimit}`);
   }
@@ -87,6 +85,7 @@ function checkBlobs(transaction: Executable, { rules, block, unchecked }: Valida
   if (!rules.isCancun) throw new InvalidTransaction("TYPE_NOT_SUPPORTED");
   if (!to) throw new InvalidTransaction("BLOB_CREATE");
   if (hashes.length === 0) throw new InvalidTransaction("BLOBS_MISSING");
+  // EIP-7594 allows 6 blobs per transaction.
   const max = Math.min(rules.blobs?.max ?? Number.POSITIVE_INFINITY, rules.isOsaka ? 6 : Number.POSITIVE_INFINITY);
   if (hashes.length > max) throw new InvalidTransaction("BLOBS_TOO_MANY", `have ${hashes.length}, at most ${max}`);
   if (hashes.some((hash) => hash[0] !== 1)) throw new InvalidTransaction("BLOB_HASH_VERSION");

@@ -48,9 +48,9 @@ const configKeys: readonly (readonly [ForkName, string])[] = [
 const NEVER = 1n << 64n;
 
 /** Forks that geth knows but this engine does not support. */
-const unknownForks = ["amsterdamTime", "verkleTime", "ubtTime"];
+const unsupportedForkKeys = ["amsterdamTime", "verkleTime", "ubtTime"];
 /** Forks that a chain may leave out. All others must be present if a later fork is. */
-const optional: ReadonlySet<ForkName> = new Set([
+const optionalForks: ReadonlySet<ForkName> = new Set([
   "muirGlacier",
   "arrowGlacier",
   "grayGlacier",
@@ -94,32 +94,25 @@ export class ForkSchedule {
       const at = quantity(config, key) ?? (name === "petersburg" ? quantity(config, "constantinopleBlock") : undefined);
       return at === undefined ? [] : [{ name, at, by: key.endsWith("Time") ? "time" : "block" } as const];
     });
-    // Forks by time exist only with proof of stake. So a chain that has them, but no terminal total difficulty, was
-    // never mined.
+    // Forks by time need proof of stake. A chain with them but without a terminal total difficulty was never mined.
     const isNeverMined = this.forks.some(({ by }) => by === "time");
     this.terminalTotalDifficulty = quantity(config, "terminalTotalDifficulty") ?? (isNeverMined ? 0n : undefined);
     this.depositContract = text(config, "depositContractAddress");
     this.mergedFrom = this.terminalTotalDifficulty === 0n ? 0n : quantity(config, "mergeNetsplitBlock");
     this.#blobs = blobSchedule(config);
-    this.#unsupportedFork = unknownForks.flatMap((name) => {
+    this.#unsupportedFork = unsupportedForkKeys.flatMap((name) => {
       const at = quantity(config, name);
       return at === undefined ? [] : [{ name, at }];
     })[0];
     requireOrder(this.forks);
   }
 
-  /**
-   * Reads the `config` of a genesis file. Throws `invalid-genesis` if forks are out of order or a value is not a
-   * number.
-   */
+  /** Reads a genesis file's `config`. Throws `invalid-genesis` if forks are out of order or a value is no number. */
   static from(config: GenesisConfig): ForkSchedule {
     return new ForkSchedule(config);
   }
 
-  /**
-   * Returns the schedule of a chain on which all forks up to `latest` are active from the first block. For development
-   * chains and tests.
-   */
+  /** A schedule with all forks up to `latest` active from the first block, for development chains and tests. */
   static all(chainId: bigint, latest: ForkName = "osaka"): ForkSchedule {
     const last = forkNames.indexOf(latest);
     const isMerged = last >= forkNames.indexOf("paris");
@@ -138,7 +131,7 @@ export class ForkSchedule {
    * to proof of stake, these two do not always show whether the block was mined. If the header is known, give
    * `isMerged` or use `rulesOf`.
    */
-  rules(number: bigint, timestamp: bigint, isMerged = this.#seemsMerged(number, timestamp)): ChainRules {
+  rules(number: bigint, timestamp: bigint, isMerged = this.#isKnownMerged(number, timestamp)): ChainRules {
     if (this.#unsupportedFork && timestamp >= this.#unsupportedFork.at)
       throw new EvmError(
         "unsupported",
@@ -172,7 +165,7 @@ export class ForkSchedule {
     );
   }
 
-  #seemsMerged(number: bigint, timestamp: bigint): boolean {
+  #isKnownMerged(number: bigint, timestamp: bigint): boolean {
     if (this.terminalTotalDifficulty === undefined) return false;
     if (this.mergedFrom !== undefined && number >= this.mergedFrom) return true;
     return this.forks.some(({ by, at }) => by === "time" && timestamp >= at);
@@ -214,7 +207,7 @@ function requireOrder(forks: readonly ScheduledFork[]): void {
   const present = new Set(forks.map(({ name }) => name));
   const last = forkNames.findLastIndex((name) => present.has(name));
   const missing = configKeys.find(
-    ([name]) => forkNames.indexOf(name) < last && !present.has(name) && !optional.has(name),
+    ([name]) => forkNames.indexOf(name) < last && !present.has(name) && !optionalForks.has(name),
   );
   if (missing)
     throw new EvmError(

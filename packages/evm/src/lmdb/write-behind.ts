@@ -2,9 +2,9 @@
  * A write-behind cache for LMDB: transactions that take effect at once for this thread, and reach their LMDB file
  * through a `WriteQueue`.
  *
- * LMDB's synchronous commit calls fdatasync before it returns, whatever flags it gets, unless the file is opened without
- * any protection from a power loss. Its asynchronous commit runs on another thread, but reads don't see the changes until
- * then. So the changes stay here, and reads look here first.
+ * LMDB's synchronous commit calls fdatasync before it returns, whatever flags it gets, unless the file is opened
+ * without any protection from a power loss. Its asynchronous commit runs on another thread, but reads don't see the
+ * changes until then. So the changes stay here, and reads look here first.
  */
 import { promisify } from "node:util";
 import { toText } from "../bytes/text.ts";
@@ -20,7 +20,7 @@ export const WRITE_BEHIND_OPTIONS = { eventTurnBatching: false } as const;
 
 type Key = string | Bytes;
 
-/** What is used of lmdb's `Database`. Its own declarations don't compile in a project that checks them. */
+/** The part of lmdb's `Database` that is used here. Its own declarations fail a strict type check. */
 interface Table {
   put(key: Key, value: Bytes): unknown;
   remove(key: Key): unknown;
@@ -61,9 +61,9 @@ const nameOf = (key: Key): string => (typeof key === "string" ? key : toText(key
 export class WriteBehind {
   readonly #root: Root;
   readonly #options: WriteBehindOptions;
-  /** Oldest first: those that wait for the disk, then the open ones. */
+  /** Oldest first: the transactions that wait for the disk, then the open ones, which may be nested. */
   readonly #transactions: Transaction[] = [];
-  #depth = 0;
+  #openCount = 0;
 
   constructor(root: Root, options: WriteBehindOptions) {
     this.#root = root;
@@ -74,17 +74,17 @@ export class WriteBehind {
   transact<T>(change: () => T): T {
     const transaction: Transaction = new Map();
     this.#transactions.push(transaction);
-    this.#depth++;
+    this.#openCount++;
     try {
       const result = change();
-      if (this.#depth === 1) this.#options.queue.add(() => this.#write(transaction));
+      if (this.#openCount === 1) this.#options.queue.add(() => this.#write(transaction));
       else merge(this.#transactions.at(-2) as Transaction, this.#transactions.pop() as Transaction);
       return result;
     } catch (error) {
       this.#transactions.pop();
       throw error;
     } finally {
-      this.#depth--;
+      this.#openCount--;
     }
   }
 
@@ -111,8 +111,8 @@ export class WriteBehind {
   }
 
   /**
-   * Returns a table's rows as they are now. `stored` are the file's rows in order, and `isWanted` tells which keys are in
-   * their range. Keys are compared by their bytes, which for text must be ASCII.
+   * Merges the unwritten changes into a range of rows. `stored` are the file's rows in order, and `isWanted` tells
+   * which keys are in the range. Keys are compared by their bytes, which for text must be ASCII.
    */
   range<K extends Key>(
     table: Table,
@@ -129,7 +129,7 @@ export class WriteBehind {
       for (const [name, change] of changes?.rows ?? []) if (isWanted(change.key as K)) changed.set(name, change);
     }
     if (changed.size === 0) return isCleared ? [] : stored;
-    return interleave(isCleared ? [] : stored, changed, isReversed);
+    return mergeSorted(isCleared ? [] : stored, changed, isReversed);
   }
 
   async #write(transaction: Transaction): Promise<void> {
@@ -176,7 +176,7 @@ function merge(outer: Transaction, inner: Transaction): void {
   }
 }
 
-function* interleave<K extends Key>(
+function* mergeSorted<K extends Key>(
   stored: Iterable<{ readonly key: K; readonly value: Bytes }>,
   changed: ReadonlyMap<string, Change>,
   isReversed: boolean,

@@ -29,7 +29,7 @@ export class WriteQueue {
     if (failure) throw failure.error;
   }
 
-  /** Resolves when everything that was added so far is written, or has failed. Undefined if there is nothing to wait for. */
+  /** Resolves when all that was added so far is written, or has failed. Undefined if there is nothing to wait for. */
   settled(): Promise<void> | undefined {
     if (!this.#isRunning) return undefined;
     return new Promise((resolve) => this.#waiting.push({ count: this.#writtenCount + this.length, resolve }));

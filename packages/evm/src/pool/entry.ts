@@ -1,10 +1,7 @@
 import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { Executable, Hash } from "../types.ts";
 
-/**
- * The fields of a transaction that the pool needs. The pool returns the same object, so callers can add fields of their
- * own.
- */
+/** What the pool needs of a transaction. It returns the same object, so callers can add fields of their own. */
 export interface PoolTransaction extends Executable {
   readonly hash: Hash;
   readonly type: number;
@@ -32,10 +29,7 @@ export function costOf(transaction: PoolTransaction): bigint {
   return transaction.gasLimit * transaction.maxFeePerGas + transaction.value + blobs;
 }
 
-/**
- * Returns what the block's producer gets per unit of gas. Negative if the transaction can't be in a block with this
- * base fee.
- */
+/** What the block's producer gets per unit of gas. Negative if the transaction can't pay this base fee. */
 export function tipAt(transaction: PoolTransaction, baseFee: bigint): bigint {
   const rest = transaction.maxFeePerGas - baseFee;
   return rest < transaction.maxPriorityFeePerGas ? rest : transaction.maxPriorityFeePerGas;

@@ -1,4 +1,7 @@
-/** The transaction pool (mempool), with pending and queued transactions as in geth. */
+/**
+ * The transaction pool (mempool). As in geth, a transaction is pending if it can be in the next block, and queued if it
+ * waits behind a gap in its sender's nonces.
+ */
 import { toHex } from "../bytes/hex.ts";
 import type { Account, Address, Hash } from "../types.ts";
 import { TransactionsByPrice } from "./best.ts";
@@ -34,26 +37,26 @@ export interface PoolWatcher<T extends PoolTransaction> {
  */
 export class Pool<T extends PoolTransaction = PoolTransaction> {
   readonly #limits: PoolLimits;
-  readonly #account: ReadAccount;
+  readonly #readAccount: ReadAccount;
   #head: PoolHead;
   readonly #senders = new Map<string, SenderQueue<T>>();
   readonly #byHash = new Map<string, Entry<T>>();
   readonly #watchers = new Set<PoolWatcher<T>>();
   #bytes = 0;
-  #pending = 0;
-  #order = 0;
+  #pendingCount = 0;
+  #nextOrder = 0;
   /** Created when the pool is full for the first time at the current base fee. */
   #evictions: EvictionQueue<T> | undefined;
 
   constructor(head: PoolHead, account: ReadAccount, limits: Partial<PoolLimits> = {}) {
     this.#head = head;
-    this.#account = account;
+    this.#readAccount = account;
     this.#limits = { ...defaultLimits, ...limits };
   }
 
   /** The number of transactions, how many of them can be in the next block, and their total size. */
   get size(): { readonly all: number; readonly pending: number; readonly bytes: number } {
-    return { all: this.#byHash.size, pending: this.#pending, bytes: this.#bytes };
+    return { all: this.#byHash.size, pending: this.#pendingCount, bytes: this.#bytes };
   }
 
   get(hash: Hash): T | undefined {
@@ -62,18 +65,18 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
 
   /** Returns the nonce for the sender's next transaction. */
   nextNonce(address: Address): bigint {
-    return this.#senders.get(toHex(address))?.nextNonce ?? this.#account(address)?.nonce ?? 0n;
+    return this.#senders.get(toHex(address))?.nextNonce ?? this.#readAccount(address)?.nonce ?? 0n;
   }
 
   /** Returns transactions, ordered by sender and nonce. Those in `queued` wait for one that is missing. */
   content(address?: Address): { readonly pending: readonly T[]; readonly queued: readonly T[] } {
-    const one = address && this.#senders.get(toHex(address));
-    const senders = address ? (one ? [one] : []) : [...this.#senders.values()];
-    const take = (from: (sender: SenderQueue<T>) => readonly Entry<T>[]) =>
+    const queue = address && this.#senders.get(toHex(address));
+    const senders = address ? (queue ? [queue] : []) : [...this.#senders.values()];
+    const collect = (from: (sender: SenderQueue<T>) => readonly Entry<T>[]) =>
       senders.flatMap((sender) => from(sender).map(({ transaction }) => transaction));
     return {
-      pending: take(({ entries, pendingCount }) => entries.slice(0, pendingCount)),
-      queued: take(({ entries, pendingCount }) => entries.slice(pendingCount)),
+      pending: collect(({ entries, pendingCount }) => entries.slice(0, pendingCount)),
+      queued: collect(({ entries, pendingCount }) => entries.slice(pendingCount)),
     };
   }
 
@@ -85,7 +88,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     return () => this.#watchers.delete(watcher);
   }
 
-  /** Selects transactions for the next block. */
+  /** Returns the pending transactions in the order in which a block should take them. */
   best(baseFee = this.#head.baseFee, blobBaseFee = this.#head.blobBaseFee): TransactionsByPrice<T> {
     return new TransactionsByPrice(this.#senders.values(), baseFee, blobBaseFee);
   }
@@ -97,17 +100,17 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     validateStateless(transaction, size, this.#head, this.#limits);
     const address = toHex(transaction.sender);
     const cost = costOf(transaction);
-    const entry = { transaction, sender: address, hash, size, cost, order: this.#order++, addedAt: now };
+    const entry = { transaction, sender: address, hash, size, cost, order: this.#nextOrder++, addedAt: now };
     const sender =
-      this.#senders.get(address) ?? new SenderQueue<T>(address, this.#account(transaction.sender) ?? emptyAccount);
+      this.#senders.get(address) ?? new SenderQueue<T>(address, this.#readAccount(transaction.sender) ?? emptyAccount);
     const old = sender.at(transaction.nonce);
     this.#checkAgainstAccount(sender, entry, old);
     this.#senders.set(address, sender);
-    const before = sender.pendingCount;
+    const pendingBefore = sender.pendingCount;
     this.#insert(entry);
     this.#evict(entry, old);
     const isReplacedPending = old && transaction.nonce < sender.nextNonce;
-    const pending = isReplacedPending ? [entry] : sender.entries.slice(before, sender.pendingCount);
+    const pending = isReplacedPending ? [entry] : sender.entries.slice(pendingBefore, sender.pendingCount);
     return { pending: pending.map((item) => item.transaction), replaced: old?.transaction };
   }
 
@@ -127,7 +130,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     const addresses = changed ? [...changed].map(toHex) : [...this.#senders.keys()];
     return addresses.flatMap((address) => {
       const sender = this.#senders.get(address);
-      return sender ? this.#refresh(sender) : [];
+      return sender ? this.#revalidate(sender) : [];
     });
   }
 
@@ -163,7 +166,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
 
   /** A replacement must raise the price. Otherwise a sender could flood the network with replacements for free. */
   #requireBump(old: T, next: T): void {
-    const bump = BigInt(old.type === 3 ? this.#limits.blobBumpPercent : this.#limits.bumpPercent);
+    const bump = BigInt(old.type === 3 ? this.#limits.blobBumpPercent : this.#limits.bumpPercent); // Type 3: blobs.
     const isRaised = (before = 0n, after = 0n) => after > before && after * 100n >= before * (100n + bump);
     const isEnough =
       isRaised(old.maxFeePerGas, next.maxFeePerGas) &&
@@ -179,7 +182,7 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     if (old) this.#byHash.delete(old.hash);
     this.#byHash.set(entry.hash, entry);
     this.#bytes += entry.size - (old?.size ?? 0);
-    this.#pending += sender.pendingCount - before;
+    this.#pendingCount += sender.pendingCount - before;
     this.#evictions?.changed(sender);
     for (const watcher of this.#watchers) {
       watcher.added(entry, sender.nextNonce);
@@ -188,15 +191,12 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
   }
 
   #addSender(entry: Entry<T>): SenderQueue<T> {
-    const sender = new SenderQueue<T>(entry.sender, this.#account(entry.transaction.sender) ?? emptyAccount);
+    const sender = new SenderQueue<T>(entry.sender, this.#readAccount(entry.transaction.sender) ?? emptyAccount);
     this.#senders.set(entry.sender, sender);
     return sender;
   }
 
-  /**
-   * Drops the worst transactions until the pool is within its limits. If the new one is the worst, restores everything
-   * and throws.
-   */
+  /** Evicts the worst transactions until the pool is within its limits. If that hits `added`, rolls back and throws. */
   #evict(added: Entry<T>, old: Entry<T> | undefined): void {
     const evicted: Entry<T>[] = [];
     while (this.#byHash.size > this.#limits.transactions || this.#bytes > this.#limits.bytes) {
@@ -220,20 +220,20 @@ export class Pool<T extends PoolTransaction = PoolTransaction> {
     const before = sender.pendingCount;
     sender.remove(entry);
     this.#bytes -= entry.size;
-    this.#pending += sender.pendingCount - before;
+    this.#pendingCount += sender.pendingCount - before;
     this.#updateSender(sender, [entry]);
   }
 
-  #refresh(sender: SenderQueue<T>): readonly T[] {
-    const any = sender.entries[0];
-    if (!any) return [];
+  #revalidate(sender: SenderQueue<T>): readonly T[] {
+    const first = sender.entries[0];
+    if (!first) return [];
     const before = sender.pendingCount;
-    const dropped = sender.update(this.#account(any.transaction.sender) ?? emptyAccount);
+    const dropped = sender.update(this.#readAccount(first.transaction.sender) ?? emptyAccount);
     for (const entry of dropped) {
       this.#byHash.delete(entry.hash);
       this.#bytes -= entry.size;
     }
-    this.#pending += sender.pendingCount - before;
+    this.#pendingCount += sender.pendingCount - before;
     this.#updateSender(sender, dropped);
     return dropped.map(({ transaction }) => transaction);
   }

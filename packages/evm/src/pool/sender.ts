@@ -82,10 +82,7 @@ export class SenderQueue<T extends PoolTransaction> {
     this.#lowestTip = undefined;
   }
 
-  /**
-   * Updates the account after a block. Returns the dropped transactions: those that were mined, and those that the
-   * account can't pay any more.
-   */
+  /** Updates the account after a block. Drops and returns the transactions that were mined or are now unaffordable. */
   update(account: Pick<Account, "nonce" | "balance">): readonly Entry<T>[] {
     this.#nonce = this.#nextNonce = account.nonce;
     this.#balance = account.balance;
@@ -103,7 +100,7 @@ export class SenderQueue<T extends PoolTransaction> {
     return dropped;
   }
 
-  /** Returns the lowest tip of the pending transactions. It ranks the last one, which needs all earlier ones mined. */
+  /** The lowest tip among the pending transactions. Eviction ranks the last one by it, as it needs all before it. */
   lowestTip(baseFee: bigint): bigint {
     if (this.#lowestTip?.baseFee !== baseFee) {
       const tips = this.#entries.slice(0, this.#pendingCount).map(({ transaction }) => tipAt(transaction, baseFee));

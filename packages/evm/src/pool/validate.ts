@@ -27,7 +27,7 @@ type Check = (
   limits: PoolLimits,
 ) => readonly [PoolReason, string?] | undefined;
 
-/** Checks that need no account, cheapest first. */
+/** Cheapest first. Each returns the arguments of a `PoolError`, or undefined if the transaction passes. */
 const checks: readonly Check[] = [
   ({ type }, _, { rules }) => (isKnownType(type, rules) ? undefined : ["TYPE_NOT_SUPPORTED", `type ${type}`]),
   ({ blobVersionedHashes = [] }, size, _, { transactionBytes }) => {
@@ -86,5 +86,6 @@ export function validateStateless(
   }
 }
 
+/** The list is indexed by the transaction's type, 0 to 4. */
 const isKnownType = (type: number, rules: ForkRules): boolean =>
   [true, rules.isBerlin, rules.isLondon, rules.isCancun, rules.isPrague][type] ?? false;

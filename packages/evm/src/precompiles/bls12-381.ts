@@ -1,4 +1,4 @@
-/** The precompiles for the curve BLS12-381 (EIP-2537). */
+/** The precompiles for the curve BLS12-381 (EIP-2537): in WebAssembly once `fast` is loaded, else in JavaScript. */
 import { type AffinePoint, pippenger } from "@noble/curves/abstract/curve.js";
 import type { WeierstrassPoint, WeierstrassPointCons } from "@noble/curves/abstract/weierstrass.js";
 import { bls12_381 } from "@noble/curves/bls12-381.js";
@@ -24,10 +24,7 @@ interface Group<Field> {
   write(value: Field): Bytes;
 }
 
-/**
- * Reads a field element from 64 bytes. The first 16 must be 0, because the field has 381 bits. Larger values are
- * refused when the point is read.
- */
+/** Reads a field element from 64 bytes. Callers refuse values outside of the field, which has 381 bits. */
 const readFp = (input: Bytes, at: number): bigint => integerAt(input, at, 64);
 const writeFp = (value: bigint): Bytes => padStart(fromInteger(value), 64);
 const readFp2 = (input: Bytes, at: number): Fp2 => ({ c0: readFp(input, at), c1: readFp(input, at + 64) });
@@ -127,7 +124,6 @@ function mapFp2(input: Bytes): Bytes | undefined {
   return write(g2, bls12_381.G2.mapToCurve([c0, c1]));
 }
 
-/** The precompiles of EIP-2537. */
 export const bls = {
   addG1: addPrecompile(g1, 375n, () => fast?.bls.addG1),
   sumG1: msmPrecompile(g1, () => fast?.bls.sumG1),

@@ -68,10 +68,7 @@ function once<T extends object>(create: () => T): () => T {
   };
 }
 
-/**
- * The KZG ceremony's secret times the generator of G2. This is the only point of the ceremony that is needed to check a
- * proof.
- */
+/** The KZG ceremony's secret times the generator of G2: the only point of it that a point proof's check needs. */
 export const secretG2: Bytes = Uint8Array.from(
   Buffer.from(
     "b5bfd7dd8cdeb128843bc287230af38926187075cbfbefa81009a2ce615ac53d2914e5870cb452d2afaaab24f3499f72" +

@@ -11,10 +11,7 @@ interface Sizes {
   readonly modulus: bigint;
 }
 
-/**
- * The pricing of one fork. It depends on the longer of base and modulus, and on the number of squarings that the
- * exponent requires.
- */
+/** One fork's price: `complexity` of the longer of base and modulus, times the squarings, divided by `divisor`. */
 interface Pricing {
   readonly minimum: bigint;
   readonly divisor: bigint;

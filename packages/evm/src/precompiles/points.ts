@@ -1,10 +1,7 @@
 import type { IField } from "@noble/curves/abstract/modular.js";
 import type { WeierstrassPoint, WeierstrassPointCons } from "@noble/curves/abstract/weierstrass.js";
 
-/**
- * Returns the point with these coordinates, where (0, 0) is infinity. Undefined if it is not on the curve. Does not
- * check its order.
- */
+/** Returns the point (x, y), where (0, 0) is infinity, or undefined if it is off the curve. Ignores its order. */
 export function pointAt<Field>(
   curve: WeierstrassPointCons<Field>,
   field: IField<Field>,

@@ -12,10 +12,7 @@ export type Rlp = Bytes | readonly Rlp[];
 export interface RlpLimits {
   /** How deep lists may be nested. Blocks need 7 levels. Default: 16. */
   readonly maxDepth?: number;
-  /**
-   * The maximum number of strings and lists, because one byte of input can become an object of 100 bytes. Default:
-   * 1,048,576.
-   */
+  /** The most strings and lists, since one byte of input can become a 100-byte object. Default: 1,048,576. */
   readonly maxItems?: number;
 }
 
@@ -29,10 +26,7 @@ export function decodeRlp(bytes: Bytes, { maxDepth = MAX_DEPTH, maxItems = MAX_I
   return read(bytes, head, { depth: maxDepth, items: maxItems });
 }
 
-/**
- * Splits the input into encoded items that follow each other, such as the blocks of an exported chain. Each result is a
- * view.
- */
+/** Splits concatenated items, such as the blocks of an exported chain. Each result is a view of the input. */
 export function* splitRlp(bytes: Bytes): Generator<Bytes> {
   for (let at = 0; at < bytes.length; ) {
     const { end } = readHead(bytes, at, bytes.length);
@@ -128,7 +122,7 @@ const malformed = (what: string, at: number): EvmError => new EvmError("malforme
 const expected = (what: string): EvmError => new EvmError("malformed", `RLP: ${what} was expected`);
 const tooManyItems = (): EvmError => new EvmError("too-large", "RLP: there are more items than this place allows");
 
-/** Reads the type of the item at `at` and the bounds of its payload, which must end before `limit`. */
+/** Reads an item's RLP prefix (yellow paper, appendix B): its type, and the bounds of its payload, within `limit`. */
 function readHead(bytes: Bytes, at: number, limit: number): Head {
   if (at >= limit) throw malformed("an item is missing", at);
   const first = bytes[at] as number;

@@ -1,7 +1,4 @@
-/**
- * RLP, the encoding of everything that Ethereum hashes (yellow paper, appendix B). It consists of byte strings and
- * lists.
- */
+/** Encodes RLP, the nested byte strings and lists of everything that Ethereum hashes (yellow paper, appendix B). */
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
 
@@ -24,10 +21,7 @@ export function encodeRlp(input: RlpInput): Bytes {
   return takeResult();
 }
 
-/**
- * Encodes a transaction or receipt of any type (EIP-2718): the type's byte comes before the list, except for type 0,
- * which is older than types.
- */
+/** Encodes a transaction or receipt (EIP-2718): the type's byte, except for legacy type 0, and then the list. */
 export function encodeTyped(type: number, list: RlpInput): Bytes {
   at = output.length;
   write(list);

@@ -15,10 +15,7 @@ export interface StoredBlockState extends BlockState {
   readonly parent: Hash | StateDraft;
 }
 
-/**
- * Returns a block and the state after it. Throws with geth's texts if the block is unknown or its state is no longer
- * kept.
- */
+/** Returns a block and the state after it. Throws with geth's texts if the block is unknown or its state pruned. */
 export function blockStateAt({ chain }: Pick<Context, "chain">, id: BlockId = latest): StoredBlockState {
   const { hash, value: header } = requireHeader(chain, id);
   const state = chain.state(hash);

@@ -14,10 +14,7 @@ export class RpcError extends Error {
 /** A query exceeded its time or size limit. It has changed nothing, so it can be retried with higher limits. */
 export class OverLimitError extends RpcError {}
 
-/**
- * Codes of JSON-RPC 2.0, of Ethereum's clients (3, 4, -32000 to -32005), of `eth_simulateV1` (-38010 to -38026), and of
- * EIP-4444.
- */
+/** Codes of JSON-RPC 2.0, Ethereum's clients (3, 4, -32000 to -32005), `eth_simulateV1` (-380xx) and EIP-4444. */
 export const codes = {
   reverted: 3,
   /** EIP-7966. */

@@ -31,7 +31,7 @@ export function blobBaseFeeAfter(chain: ChainReader, header: Header): bigint {
     : 0n;
 }
 
-/** Suggests a tip that is higher than the cheapest ones of most recent blocks, and that the pool accepts. */
+/** Suggests a tip like geth's oracle: a percentile of recent blocks' cheapest tips, at least the pool's minimum. */
 export async function suggestTip(chain: ChainReader, pool: Pick<PoolAccess, "minimumTip">): Promise<bigint> {
   return atLeast((await pool.minimumTip?.()) ?? 0n)(usualTip(chain));
 }
@@ -50,7 +50,7 @@ function usualTip(chain: ChainReader): bigint {
   return tip < MAX_TIP ? tip : MAX_TIP;
 }
 
-/** Kept as long as the header is cached, because wallets ask before each payment, and full blocks are slow to decode. */
+/** Caches each block's cheapest tips, because wallets ask before each payment, and full blocks are slow to decode. */
 const samples = new WeakMap<Header, readonly bigint[]>();
 
 function samplesOf(chain: ChainReader, hash: Hash): readonly bigint[] {

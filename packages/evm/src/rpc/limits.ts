@@ -1,7 +1,4 @@
-/**
- * Limits for clients. Names and defaults are those of the `[json-rpc]` section of mezod's `app.toml`, where it has
- * them.
- */
+/** Limits for clients. Names and defaults follow the `[json-rpc]` section of mezod's `app.toml`, where it has them. */
 export interface RpcLimits {
   /** The gas limit of a call or an estimate. 0 means no limit. */
   readonly gasCap: bigint;
@@ -9,7 +6,7 @@ export interface RpcLimits {
   readonly evmTimeoutMs: number;
   /** How long a request for traces may take, whatever `timeout` the client gives for each transaction. */
   readonly traceTimeoutMs: number;
-  /** The maximum size of an answer that grows with the chain's data: a trace, a simulation, logs, receipts, the pool. */
+  /** The maximum size of an answer that grows with the chain's data: traces, simulations, logs, receipts, the pool. */
   readonly maxAnswerBytes: number;
   /** The highest fee, in ether, of a transaction that is sent through this node. 0 means no limit. */
   readonly txFeeCap: number;
@@ -47,10 +44,7 @@ export interface RpcLimits {
   readonly subscriptionCap: number;
   /** How many bytes may wait for the client of a WebSocket. Clients that read too slowly are disconnected. */
   readonly maxUnreadBytes: number;
-  /**
-   * How many bytes of requests and answers may be in memory for all clients. Beyond that, the slowest clients are
-   * disconnected.
-   */
+  /** The bytes of requests and answers in memory for all clients. Beyond it, the slowest clients are disconnected. */
   readonly backlogBytes: number;
   /** The interval of pings. A WebSocket that has not answered a ping before the next one is closed. */
   readonly pingIntervalMs: number;

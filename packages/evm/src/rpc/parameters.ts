@@ -57,7 +57,7 @@ export function readParameters<const P extends readonly Parameter<unknown>[]>(
 
 export const optional = <T>(parameter: Parameter<T>): Parameter<T | undefined> => ({ ...parameter, isOptional: true });
 
-/** Reads `0x` and hexadecimal digits. Throws with geth's text if the value is anything else. */
+/** Reads `0x` and hex digits, or throws with geth's text. `type` is the Go type that the error names. */
 export function readBytes(value: unknown, type: string, length?: number): Bytes {
   if (typeof value !== "string") throw new ParameterTypeError("non-string", type);
   if (value === "") throw new ParameterTypeError("empty hex string", type);

@@ -9,19 +9,13 @@ import { resolveLimits, threadLimits } from "./limits.ts";
 import type { Address, RpcServer, ServeOptions } from "./serve.ts";
 
 export interface ThreadOptions extends ServeOptions {
-  /**
-   * How the thread gets its backend, and its `guard` if the module exports one. Functions can't be sent to another
-   * thread.
-   */
+  /** The module from which the thread gets its backend and optional `guard`. Functions can't be sent to a thread. */
   readonly backend: BackendSource;
   /** Called when the thread has died. It is replaced, and until then clients are asked to try again later. */
   readonly onExit?: ((error: Error | undefined) => void) | undefined;
   /** Called every few seconds with the requests since the last call. */
   readonly onCalls?: ((calls: readonly MethodCalls[]) => void) | undefined;
-  /**
-   * A thread that sends no heartbeat for this long is replaced. Default: 120000, which is longer than any call may
-   * take.
-   */
+  /** A thread without a heartbeat for this long is replaced. Default: 120000, longer than any call may take. */
   readonly timeoutMs?: number | undefined;
   /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number | undefined;
@@ -36,8 +30,7 @@ export interface ThreadData {
   readonly options: ServeOptions;
   /** The backoff before a restarted thread serves; it answers 503 meanwhile. Undefined for the first thread. */
   readonly restartDelayMs: number | undefined;
-  /** The heartbeat interval. */
-  readonly signMs: number;
+  readonly heartbeatMs: number;
 }
 
 export type FromThread =
@@ -64,8 +57,8 @@ export async function serveRpc({
 }: ThreadOptions): Promise<RpcServer> {
   const start = (serve: ServeOptions, restartDelayMs?: number): Worker => {
     const { data, transfer = [], close } = backend.connect();
-    const signMs = timeoutMs / MAX_MISSED_HEARTBEATS;
-    const workerData: ThreadData = { module: backend.module, data, options: serve, restartDelayMs, signMs };
+    const heartbeatMs = timeoutMs / MAX_MISSED_HEARTBEATS;
+    const workerData: ThreadData = { module: backend.module, data, options: serve, restartDelayMs, heartbeatMs };
     const resourceLimits = threadLimits(resolveLimits(options.limits));
     return new Worker(threadUrl, { workerData, transferList: [...transfer], resourceLimits })
       .on("message", (message: FromThread) => message.type === "alive" && onCalls?.(message.calls))

@@ -1,7 +1,4 @@
-/**
- * The thread that `serveRpc` starts. Large modules are loaded last, so that after a crash the placeholder server
- * answers early.
- */
+/** The thread that `serveRpc` starts. It loads large modules last, so that after a crash it answers 503 early. */
 import { setTimeout as wait } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Backend } from "../backend.ts";
@@ -17,7 +14,7 @@ interface BackendModule {
   readonly guard?: RequestGuard;
 }
 
-const { module, data, options, restartDelayMs, signMs } = workerData as ThreadData;
+const { module, data, options, restartDelayMs, heartbeatMs } = workerData as ThreadData;
 const port = parentPort!;
 const notify = (message: FromThread) => port.postMessage(message);
 
@@ -33,7 +30,7 @@ try {
   server = await (restartDelayMs === undefined ? serve(options) : serveAgain(options, restartDelayMs));
   const [http, ws] = [server.http, server.ws].map((at) => at && { host: at.host, port: at.port });
   notify({ type: "listening", http, ws });
-  setInterval(() => notify({ type: "alive", calls: callStats.take() }), signMs);
+  setInterval(() => notify({ type: "alive", calls: callStats.take() }), heartbeatMs);
 } catch (error) {
   notify({ type: "failed", message: (error as Error).message });
 }

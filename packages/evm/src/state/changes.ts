@@ -59,7 +59,7 @@ export function applyChanges(
   return { root, state: rows };
 }
 
-/** Returns the account's new value in the trie, or undefined if the account was deleted. */
+/** Returns the account's new value in the trie: undefined if it was deleted, "same" if it has not changed. */
 function changeAccount(target: Target, account: string, change: AccountChange): Bytes | undefined | "same" {
   const { rows, keepsPreimages } = target;
   const key = accountKey(account);

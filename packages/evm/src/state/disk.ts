@@ -20,6 +20,7 @@ import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
 type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
 type Table = Database<Bytes, string | Buffer>;
+/** A read transaction: a consistent snapshot of the file. */
 interface View {
   readonly transaction: ReadTransaction;
   versionsRow?: VersionsRow;
@@ -33,11 +34,9 @@ interface VersionsRow {
 /** The real signature of `getBinary`; lmdb's types lack the last parameter. */
 type GetBinary = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
 
-/**
- * LMDB's flags. With the first, other threads see a commit while this one still waits for the disk; the second undoes
- * the writes of a failed transaction.
- */
+/** LMDB's flag that lets other threads see a commit while this one still waits for the disk. */
 const NO_SYNC_FLUSH = 0x10000;
+/** LMDB's flag that rolls back a failed transaction. */
 const ABORTABLE = 1;
 
 const SHARED_OPTIONS = { encoding: "binary", cache: false } as const;
@@ -47,15 +46,12 @@ const writeKey: typeof writeRowKey = (key, target, start) =>
 const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey, readKey: readRowKey } } as const;
 const BINARY_KEYS = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
 const VERSIONS_KEY: RowKey = "w";
-/** The number of rows per generation of the cache, which takes about 10 MB. */
+/** The number of rows in each of `RowCache`'s two generations. The cache takes about 10 MB. */
 const CACHED_ROWS = 1 << 14;
 
 export interface DiskOptions {
   readonly dir: string;
-  /**
-   * Enforced by this module instead of LMDB, because all threads of a process share the first one's environment and its
-   * flags.
-   */
+  /** Enforced here and not by LMDB, where all threads of a process share the flags of the first to open the file. */
   readonly readOnly: boolean;
   readonly isTemporary: boolean;
   readonly isFrozen: boolean;
@@ -119,12 +115,12 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
 
   const nextIndexed = (key: RowKey, from: number): number | undefined => {
     const range = { start: indexKey(key, from), end: indexKey(key, MAX_SEQUENCE) };
-    // Unlike `getBinary`, a range prefers the transaction that it is given to the one that is writing.
+    // Inside a write, pass no read transaction: unlike `getBinary`, `getRange` would use it and miss the new entries.
     const isWriting = openBatches > 0 && !writeBehind;
     const stored = index.getRange(isWriting ? range : { ...range, transaction: currentView().transaction });
     const isInRange = (other: Buffer) => other.compare(range.start) >= 0 && other.compare(range.end) < 0;
     const [next] = writeBehind?.range(index, stored, isInRange) ?? stored;
-    return next?.key.readUIntBE(next.key.length - 6, 6);
+    return next?.key.readUIntBE(next.key.length - 6, 6); // The sequence number.
   };
 
   const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
@@ -209,7 +205,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
 /** 48 bits are enough for all sequence numbers. */
 const MAX_SEQUENCE = 2 ** 48 - 1;
 
-/** Begins with the key's length, because the key of a trie's node is also the beginning of the keys below it. */
+/** Key length, row key, sequence number. The length keeps a trie node apart from the longer keys below it. */
 function indexKey(key: RowKey, sequence: number): Buffer {
   const bytes = Buffer.allocUnsafe(1 + MAX_KEY_BYTES + 6);
   const end = writeRowKey(key, bytes, 1);

@@ -1,7 +1,4 @@
-/**
- * Builds a state from the chunks of snapshot.ts. None of them is trusted: each is checked against the root before it is
- * stored.
- */
+/** Builds a state from the untrusted chunks of snapshot.ts. Each is checked against the root before it is stored. */
 import { areEqual } from "../bytes/bytes.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
@@ -18,7 +15,7 @@ import type { BlockId, RowStorage } from "./versions.ts";
 
 /** The last entry that was restored. */
 interface Progress {
-  /** The last account, and its last slot if more of its slots follow. */
+  /** The hashes of the last account, and of its last slot if more of its slots follow. "" means none. */
   readonly account: string;
   readonly slot: string;
   readonly isComplete: boolean;
@@ -74,10 +71,7 @@ export class StateRestorer {
     this.#progress = { account: last.account, slot, isComplete };
   }
 
-  /**
-   * Accounts and slots must be ordered by their hashes. A chunk may continue an account only if the previous chunk
-   * ended within it.
-   */
+  /** Accounts and slots must be ordered by hash. A chunk continues an account only if the last one ended within it. */
   #checkOrder({ account, slots }: ChunkAccount, before: ChunkAccount | undefined): void {
     const continuesAccount = !before && this.#progress.slot !== "";
     const isNext = continuesAccount

@@ -1,4 +1,7 @@
-/** The store of Ethereum's world state: the newest one and its recent history, with proofs and snapshots. */
+/**
+ * The store of Ethereum's world state: the newest one and its recent history, with proofs and snapshots. A state
+ * consists of key-value rows (rows.ts). A version is the state after one block (versions.ts).
+ */
 import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
@@ -38,10 +41,7 @@ export interface StateStoreOptions {
    * with every change.
    */
   readonly isFrozen?: boolean;
-  /**
-   * Whether changes of other threads become visible only with `refresh`. This is faster than checking in each turn of
-   * the event loop.
-   */
+  /** Whether other threads' changes become visible only with `refresh`. Faster than a check in each event loop turn. */
   readonly manualRefresh?: boolean;
   /** @deprecated Use `manualRefresh`. */
   readonly isTold?: boolean;
@@ -57,7 +57,7 @@ export interface StateStoreOptions {
   readonly queue?: WriteQueue | undefined;
 }
 
-const NOTHING: RowReader = { get: () => undefined };
+const EMPTY_STATE: RowReader = { get: () => undefined };
 
 /** A block whose state is kept. */
 export interface KeptState {
@@ -94,10 +94,7 @@ export class StateStore {
     this.#keepsPreimages = keepsPreimages;
   }
 
-  /**
-   * The newest block. Undefined before the first commit. After a crash, the blocks that follow it must be executed
-   * again.
-   */
+  /** The newest block; undefined before the first commit. After a crash, execute the blocks that follow it again. */
   get head(): KeptState | undefined {
     return this.#backend.versions.at(-1);
   }
@@ -180,7 +177,7 @@ export class StateStore {
   /** Undoes the blocks after this one. Throws `unknown-state` if its state is not kept. */
   rewind(block: BlockId): void {
     const version = this.#versionOf(block);
-    if (!version) throw this.#unknown(`block ${block.number} (${toHex(block.hash)})`);
+    if (!version) throw this.#unknownStateError(`block ${block.number} (${toHex(block.hash)})`);
     rewind(this.#backend, version);
   }
 
@@ -200,10 +197,7 @@ export class StateStore {
     return chunksOf(state instanceof Draft ? state : this.#viewOf(state), maxBytes);
   }
 
-  /**
-   * Empties the store and prepares it for the chunks of a snapshot, which must come in order. `root` is the state root
-   * in the header of `block`.
-   */
+  /** Empties the store for the chunks of a snapshot, which must come in order. `root` is the state root of `block`. */
   restore(root: Hash, block: BlockId): StateRestorer {
     return new StateRestorer(this.#backend, root, block);
   }
@@ -243,8 +237,8 @@ export class StateStore {
       this.#lastView = { versions, root, view };
       return view;
     }
-    if (versions.length === 0 && areEqual(root, EMPTY_ROOT)) return NOTHING;
-    throw this.#unknown(`root ${toHex(root)}`);
+    if (versions.length === 0 && areEqual(root, EMPTY_ROOT)) return EMPTY_STATE;
+    throw this.#unknownStateError(`root ${toHex(root)}`);
   }
 
   #versionOf(block: BlockId): Version | undefined {
@@ -252,7 +246,7 @@ export class StateStore {
     return this.#lastVersion(blockKey(block.hash), (version) => isSameBlock(version.block, block));
   }
 
-  /** `key` is that of the wanted versions in an archive's index. */
+  /** Finds the newest matching version: among the recent ones, or else under `key` in an archive's index. */
   #lastVersion(key: RowKey, isWanted: (version: Version) => boolean): Version | undefined {
     return this.#backend.versions.findLast(isWanted) ?? [...archivedVersions(this.#backend, key)].findLast(isWanted);
   }
@@ -265,10 +259,10 @@ export class StateStore {
       (version) => version.block.number < block.number && areEqual(version.root, parentRoot),
     );
     if (parent || (versions.length === 0 && areEqual(parentRoot, EMPTY_ROOT))) return parent;
-    throw this.#unknown(`the parent of block ${block.number}, with root ${toHex(parentRoot)}`);
+    throw this.#unknownStateError(`the parent of block ${block.number}, with root ${toHex(parentRoot)}`);
   }
 
-  #unknown(what: string): EvmError {
+  #unknownStateError(what: string): EvmError {
     const { oldest, head } = this;
     const kept = head ? `Blocks ${oldest?.block.number} to ${head.block.number} have one.` : "There is no block yet.";
     return new EvmError("unknown-state", `No state is kept for ${what}. ${kept}`);

@@ -95,7 +95,7 @@ export function viewOf(backend: RowStorage, version: Version): RowReader {
       }
       const newest = (versions.at(-1) as Version).sequence;
       const row = version.sequence < newest ? firstUndoRowAfter(backend, key, version.sequence, newest) : undefined;
-      if (row) return row.length ? row : undefined;
+      if (row) return row.length ? row : undefined; // An empty undo row means that the row did not exist yet.
       return backend.get(key);
     },
   };
@@ -116,10 +116,7 @@ function firstUndoRowAfter(backend: RowStorage, key: RowKey, sequence: number, n
 const notKept = ({ block }: Version): EvmError =>
   new EvmError("unknown-state", `The state of block ${block.number} is no longer kept. Ask for a more recent block.`);
 
-/**
- * Adds a version after `parent`. First undoes all versions after `parent`. Afterwards prunes versions that are older
- * than `history` blocks.
- */
+/** Undoes all versions after `parent`, adds a new one, and prunes those that are older than `history` blocks. */
 export function append(
   backend: RowStorage,
   parent: Version | undefined,
@@ -136,15 +133,19 @@ export function append(
     if (parent) writer.putUndoData(version.sequence, undoData);
     for (const [key, row] of sortedRows) writer.put(key, row);
     const archive = oldArchive ?? (history > MAX_UNINDEXED ? beginArchive(writer, versions, history) : undefined);
-    if (!archive) return keepRecent(writer, [...versions, version], history);
+    if (!archive) return pruneAndStoreVersions(writer, [...versions, version], history);
     setArchived(writer, version, true);
     setUndoDataIndexed(writer, version.sequence, undoData, true);
-    keepArchive(writer, [...versions, version], pruneArchive(writer, { ...archive, history }, version.sequence));
+    storeArchiveVersions(
+      writer,
+      [...versions, version],
+      pruneArchive(writer, { ...archive, history }, version.sequence),
+    );
   });
   return version;
 }
 
-function keepRecent(writer: RowWriter, versions: Version[], history: number): void {
+function pruneAndStoreVersions(writer: RowWriter, versions: Version[], history: number): void {
   while (versions.length > history + 1) {
     versions.shift();
     writer.deleteUndoData((versions[0] as Version).sequence);
@@ -152,8 +153,8 @@ function keepRecent(writer: RowWriter, versions: Version[], history: number): vo
   writer.setVersions(versions);
 }
 
-/** If the history has become short, the archive ends once its old versions are pruned. */
-function keepArchive(writer: RowWriter, versions: readonly Version[], archive: Archive): void {
+/** Stores the list of recent versions. If `history` was lowered, ends the archive once its old versions are pruned. */
+function storeArchiveVersions(writer: RowWriter, versions: readonly Version[], archive: Archive): void {
   const isShort = archive.history <= MAX_UNINDEXED;
   const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED_VERSIONS);
   const hasArchiveEnded = isShort && listed[0]?.sequence === archive.oldest;

@@ -10,7 +10,7 @@ import { isProven } from "../precompiles/point-evaluation.ts";
 import type { Bytes } from "../types.ts";
 import type { BlobSidecar } from "./transaction.ts";
 
-/** The order of the field to which the elements of blobs belong. */
+/** The order of BLS12-381's scalar field, to which the elements of blobs belong. */
 const ORDER = 0x73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001n;
 const BLOB_LENGTH = 4096;
 const CELLS = 128;
@@ -27,22 +27,19 @@ function power(base: bigint, exponent: bigint): bigint {
     if (left & 1n) result = (result * square) % ORDER;
   return result;
 }
-const invert = (value: bigint): bigint => power(value, ORDER - 2n);
+const invert = (value: bigint): bigint => power(value, ORDER - 2n); // Fermat's little theorem.
 
-/**
- * Returns the powers 1, w, w^2 and so on of a primitive root of unity w, ordered by their bit-reversed index. Blobs use
- * the same order.
- */
+/** Returns the `count` roots of unity in bit-reversed order, as blobs use them. 7 generates the field (EIP-4844). */
 function rootsOf(count: number): readonly bigint[] {
   const root = power(7n, (ORDER - 1n) / BigInt(count));
   const bits = Math.log2(count);
   const roots = new Array<bigint>(count);
   let value = 1n;
-  for (let i = 0; i < count; i++, value = (value * root) % ORDER) roots[reverse(i, bits)] = value;
+  for (let i = 0; i < count; i++, value = (value * root) % ORDER) roots[reverseBits(i, bits)] = value;
   return roots;
 }
 
-function reverse(value: number, bits: number): number {
+function reverseBits(value: number, bits: number): number {
   let result = 0;
   for (let i = 0; i < bits; i++) result |= ((value >> i) & 1) << (bits - 1 - i);
   return result;

@@ -23,7 +23,7 @@ import {
  */
 export function decodeTransaction(bytes: Bytes, sender?: Address): Transaction {
   const first = bytes[0] ?? 0;
-  if (first >= 0xc0) return decodeLegacy(bytes, sender);
+  if (first >= 0xc0) return decodeLegacy(bytes, sender); // An RLP list.
   // A type byte must be followed at least by an empty list.
   if (first < 1 || first > 4 || bytes.length < 2)
     throw new EvmError(
@@ -32,6 +32,7 @@ export function decodeTransaction(bytes: Bytes, sender?: Address): Transaction {
     );
   const items = new RlpFields(bytes, 1);
   if (first !== 3 || !items.isList(0)) return decodeTyped(first as TransactionType, items, bytes, sender);
+  // The network form of a blob transaction: a list of the transaction itself and the sidecar's parts.
   const parts = asRlpList(decodeRlp(bytes.subarray(1)));
   const encoded = encodeTyped(3, asRlpList(parts[0]));
   return decodeTyped(3, new RlpFields(encoded, 1), encoded, sender, readSidecar(parts));
@@ -55,7 +56,7 @@ export function encodeWithSidecar({ encoded, sidecar }: Transaction): Bytes {
 export function signingHash(fields: TransactionFields): Hash {
   const known = DecodedTransaction.signedHash(fields);
   if (known) return known;
-  const items = write(fields);
+  const items = writeFields(fields);
   const hasChain = fields.type === 0 && fields.chainId !== undefined;
   return keccak256(encodeTyped(fields.type, hasChain ? [...items, fields.chainId, 0, 0] : items));
 }
@@ -64,26 +65,23 @@ export function signingHash(fields: TransactionFields): Hash {
 export const signTransaction = (fields: TransactionFields, privateKey: Bytes, sidecar?: BlobSidecar): Transaction =>
   withSignature(fields, sign(signingHash(fields), privateKey), { sidecar });
 
-/**
- * `sender` is trusted even if it does not match the signature: development chains send transactions for accounts whose
- * keys nobody has.
- */
+/** `sender` is trusted even if the signature is not its own, so that development chains can impersonate accounts. */
 export function withSignature(
   fields: TransactionFields,
   signature: Signature,
   { sender, sidecar }: { readonly sender?: Address | undefined; readonly sidecar?: BlobSidecar | undefined } = {},
 ): Transaction {
-  const items = [...write(fields), v(fields, signature), signature.r, signature.s];
+  const items = [...writeFields(fields), signatureV(fields, signature), signature.r, signature.s];
   const encoded = encodeTyped(fields.type, items);
   // Decode the result again, so that fields which others would read differently cause an error here.
   return new DecodedTransaction(decodeTransaction(encoded), signature, encoded, sender, sidecar);
 }
 
-const write = (fields: TransactionFields): readonly RlpInput[] =>
+const writeFields = (fields: TransactionFields): readonly RlpInput[] =>
   formats[fields.type].map((field) => field.write(fields));
 
 /** The value v: 27 or 28 before EIP-155. Since then it contains the chain's id. */
-function v({ type, chainId }: TransactionFields, { yParity }: Signature): bigint {
+function signatureV({ type, chainId }: TransactionFields, { yParity }: Signature): bigint {
   if (type !== 0) return BigInt(yParity);
   return BigInt(yParity) + (chainId === undefined ? 27n : 35n + 2n * chainId);
 }
@@ -91,12 +89,12 @@ function v({ type, chainId }: TransactionFields, { yParity }: Signature): bigint
 function decodeLegacy(bytes: Bytes, sender?: Address): Transaction {
   const items = new RlpFields(bytes);
   const fields = read(0, items);
-  const value = items.integer(6, 33);
+  const v = items.integer(6, 33);
   // v has neither of the two valid forms, so the signature can't be valid.
-  if (value < 35n && value !== 27n && value !== 28n) throw new EvmError("malformed", INVALID_SIGNATURE);
-  const isProtected = value >= 35n;
-  const yParity = Number(isProtected ? (value - 35n) & 1n : value - 27n);
-  const chainId = isProtected ? (value - 35n) / 2n : undefined;
+  if (v < 35n && v !== 27n && v !== 28n) throw new EvmError("malformed", INVALID_SIGNATURE);
+  const isProtected = v >= 35n;
+  const yParity = Number(isProtected ? (v - 35n) & 1n : v - 27n);
+  const chainId = isProtected ? (v - 35n) / 2n : undefined;
   return new DecodedTransaction({ ...fields, chainId }, readSignature(items, yParity), bytes, sender);
 }
 
@@ -199,7 +197,7 @@ class DecodedTransaction implements Transaction {
     if (!(transaction instanceof DecodedTransaction) || transaction.#signatureAt === undefined) return undefined;
     const { type, encoded } = transaction;
     const head = encoded[1] as number;
-    const start = head < 0xf8 ? 2 : 2 + head - 0xf7;
+    const start = head < 0xf8 ? 2 : 2 + head - 0xf7; // Skip the type byte and the list's RLP prefix.
     return keccakList(type, encoded, start, transaction.#signatureAt);
   }
 

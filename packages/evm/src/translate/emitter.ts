@@ -113,7 +113,7 @@ export class Emitter {
   }
 
   #vector(code: number): void {
-    this.code(0xfd, code);
+    this.code(0xfd, code); // The prefix of SIMD instructions.
   }
 
   #vectorAccess(code: number, offset: number): void {
@@ -123,7 +123,7 @@ export class Emitter {
     this.writer.unsigned(offset);
   }
 
-  /** Pushes 16 bytes in memory order, the most significant first. */
+  /** Pushes two limbs as one 16-byte vector in big-endian order, as the EVM's memory has them. */
   pushBytes(high: Limb, low: Limb): void {
     if (isKnown(high) && isKnown(low)) this.#pushKnownBytes(high, low);
     else {
@@ -148,10 +148,7 @@ export class Emitter {
     this.#vectorAccess(vector.store, offset);
   }
 
-  /**
-   * Loads 16 bytes from memory and returns them as two limbs, the low one first. Takes the address from WebAssembly's
-   * stack.
-   */
+  /** Pops an address, and loads the 16 big-endian bytes there. Returns two limbs, the low one first. */
   loadBytes(offset: number): readonly [number, number] {
     this.#vectorAccess(vector.load, offset);
     this.#reverse();

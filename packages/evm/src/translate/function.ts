@@ -16,8 +16,8 @@ import { isEqual, knownValue, limbsOf } from "./words.ts";
 export interface FunctionOptions {
   readonly layout: CoreLayout;
   /**
-   * Returns the function that begins at this position, if there is one. `isNeeded` means that the current function was
-   * only cut off there, so a new function must continue it.
+   * Returns the index of the function that begins at this code offset, if any. With `isNeeded`, creates one: the
+   * current function has reached its size limit there.
    */
   readonly functionAt: (at: number, isNeeded: boolean) => number | undefined;
   /** The maximum number of instructions. After that, another function continues. */
@@ -59,7 +59,7 @@ export class FunctionWriter {
   readonly #instructions: InstructionWriter;
   /** The JUMPDESTs that this function already contains. */
   readonly #visited = new Set<number>();
-  /** The cost of the instructions since the last charge, and where that number must be written. */
+  /** The static gas of the current group so far, and the placeholder in the code that is patched with the total. */
   #pendingGas = 0;
   #gasPatchAt: number | undefined;
   #hasLoop = false;
@@ -116,9 +116,7 @@ export class FunctionWriter {
     return { needed, max };
   }
 
-  /**
-   * Writes the instruction at this position. Returns the position that follows, or undefined if the function ends here.
-   */
+  /** Writes the instruction at this offset. Returns the offset to translate next, or undefined if the function ends. */
   #writeInstruction(at: number): number | undefined {
     const { code, rules } = this.#contract;
     const opcode = code[at] ?? 0;
@@ -138,8 +136,8 @@ export class FunctionWriter {
     stack.prepare(rule.takes, changeOf(opcode, rule));
     if (gasBoundaries.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
-    if (opcode === EVM.JUMP) return this.#jump();
-    if (opcode === EVM.JUMPI) return this.#jumpIf(next);
+    if (opcode === EVM.JUMP) return this.#writeJump();
+    if (opcode === EVM.JUMPI) return this.#writeJumpIf(next);
     if (callOpcodes.has(opcode) || haltOpcodes.has(opcode)) return this.#writeCallOrHalt(opcode, rule, next);
     if (opcode === EVM.GAS) this.#instructions.pushGas();
     else this.#instructions.write({ code, at, opcode, takes: rule.takes });
@@ -163,7 +161,7 @@ export class FunctionWriter {
     this.#pendingGas = 0;
   }
 
-  #jump(): number | undefined {
+  #writeJump(): number | undefined {
     const target = this.#stack.pop();
     const known = knownValue(target);
     if (known === undefined || !this.#isJumpable(known)) {
@@ -179,8 +177,8 @@ export class FunctionWriter {
     return target < BigInt(this.#contract.code.length) && this.#contract.isJumpable(Number(target));
   }
 
-  /** Writes a JUMPI. */
-  #jumpIf(next: number): number | undefined {
+  /** Writes a JUMPI. This function continues with the fall-through, unless the interpreter has only seen the jump. */
+  #writeJumpIf(next: number): number | undefined {
     const emit = this.#emit;
     const target = this.#stack.pop();
     const condition = this.#stack.pop();
@@ -188,7 +186,7 @@ export class FunctionWriter {
     const to = known !== undefined && this.#isJumpable(known) ? Number(known) : undefined;
     this.#stack.loadUnspilled();
     const isZero = isEqual(emit, condition, limbsOf(0n));
-    if (isZero === true) return next;
+    if (isZero === true) return next; // `true` and `false` are constants; "pushed" is known only at run time.
     if (isZero === false) {
       if (to === undefined) this.#jumpDynamic(target);
       return to !== undefined && this.#visited.has(to) ? this.#endFunctionAt(to) : to;
@@ -234,10 +232,7 @@ export class FunctionWriter {
     return undefined;
   }
 
-  /**
-   * Continues with the code at `at`, in another function. `depth` is the number of WebAssembly blocks around this place
-   * within the function's own.
-   */
+  /** Jumps to `at` by a loop, a tail call, or through the interpreter. `depth` counts the enclosing `if` blocks. */
   #continueAt(at: number, depth: number, isNeeded = false): void {
     const emit = this.#emit;
     this.#stack.emitSpills();

@@ -1,4 +1,7 @@
-/** Translates EVM instructions without control flow to WebAssembly. */
+/**
+ * The part of the JIT that translates EVM instructions without control flow to WebAssembly. A 256-bit word is four
+ * 64-bit limbs (emitter.ts). Common instructions become inline code; all others call the interpreter's `perform`.
+ */
 
 import { isDup, isSwap, pushedAt, pushesNothing } from "./contract.ts";
 import { type Emitter, isKnown, type Limb, type Limbs, local } from "./emitter.ts";
@@ -21,7 +24,7 @@ interface Fits64Bits {
   readonly divisor: Limb;
 }
 
-/** All instructions of a function are in one WebAssembly block. Running out of gas branches out of it. */
+/** All instructions of a function are in one WebAssembly block. Running out of gas branches out of it, to `halt`. */
 export class InstructionWriter {
   readonly emit: Emitter;
   readonly stack: Stack;
@@ -35,6 +38,7 @@ export class InstructionWriter {
     this.#layout = layout;
   }
 
+  /** `at` is the instruction's offset in `code`, and `takes` the number of values that it pops. */
   write({ code, at, opcode, takes }: InstructionContext): void {
     const { stack } = this;
     if (opcode >= EVM.PUSH0 && opcode <= EVM.PUSH32) this.#push(words.limbsOf(pushedAt(code, at)));
@@ -43,7 +47,7 @@ export class InstructionWriter {
     else if (opcode === EVM.POP) stack.drop(1);
     else if (opcode === EVM.CODESIZE) this.#push(words.limbsOf(BigInt(code.length)));
     else if (opcode === EVM.PC) this.#push(words.limbsOf(BigInt(at)));
-    else if (opcode !== EVM.JUMPDEST && !this.#compute(opcode) && !this.#read(opcode))
+    else if (opcode !== EVM.JUMPDEST && !this.#tryArithmetic(opcode) && !this.#tryAccess(opcode))
       this.#callInterpreter(opcode, takes);
   }
 
@@ -52,19 +56,19 @@ export class InstructionWriter {
   }
 
   /** Writes arithmetic. Returns false if the interpreter must do it. */
-  #compute(opcode: number): boolean {
+  #tryArithmetic(opcode: number): boolean {
     const { emit, stack } = this;
     const unary = unaries.get(opcode);
     const binary = binaries.get(opcode);
     if (unary) this.#push(unary(emit, stack.pop()));
     else if (binary) this.#push(binary(emit, stack.pop(), stack.pop()));
-    else if (opcode === EVM.SHL || opcode === EVM.SHR) return this.#shift(opcode);
+    else if (opcode === EVM.SHL || opcode === EVM.SHR) return this.#tryConstantShift(opcode);
     else if (opcode === EVM.MUL || opcode === EVM.DIV || opcode === EVM.MOD) this.#multiplyOrDivide(opcode);
     else return false;
     return true;
   }
 
-  #shift(opcode: number): boolean {
+  #tryConstantShift(opcode: number): boolean {
     const { emit, stack } = this;
     const known = stack.at(0).limbs;
     const shiftBits = known && words.knownValue(known);
@@ -83,6 +87,7 @@ export class InstructionWriter {
     const upper = [...a.slice(1), ...b.slice(1)].filter((limb) => limb !== 0n);
     const divisor = opcode === EVM.MUL ? 1n : b[0];
     const alwaysFits = upper.length === 0 && isKnown(divisor) && divisor !== 0n;
+    // `upper` has no constant zeros, so a constant in it means that an operand certainly exceeds 64 bits.
     if (alwaysFits || !upper.some(isKnown)) {
       const result = alwaysFits
         ? compute64Bit(emit, opcode, a[0], b[0])
@@ -115,7 +120,7 @@ export class InstructionWriter {
     return result;
   }
 
-  /** Pushes whether all limbs are 0 and the divisor is not. */
+  /** Pushes whether the condition holds at run time. */
   #pushFits64Bits({ upper, divisor }: Fits64Bits): void {
     const { emit } = this;
     for (const [index, limb] of upper.entries()) {
@@ -130,8 +135,8 @@ export class InstructionWriter {
     if (upper.length > 0) emit.code(op.i32And);
   }
 
-  /** Writes instructions that read values of the frame, the block or memory. */
-  #read(opcode: number): boolean {
+  /** Writes instructions that read the frame or the block, and MLOAD and MSTORE. Returns false for all others. */
+  #tryAccess(opcode: number): boolean {
     const layout = this.#layout;
     const sizes = new Map([
       [EVM.CALLDATASIZE, layout.frameInputSize],
@@ -156,7 +161,7 @@ export class InstructionWriter {
     return true;
   }
 
-  /** Reads a word from the frame, or from the place to which a field of the frame points. */
+  /** Reads the word at `offset` in the frame or, with `pointer`, in the object to which that frame field points. */
   #readWord(offset: number, pointer?: number): void {
     this.emit.get(local.frame);
     if (pointer !== undefined) this.emit.loadI32(pointer);
@@ -189,6 +194,7 @@ export class InstructionWriter {
     const { emit, stack } = this;
     const target = stack.pop();
     const value = stack.pop();
+    /** Expands the EVM's memory to hold a word at `target`. It is then at `local.address` plus the returned offset. */
     const offset = this.#ensureMemory(target);
     emit.get(local.address);
     emit.pushBytes(value[3], value[2]);
@@ -269,10 +275,7 @@ export class InstructionWriter {
     emit.code(op.end);
   }
 
-  /**
-   * Takes the remaining gas from WebAssembly's stack and ends the frame if it is negative. `depth` is the number of
-   * WebAssembly blocks around this place within the function's own.
-   */
+  /** Pops the remaining gas, and halts the frame if it is negative. `depth` counts the `if` blocks around this code. */
   #updateGas(depth: number): void {
     const { emit } = this;
     emit.tee(local.gas);
@@ -297,7 +300,6 @@ export class InstructionWriter {
     if (!pushesNothing(opcode)) this.stack.pushSpilled();
   }
 
-  /** Pushes the remaining gas. */
   pushGas(): void {
     this.emit.get(local.gas);
     this.#push([this.emit.keep(), 0n, 0n, 0n]);

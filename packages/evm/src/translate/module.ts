@@ -82,7 +82,7 @@ function moduleOf(bodies: readonly Uint8Array[]): Uint8Array {
   const importOf = (name: string, ...description: readonly number[]) =>
     Buffer.concat([text("core"), text(name), bytes(...description)]);
   section(2, [
-    importOf("memory", 2, 0, 1),
+    importOf("memory", 2, 0, 1), // The import's kind (2 memory, 1 table, 3 global, 0 function), then its type.
     importOf("table", 1, 0x70, 0, 1),
     importOf("firstFunction", 3, i32, 0),
     ...imported.map(([name, kind]) => importOf(name, 0, kind)),
@@ -96,13 +96,13 @@ function moduleOf(bodies: readonly Uint8Array[]): Uint8Array {
 /** Puts the functions into the interpreter's table, starting at the imported index. */
 function elements(count: number): Uint8Array {
   const writer = new Writer();
-  writer.append(bytes(0, 0x23, 0, op.end));
+  writer.append(bytes(0, 0x23, 0, op.end)); // An active segment at `global.get 0`.
   writer.unsigned(count);
   for (let index = 0; index < count; index++) writer.unsigned(FIRST_FUNCTION + index);
   return writer.bytes;
 }
 
-/** Looks up the function that begins at the target. If there is none, the interpreter validates the jump. */
+/** Writes the function for dynamic jumps. It calls the target's translated function, or else the core's `jump`. */
 function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLayout): Uint8Array {
   const [frame, sp, gas, to, code, target] = [0, 1, 2, 3, 4, 5];
   const writer = new Writer();
@@ -122,8 +122,7 @@ function jumpAnywhere({ frameCode, codeSize, codePlaces, codeFunctions }: CoreLa
   load(codePlaces);
   add(op.get, to, op.i32Const, 1, op.i32Shl, op.i32Add);
   load(0, op.i32Load16);
-  // The lowest bit tells whether the target is a valid jump destination. The bits from the third on are the number of
-  // its function.
+  // If the entry of `Code.places` has a function (> 3) and is jumpable (& 1), tail-call function number entry >> 2.
   add(
     op.tee,
     target,

@@ -11,7 +11,7 @@ export class Word {
   }
 }
 
-/** By how much a function's stack may grow. Addresses are `base` plus an offset that can't be negative. */
+/** By how many words a function may grow the stack. `local.base` is that far below it, so no offset is negative. */
 export const MAX_GROWTH = 64;
 
 /**
@@ -34,7 +34,7 @@ export class Stack {
     this.#emit = emit;
   }
 
-  /** Call this before each instruction. */
+  /** Call this before each instruction, with the number of values that it pops and the stack's net growth. */
   prepare(takes: number, change: number): void {
     this.needed = Math.max(this.needed, takes - this.top);
     this.growth = Math.max(this.growth, this.top + change);
@@ -47,7 +47,7 @@ export class Stack {
     return used;
   }
 
-  /** Returns a word. Depth 0 is the top. */
+  /** Returns the word at this depth, where 0 is the top. A word from before the function began starts in memory. */
   at(depth: number): Word {
     const index = this.top - depth;
     let word = this.#words.get(index);
@@ -71,7 +71,7 @@ export class Stack {
 
   drop(count: number): void {
     for (let i = 0; i < count; i++) {
-      this.at(0);
+      this.at(0); // Records that the slot holds a word, if this position was never used.
       this.#words.delete(this.top--);
     }
   }
@@ -165,7 +165,7 @@ export class Stack {
   pushPointer(): void {
     this.#emit.get(local.base);
     this.#emit.i32(offsetOf(this.top));
-    this.#emit.code(0x6a);
+    this.#emit.code(0x6a); // i32.add
   }
 }
 

@@ -1,4 +1,4 @@
-/** Emits WebAssembly for 256-bit arithmetic on 64-bit limbs. Many limbs are constants, for which no code is needed. */
+/** The JIT's 256-bit arithmetic on four 64-bit limbs. Limbs that are constants are folded, and emit no code. */
 import { type Emitter, isKnown, type Limb, type Limbs } from "./emitter.ts";
 import { op } from "./wasm.ts";
 
@@ -23,11 +23,12 @@ export function knownValue(limbs: Limbs): bigint | undefined {
   return value;
 }
 
-/** Creates the limbs from the lowest up. */
+/** Calls `make` from the lowest limb up, which carries rely on. */
 const makeLimbs = (make: (index: number) => Limb): Limbs => [make(0), make(1), make(2), make(3)];
 const zipLimbs = (a: Limbs, b: Limbs, combine: (x: Limb, y: Limb, index: number) => Limb): Limbs =>
   makeLimbs((index) => combine(a[index] as Limb, b[index] as Limb, index));
 
+/** Emits a 64-bit operation, and returns the local that holds its result. */
 function binary(emit: Emitter, code: number, x: Limb, y: Limb): number {
   emit.push(x);
   emit.push(y);
@@ -76,7 +77,7 @@ function addLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Lim
   if (y === 0n) return [x, 0n];
   if (x === 0n) return [y, 0n];
   const sum = binary(emit, op.i64Add, x, y);
-  return [sum, index === 3 ? 0n : flag(emit, op.i64Less, sum, y)];
+  return [sum, index === 3 ? 0n : compareToFlag(emit, op.i64Less, sum, y)];
 }
 
 export function subtract(emit: Emitter, a: Limbs, b: Limbs): Limbs {
@@ -92,10 +93,10 @@ export function subtract(emit: Emitter, a: Limbs, b: Limbs): Limbs {
 function subtractLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Limb, Limb] {
   if (isKnown(x) && isKnown(y)) return [wrap(x - y), x < y ? 1n : 0n];
   if (y === 0n) return [x, 0n];
-  return [binary(emit, op.i64Sub, x, y), index === 3 ? 0n : flag(emit, op.i64Less, x, y)];
+  return [binary(emit, op.i64Sub, x, y), index === 3 ? 0n : compareToFlag(emit, op.i64Less, x, y)];
 }
 
-function flag(emit: Emitter, code: number, x: Limb, y: Limb): number {
+function compareToFlag(emit: Emitter, code: number, x: Limb, y: Limb): number {
   emit.push(x);
   emit.push(y);
   emit.code(code);

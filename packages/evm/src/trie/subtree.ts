@@ -9,10 +9,7 @@
 import { prefixSize, writePrefix } from "../rlp/encode.ts";
 import type { Bytes } from "../types.ts";
 
-/**
- * An unchanged node from a row. Its bytes are decoded only when they are needed, because most neighbours of a changed
- * node are only copied.
- */
+/** An unchanged node within a row. It is decoded lazily: most siblings of a changed node are only copied. */
 export class StoredNode {
   readonly kind = "stored";
   readonly isLeaf: boolean;
@@ -26,7 +23,7 @@ export class StoredNode {
     this.isLeaf = isLeaf;
   }
 
-  /** The reference is either a hash or a short list, which begins with its length. */
+  /** A reference is what the parent holds of a node: its hash in RLP (0xa0 and 32 bytes), or the node if shorter. */
   get referenceSize(): number {
     const first = this.bytes[this.at] as number;
     return first === 0xa0 ? 33 : first - 0xc0 + 1;
@@ -87,6 +84,7 @@ const EMPTY_STRING = 0x80;
 /** Takes the place of a path's length if the trie has only one leaf, whose key follows. */
 const LONE_LEAF = 0xff;
 
+/** A row: path length, path, 16-bit masks of the present children and of the leaves among them, then the children. */
 export function encodeRow(node: Branch | StoredNode): Bytes {
   if (node.kind === "stored") {
     const row = Buffer.allocUnsafe(1 + node.size);

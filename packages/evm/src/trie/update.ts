@@ -39,7 +39,7 @@ export function updateTrie(rows: TrieRows, changes: readonly Change[]): TrieUpda
   return { root: rootFrom(hashed.reference), nodes: trie.nodes };
 }
 
-/** Reads a row and removes it. `hashSubtree` writes the branch again at its new position. */
+/** Reads a node's row and marks it as deleted. `hashSubtree` writes the branch again, at its new position. */
 function takeRow({ rows, nodes }: Trie, path: string): Branch | StoredNode | undefined {
   const row = rows.node(path);
   if (!row) return undefined;
@@ -106,7 +106,7 @@ function mergeLeaves(old: Leaf | StoredNode | undefined, changes: readonly Chang
   return leaves;
 }
 
-/** The reference of a leaf is only valid at one depth, so it must be calculated again. */
+/** Drops a leaf's hash (its reference), which depends on the leaf's depth and must be computed again after a move. */
 const withoutReference = (leaf: Leaf | StoredNode): Leaf =>
   leaf.kind === "leaf" ? leaf : { kind: "leaf", key: leaf.key };
 

@@ -1,10 +1,7 @@
 /** Loads the package's WebAssembly modules, and declares the imports and exports of the EVM's. */
 import { readFileSync } from "node:fs";
 
-/**
- * The exports of assembly/index.ts, which documents each of them. Addresses and sizes are numbers; gas and nonces are
- * bigints.
- */
+/** The exports of assembly/index.ts, which documents them. Pointers and sizes are numbers, gas and nonces bigints. */
 export interface CoreExports {
   readonly memory: { readonly buffer: ArrayBuffer };
   readonly exchange: { readonly value: number };

@@ -112,7 +112,7 @@ describe("ommers", () => {
   const blockOf = (hash) => blocks.find(({ header }) => toHex(hashHeader(header)) === toHex(hash));
   const check = (ommers) => validateOmmers({ header: third, transactions: [], ommers }, mined, blockOf);
 
-  it("are accepted as siblings of recent blocks, once each", () => {
+  it("are accepted if they are siblings of recent ancestors, and only once", () => {
     check([beside]);
     expect(() => check([beside, beside])).toThrow("which the chain has already");
     expect(() => check([second])).toThrow("which the chain has already");

@@ -74,7 +74,7 @@ describe("the MODEXP precompile", () => {
     ["byzantium", 13_056n],
     ["berlin", 1360n],
     ["osaka", 4080n],
-  ])("costs in %s what its EIP says: %i", (fork, gasUsed) => {
+  ])("is priced in %s as its EIP says: %i gas", (fork, gasUsed) => {
     expect(run(0x05, fermat, fork)).toEqual({ gasUsed, output: toWord(1) });
   });
 

@@ -157,7 +157,7 @@ describe("traces", () => {
     expect(failed).toMatchObject({ error: "execution reverted", output: "0x12" });
   });
 
-  it("report the state before, and what changed", async () => {
+  it("report the state before a transaction, and its changes in diff mode", async () => {
     const before = await ask("debug_traceTransaction", hash, { tracer: "prestateTracer" });
     expect(before[counter].storage).toEqual({ [word(0)]: word(0) });
     expect(before[sender]).toEqual({ balance: "0xde0b6b3a7640000" });

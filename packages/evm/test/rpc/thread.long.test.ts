@@ -74,7 +74,7 @@ describe("JSON-RPC on a thread of its own", () => {
     await expect.poll(async () => (await answer())?.status, { timeout: 30_000 }).toBe(200);
   }, 60_000);
 
-  it("is started again when it has died, and callers are told so", async () => {
+  it("is restarted after it has died, and tells callers to retry", async () => {
     let died: () => void;
     const death = new Promise<void>((resolve) => {
       died = resolve;

@@ -27,8 +27,8 @@ export interface BatchOptions {
 export const MAX_BUSY_BLOCKS = 256;
 
 /**
- * What a prover can handle: these batches have witnesses of at most 256 MiB, whatever the transactions read. A single
- * block above a limit becomes a batch of its own. Empty blocks add little to a witness, so they never end a batch early.
+ * What a prover can handle: these batches have witnesses of at most 256 MiB, whatever the transactions read. A block
+ * above a limit becomes a batch of its own. Empty blocks add little to a witness, so they never end a batch early.
  */
 export const batchLimits = (batchMs: number, blockMs: number): BatchLimits => ({
   blocks: Math.max(MAX_BUSY_BLOCKS, Math.ceil(batchMs / blockMs) + 2),
@@ -63,11 +63,11 @@ export const blocksBehind = (records: Records, height: bigint): bigint => height
 class OpenBatch {
   readonly #chain: Chain;
   readonly #limits: BatchLimits;
-  #before: Batch | undefined;
-  #last = 0n;
+  #previousBatch: Batch | undefined;
+  #lastHeight = 0n;
   #gas = 0n;
   #bytes = 0;
-  #busy = 0;
+  #busyBlocks = 0;
 
   constructor(chain: Chain, limits: BatchLimits, before: Batch | undefined) {
     this.#chain = chain;
@@ -75,51 +75,51 @@ class OpenBatch {
     this.begin(before);
   }
 
-  /** Starts again after this batch. */
-  begin(before: Batch | undefined): void {
-    this.#before = before;
-    this.#last = this.#parent;
+  begin(previousBatch: Batch | undefined): void {
+    this.#previousBatch = previousBatch;
+    this.#lastHeight = this.#parentHeight;
     this.#gas = 0n;
     this.#bytes = 0;
-    this.#busy = 0;
+    this.#busyBlocks = 0;
   }
 
-  get #parent(): bigint {
-    return this.#before?.last ?? 0n;
+  get #parentHeight(): bigint {
+    return this.#previousBatch?.last ?? 0n;
   }
 
-  /** Undefined if there are no new blocks, or no batch is due. One is due at once when it has block `endHeight`. */
+  /** Returns the next batch once it is full, is `batchMs` old, or includes block `endHeight`. Otherwise undefined. */
   next(batchMs: number, endHeight: bigint): Batch | undefined {
     const { head, reader } = this.#chain;
-    while (this.#last < head.number) {
-      const block = reader.block(reader.hashAt(this.#last + 1n) as Hash) as Block;
-      const isFirst = this.#last === this.#parent;
-      if (!this.#takes(block) && !isFirst) return this.#batch();
-      this.#last++;
+    while (this.#lastHeight < head.number) {
+      const block = reader.block(reader.hashAt(this.#lastHeight + 1n) as Hash) as Block;
+      const isFirst = this.#lastHeight === this.#parentHeight;
+      if (!this.#addAndCheckFit(block) && !isFirst) return this.#toBatch();
+      this.#lastHeight++;
     }
-    if (this.#last === this.#parent) return undefined;
-    if (this.#parent < endHeight && endHeight <= this.#last) return this.#batch();
-    const begin = reader.header(reader.hashAt(this.#parent + 1n) as Hash)?.timestamp ?? head.timestamp;
-    return Number(head.timestamp - begin) * 1000 >= batchMs ? this.#batch() : undefined;
+    if (this.#lastHeight === this.#parentHeight) return undefined;
+    if (this.#parentHeight < endHeight && endHeight <= this.#lastHeight) return this.#toBatch();
+    const begin = reader.header(reader.hashAt(this.#parentHeight + 1n) as Hash)?.timestamp ?? head.timestamp;
+    return Number(head.timestamp - begin) * 1000 >= batchMs ? this.#toBatch() : undefined;
   }
 
-  #takes({ header, transactions }: Block): boolean {
+  /** Adds the block to the totals, and returns whether they are still within the limits. */
+  #addAndCheckFit({ header, transactions }: Block): boolean {
     this.#gas += header.gasUsed;
     this.#bytes += transactions.reduce((sum, { encoded }) => sum + encoded.length, 0);
-    if (!isEmpty(header)) this.#busy++;
+    if (!isEmpty(header)) this.#busyBlocks++;
     const { gas, bytes, blocks, busyBlocks } = this.#limits;
-    const hasRoom = this.#gas <= gas && this.#bytes <= bytes && this.#busy <= busyBlocks;
-    return hasRoom && this.#last - this.#parent < BigInt(blocks);
+    const hasRoom = this.#gas <= gas && this.#bytes <= bytes && this.#busyBlocks <= busyBlocks;
+    return hasRoom && this.#lastHeight - this.#parentHeight < BigInt(blocks);
   }
 
-  #batch(): Batch {
+  #toBatch(): Batch {
     const { reader } = this.#chain;
-    const hash = reader.hashAt(this.#last) as Hash;
+    const hash = reader.hashAt(this.#lastHeight) as Hash;
     return {
-      number: (this.#before?.number ?? 0n) + 1n,
-      first: this.#parent + 1n,
-      last: this.#last,
-      parentHash: reader.hashAt(this.#parent) as Hash,
+      number: (this.#previousBatch?.number ?? 0n) + 1n,
+      first: this.#parentHeight + 1n,
+      last: this.#lastHeight,
+      parentHash: reader.hashAt(this.#parentHeight) as Hash,
       hash,
       stateRoot: reader.header(hash)?.stateRoot as Hash,
     };

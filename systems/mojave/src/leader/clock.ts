@@ -36,12 +36,12 @@ export class ChainClock {
     this.#options = options;
     this.#wall = options.wall ?? Date.now;
     this.#monotonic = options.monotonic ?? (() => performance.now());
-    options.chain.subscribe(() => this.#follow());
+    options.chain.subscribe(() => this.#onBlock());
   }
 
   /** The timestamp of the next block, in seconds since 1970. */
   async next(): Promise<bigint> {
-    await this.#compare();
+    await this.#checkWallClock();
     const seconds = BigInt(Math.floor((this.#monotonic() + (this.#offset ?? this.#wallOffset)) / 1000));
     const before = this.#options.chain.head.timestamp;
     return seconds > before ? seconds : before + 1n;
@@ -51,10 +51,8 @@ export class ChainClock {
     return this.#wall() - this.#monotonic();
   }
 
-  /**
-   * Adjusts the offset to a new block. Keeps the machine's clock or the last offset if it agrees with the block's time.
-   */
-  #follow(): void {
+  /** Sets the offset after a new block: to the machine's or the old one if that fits its time, else to the block's. */
+  #onBlock(): void {
     const chainOffset = Number(this.#options.chain.head.timestamp) * 1000 - this.#monotonic();
     const known = [this.#wallOffset, this.#offset].find(
       (offset) => offset !== undefined && Math.abs(offset - chainOffset) <= TOLERANCE_MS,
@@ -62,7 +60,7 @@ export class ChainClock {
     this.#offset = known ?? chainOffset;
   }
 
-  async #compare(): Promise<void> {
+  async #checkWallClock(): Promise<void> {
     const { others, logger } = this.#options;
     const jumpMs = this.#wallOffset - (this.#offset ?? this.#wallOffset);
     if (Math.abs(jumpMs) <= TOLERANCE_MS) {
@@ -73,12 +71,12 @@ export class ChainClock {
     if (this.#monotonic() - this.#askedAt < POLL_MS) return;
     this.#askedAt = this.#monotonic();
     const clocks = await others();
-    const isRight = clocks.length === 0 || clocks.some((time) => Math.abs(time - this.#wall()) <= TOLERANCE_MS);
-    if (isRight) this.#offset = this.#wallOffset;
+    const isConfirmed = clocks.length === 0 || clocks.some((time) => Math.abs(time - this.#wall()) <= TOLERANCE_MS);
+    if (isConfirmed) this.#offset = this.#wallOffset;
     else if (!this.#isWallClockRejected)
       logger.warn("not using this machine's clock, because it differs from the chain and the other sequencers", {
         aheadSeconds: Math.round(jumpMs / 1000),
       });
-    this.#isWallClockRejected = !isRight;
+    this.#isWallClockRejected = !isConfirmed;
   }
 }

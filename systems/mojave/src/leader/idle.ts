@@ -1,6 +1,6 @@
 /**
- * Tells when the rollup is idle. An empty block takes almost 3 KB on every disk, so an idle rollup makes fewer of them. Nobody
- * waits longer for that: a transaction gets its block at once.
+ * Tells when the rollup is idle. An empty block takes almost 3 KB on every disk, so an idle rollup makes fewer of them.
+ * Nobody waits longer for that: a transaction gets its block at once.
  */
 import { areEqual, type Chain, EMPTY_ROOT, type Hash, type Header } from "@coracle/evm";
 import { policyIn } from "../records/policy.ts";
@@ -20,8 +20,8 @@ type Blocks = Pick<Chain, "headHash" | "reader">;
 export class IdleTracker {
   readonly #chain: Blocks;
   readonly #records: Records;
-  /** The number of empty blocks of one epoch that end with this one. */
-  #known: { readonly hash: Hash; readonly count: number } | undefined;
+  /** Caches the last count: how many empty blocks of one epoch end with the block `hash`. */
+  #lastCount: { readonly hash: Hash; readonly count: number } | undefined;
 
   constructor(chain: Blocks, records: Records) {
     this.#chain = chain;
@@ -44,13 +44,13 @@ export class IdleTracker {
     for (let hash = headHash; count < IDLE_AFTER_BLOCKS; count++) {
       const header = reader.header(hash);
       if (!header || header.number === 0n || !isEmpty(header) || epochOf(header) !== epoch) break;
-      if (this.#known && areEqual(hash, this.#known.hash)) {
-        count += this.#known.count;
+      if (this.#lastCount && areEqual(hash, this.#lastCount.hash)) {
+        count += this.#lastCount.count;
         break;
       }
       hash = header.parentHash;
     }
-    if (count > 0) this.#known = { hash: headHash, count };
+    if (count > 0) this.#lastCount = { hash: headHash, count };
     return count;
   }
 }

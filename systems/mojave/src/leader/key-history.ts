@@ -51,14 +51,17 @@ export const accountAt = ({ first, rotations }: KeyHistory, height?: bigint): Ad
 export const continues = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
   !earlier || (later !== undefined && areEqual(later.encoded.subarray(0, earlier.encoded.length), earlier.encoded));
 
-/** Whether a seal with this key history is valid at this height, for a node that has seen the history `known`. */
+/**
+ * Whether a seal with `keyHistory` is valid at this height, for a node that has seen the history `known`. An outdated
+ * key is valid only below the height at which the next one took over.
+ */
 export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, known: KeyHistory | undefined): boolean {
   if (continues(keyHistory, known)) return true;
   const next = known?.rotations[generationOf(keyHistory)];
   return next !== undefined && continues(known, keyHistory) && height < next.firstHeight;
 }
 
-/** A rotation's signature covers all bytes before it. */
+/** The hash that a rotation's signature covers: a domain tag, the chain's id and all bytes before the signature. */
 const rotationHash = (chainId: bigint, before: Bytes): Hash =>
   keccak256(encodeRlp([Buffer.from("mojave succession"), chainId, before]));
 

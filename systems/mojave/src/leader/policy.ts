@@ -25,7 +25,10 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
   isVital: false,
   async run({ records, record, chain, logger, signal }, onWorking) {
     const current = policyIn(records);
-    const policy = { ...current, ...Object.fromEntries(Object.entries(wanted).filter(([, is]) => is !== undefined)) };
+    const policy = {
+      ...current,
+      ...Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== undefined)),
+    };
     if (wanted.checksFrom === 0 && records.get(recordNames.activation))
       throw new MojaveError(
         "refused",

@@ -47,15 +47,16 @@ export const successorsOf = ({ inSync, replicas }: Pick<LogStatus, "inSync" | "r
 export async function watchLeader(options: StepDownOptions, term: WatchedTerm): Promise<void> {
   const { pollMs = 500, now = () => performance.now() } = options;
   const blockTimer = new BlockTimer(term.chain, now);
-  let notDueAt = Number.NEGATIVE_INFINITY;
+  let lastNotDueAt = Number.NEGATIVE_INFINITY;
   let lastReason: string | undefined;
   let replicas: LogStatus["replicas"] = [];
   const check = async () => {
     const status = options.log.status();
     const successors = successorsOf({ ...status, replicas: withoutStuck(status.replicas, replicas) });
     replicas = status.replicas;
-    if (!isBlockDue(options, term, blockTimer.sinceMs)) notDueAt = now();
-    const sinceBlockMs = Math.min(blockTimer.sinceMs, now() - notDueAt);
+    if (!isBlockDue(options, term, blockTimer.sinceMs)) lastNotDueAt = now();
+    // Time in which no block was due (paused, idle, too few in sync) does not count as a stall.
+    const sinceBlockMs = Math.min(blockTimer.sinceMs, now() - lastNotDueAt);
     const health = { ...healthOf(options, term), sinceBlockMs, successors };
     const verdict = assess(health);
     if (verdict.isFit) lastReason = undefined;

@@ -50,7 +50,7 @@ export class Supervisor {
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS)) {
       const recover = () => {
         this.#failures.delete(task.name);
-        pauseMs = FIRST_PAUSE_MS / 2;
+        pauseMs = FIRST_PAUSE_MS / 2; // Resets the backoff, which the loop doubles after the next failure.
       };
       const steady = setTimeout(recover, STEADY_MS);
       const error = await task.run(term, recover).then(

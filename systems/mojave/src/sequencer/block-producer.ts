@@ -30,10 +30,7 @@ import type { Sequencer } from "./open.ts";
 
 /** Maximum size of a block's transactions. A block is one entry of the log, which is limited to 16 MiB. */
 const MAX_BYTES = 4 << 20;
-/**
- * The share of the time between two blocks that may be spent on executing transactions. The other sequencers must
- * execute them again before the next block.
- */
+/** The share of the block time for executing transactions. Standbys must execute them too before the next block. */
 const BUILD_SHARE = 0.4;
 
 export interface BlockOptions {
@@ -55,6 +52,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
       const throttle = new Throttle();
       // After a failover, the next block comes when the last leader would have made it.
       for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
+        // Each round does one thing: wait until due, rotate the key, wait while paused or idle, or make a block.
         const now = performance.now();
         if (now < due) await pause(due - now, term.signal);
         else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
@@ -65,7 +63,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
           due = dueAfter(due, now, blockMs);
           const timestamp = await clock?.next();
           const maxBytes = Math.min(MAX_BYTES, throttle.allowance(term.records, now, waitingSizes(sequencer.node)));
-          throttle.spend(await produce(term, sequencer, { buildMs: blockMs * BUILD_SHARE, maxBytes, timestamp }));
+          throttle.spend(await produceBlock(term, sequencer, { buildMs: blockMs * BUILD_SHARE, maxBytes, timestamp }));
         }
       }
     },
@@ -79,10 +77,7 @@ export const hasWork = (records: Records, node: ChainNode): boolean =>
   firstForced(records) !== undefined ||
   toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > node.chain.head.number;
 
-/**
- * When the next block is due. Small delays do not accumulate. Larger ones are not made up for, since that would produce
- * many blocks at once.
- */
+/** When the next block is due. Makes up for a delay of up to a tenth of the block time; more would cause a burst. */
 export const dueAfter = (due: number, begunAt: number, blockMs: number): number =>
   (begunAt - due > blockMs / 10 ? begunAt : due) + blockMs;
 
@@ -92,7 +87,7 @@ interface BlockLimits {
   readonly timestamp: bigint | undefined;
 }
 
-async function produce(
+async function produceBlock(
   term: Term,
   { node, addBlock }: BlockOptions["sequencer"],
   { buildMs, maxBytes, timestamp }: BlockLimits,
@@ -111,8 +106,7 @@ async function produce(
   try {
     candidate = node.build({ ...template, maxBytes, ...planBlock(node, records, term.epoch, template) });
   } catch (error) {
-    // A single transaction must not stop the chain. Continue with an empty block, and log this so that people
-    // investigate.
+    // A single transaction must not stop the chain, so continue with an empty block.
     logger.error("the transactions that wait can't be executed; the block has none", { reason: messageOf(error) });
     candidate = node.build({ ...template, maxBytes: 0 });
   }

@@ -26,9 +26,7 @@ export interface BootstrapOptions {
   readonly logger: Logger;
 }
 
-/**
- * Resolves with the key by which all sequencers seal blocks until it is rotated. Nodes identify the rollup by it.
- */
+/** Resolves with the rollup's first key, by which nodes identify it. It seals blocks until it is rotated. */
 export async function sequencersKey(options: BootstrapOptions): Promise<Bytes> {
   const { records, record, configuredKey, testCoins, logger } = options;
   const known = records.get(recordNames.key);

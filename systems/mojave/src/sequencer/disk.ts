@@ -1,6 +1,4 @@
-/**
- * Checks whether there is disk space for more blocks. A leader without space hands over to a sequencer that has some.
- */
+/** Checks whether the disk has space for more blocks. A leader without space hands over to one that has some. */
 import { freeBytesOn } from "@coracle/base/disk";
 
 const RESERVE_BYTES = 64 << 20;

@@ -1,7 +1,4 @@
-/**
- * Finds a sequencer's environment. In Kubernetes this is a Lease and other sequencers. Elsewhere the sequencer is
- * alone.
- */
+/** Finds the leader election and the peers: in Kubernetes a Lease and other pods. Elsewhere the sequencer is alone. */
 import { connectKube } from "@coracle/kube";
 import type { Candidacy, LeaderElection, PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import {
@@ -25,6 +22,7 @@ export interface ClusterEnvironment {
   readonly lease: string;
   readonly arbiter: LeaderElection & Pick<Election, "start" | "stop">;
   readonly peers: PeerDirectory | undefined;
+  /** The shared secrets with which sequencers authenticate each other. */
   readonly proof: ReplicatedLogOptions["proof"];
   /** The current address of another sequencer. */
   hostOf(id: string): string | undefined;
@@ -42,7 +40,7 @@ const LEASE = "sequencer-leader";
 /** The label in the manifests. */
 const SELECTOR = "app=mojave-sequencer";
 
-/** `candidacy` is called before this sequencer takes the lead. */
+/** `port` is the replication port. The election asks `candidacy` whether this sequencer may take the Lease. */
 export async function detectEnvironment(
   port: number,
   candidacy: CandidacyCheck,

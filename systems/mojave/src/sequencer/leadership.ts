@@ -39,8 +39,8 @@ export function followLeadership(options: LeadershipOptions): Leadership {
     hasWork: () => hasWork(sequencer.records, sequencer.node),
   };
   let current: { readonly epoch: number; readonly end: AbortController } | undefined;
-  let work: Promise<unknown> = Promise.resolve();
-  const finish = (why: string) => {
+  let runningTerms: Promise<unknown> = Promise.resolve();
+  const endTerm = (why: string) => {
     if (!current) return;
     logger.info("leads no more", { epoch: current.epoch, height: heightOf(sequencer), reason: why });
     current.end.abort();
@@ -48,13 +48,16 @@ export function followLeadership(options: LeadershipOptions): Leadership {
   };
   const unsubscribe = sequencer.log.subscribe(({ role, epoch, primary }) => {
     if (role === "primary" && current?.epoch === epoch) return;
-    finish(primary === undefined ? "the Lease was lost or let go" : `${primary} leads`);
+    endTerm(primary === undefined ? "the Lease was lost or let go" : `${primary} leads`);
     if (role !== "primary") return;
     const end = new AbortController();
     current = { epoch, end };
     const term = termOf(options, epoch, end.signal);
     // Wait for the tasks of the last term, which may take a moment to end.
-    work = Promise.all([work.then(() => lead(options, supervisor, term)), watchLeader(watchdog, term)]);
+    runningTerms = Promise.all([
+      runningTerms.then(() => runTerm(options, supervisor, term)),
+      watchLeader(watchdog, term),
+    ]);
   });
   return {
     get failures() {
@@ -62,8 +65,8 @@ export function followLeadership(options: LeadershipOptions): Leadership {
     },
     stop: async () => {
       unsubscribe();
-      finish("it stops");
-      await work;
+      endTerm("it stops");
+      await runningTerms;
     },
   };
 }
@@ -73,7 +76,7 @@ const heightOf = ({ node }: Sequencer): string => String(node.chain.head.number)
 const RETRY_MS = 250;
 
 /** Runs until the term ends. If the term can't begin, for instance because the disk is full, it tries again. */
-async function lead(options: LeadershipOptions, supervisor: Supervisor, term: WatchedTerm): Promise<void> {
+async function runTerm(options: LeadershipOptions, supervisor: Supervisor, term: WatchedTerm): Promise<void> {
   const { epoch, signal } = term;
   while (!signal.aborted) {
     try {

@@ -40,7 +40,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     opened?.log.candidacy(record) ?? { abstain: "still starting", retryMs: START_RETRY_MS };
   const environment = await detectEnvironment(replicationPort, candidacy, logger);
   const addressOf = rpcAddresses(environment, settings["http.port"]);
-  const known = environment.peers && (await rememberPeers(dir, environment.peers));
+  const savedPeers = environment.peers && (await rememberPeers(dir, environment.peers));
   const disk = watchDisk(dir);
   const sequencer = await openSequencer({
     ...environment,
@@ -48,7 +48,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     retainedBlocks: settings.minRetainBlocks,
     batchBlocks: batchLimits(settings.batch_time, settings.block_time).blocks,
     maxTransactionGas: settings.maxTransactionGas,
-    peers: known?.directory,
+    peers: savedPeers?.directory,
     tls: membersTls ? undefined : false,
     forward: forwardTo(addressOf),
     isFull: () => disk.isFull,
@@ -65,7 +65,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
       ...environment.phases,
       { name: "election", start: () => environment.arbiter.start(), stop: () => environment.arbiter.stop() },
       { name: "stores", stop: () => sequencer.close() },
-      { name: "node_config.json", stop: () => known?.save() },
+      { name: "node_config.json", stop: () => savedPeers?.save() },
     ],
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Opens one sequencer: the chain, the key-value records, and the replicated log that changes both. It does not matter
- * how the leader is chosen.
+ * Opens one sequencer: the chain, the key-value records, and the replicated log that changes both. The caller supplies
+ * the leader election (`arbiter`) and the other sequencers (`peers`); see member.ts.
  */
 import { join } from "node:path";
 import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, WriteQueue } from "@coracle/evm";
@@ -68,12 +68,9 @@ export interface Sequencer {
   close(): Promise<void>;
 }
 
-const NOBODY: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };
+const NO_PEERS: PeerDirectory = { peers: () => [], subscribe: () => () => undefined };
 
-/**
- * A proof needs the state before its batch, some time after the batch is complete. So the states of a batch's blocks are
- * kept, and this many more.
- */
+/** States to keep beyond one batch's length: a proof needs the state before its batch, some time after that ends. */
 const SPARE_STATES = 744;
 
 export const chainDirIn = (dir: string): string => join(dir, "chain");
@@ -88,7 +85,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   const { genesis } = network;
   const { isTemporary = false } = options;
   const queue = new WriteQueue();
-  let retention: Retention | undefined;
+  let retention: Retention | undefined; // Needs the chain, which needs `keepFrom`, so it is set below.
   const keepFrom = options.retainedBlocks ? (head: bigint) => retention?.keepFrom(head) ?? 0n : undefined;
   const chain = await openChain({
     dir: chainDir,
@@ -106,8 +103,8 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
   };
   try {
     const node = new ChainNode(chain);
-    let opened: OpenReplicatedLog | undefined;
-    const isLeading = () => opened?.status().role === "primary";
+    let openedLog: OpenReplicatedLog | undefined;
+    const isLeading = () => openedLog?.status().role === "primary";
     const state = new SequencerState({ chainDir, node, records, isLeading, queue });
     const blocks = BigInt(options.retainedBlocks ?? 0);
     retention = new Retention({ blocks, chain, records, checkpoints: state.checkpoints, logger });
@@ -116,7 +113,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       dir: logDirIn(dir),
       arbiter,
       listen: peers !== undefined,
-      peers: peers ?? NOBODY,
+      peers: peers ?? NO_PEERS,
       proof: options.proof,
       tls: options.tls,
       stateMachine: state,
@@ -132,7 +129,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
       metrics: options.metrics,
       timing: options.timing,
     });
-    opened = log;
+    openedLog = log;
     await log.start();
     const submission = new Submission({ ...options, node, log, records });
     return {

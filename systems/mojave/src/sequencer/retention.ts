@@ -1,4 +1,7 @@
-/** Decides which blocks a sequencer with `--min-retain-blocks` may delete: those that no proof, commitment or payout needs. */
+/**
+ * Decides which blocks `--min-retain-blocks` may prune: those that no proof, commitment or payout needs. It also makes
+ * checkpoints, copies of the state from which proofs can start once the earlier blocks are gone.
+ */
 import type { Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { batchOf } from "../batch/batch.ts";
@@ -21,7 +24,7 @@ export interface RetentionOptions {
 export class Retention {
   readonly #options: RetentionOptions;
   readonly #stopping = new AbortController();
-  #making: Promise<void> | undefined;
+  #checkpointInProgress: Promise<void> | undefined;
   /** The height at which the last checkpoint was begun, so that one that fails is not tried with every block. */
   #triedAt = 0n;
 
@@ -33,36 +36,37 @@ export class Retention {
   keepFrom(head: bigint): bigint {
     const { blocks, chain, records, checkpoints } = this.#options;
     const proven = batchOf(records, lastProven(records))?.last ?? 0n;
-    const base = checkpoints.upTo(proven) ?? 0n;
+    const provenCheckpoint = checkpoints.upTo(proven) ?? 0n;
     const newest = checkpoints.newest ?? 0n;
     // While a checkpoint waits for proofs, a later one would be of no use.
-    if (newest === base && head - base >= blocks / 2n && head - this.#triedAt >= blocks / 100n) this.#make(head, base);
+    if (newest === provenCheckpoint && head - provenCheckpoint >= blocks / 2n && head - this.#triedAt >= blocks / 100n)
+      this.#makeCheckpoint(head, provenCheckpoint);
     const oldestRetained = head - blocks + 1n;
     if (oldestRetained <= 1n) return 0n;
     const unpublished = isPublishing(records) ? firstUnpublished(records, settledHeight(records) ?? 0n) : head;
-    return [oldestRetained, base, unpublished, firstNeededHeight(records, chain.state) ?? head].reduce((a, b) =>
-      a < b ? a : b,
+    return [oldestRetained, provenCheckpoint, unpublished, firstNeededHeight(records, chain.state) ?? head].reduce(
+      (a, b) => (a < b ? a : b),
     );
   }
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#making;
+    await this.#checkpointInProgress;
   }
 
-  #make(head: bigint, base: bigint): void {
+  #makeCheckpoint(head: bigint, provenCheckpoint: bigint): void {
     const { checkpoints, logger } = this.#options;
     const { signal } = this.#stopping;
-    if (this.#making || signal.aborted) return;
+    if (this.#checkpointInProgress || signal.aborted) return;
     this.#triedAt = head;
-    checkpoints.forget(base);
-    this.#making = checkpoints
+    checkpoints.forget(provenCheckpoint);
+    this.#checkpointInProgress = checkpoints
       .make(signal)
       .catch((error: unknown) => {
         if (!signal.aborted) logger.warn("no checkpoint was made, so old blocks stay", { reason: messageOf(error) });
       })
       .finally(() => {
-        this.#making = undefined;
+        this.#checkpointInProgress = undefined;
       });
   }
 }

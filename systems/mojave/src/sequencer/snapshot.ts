@@ -60,10 +60,10 @@ export interface SnapshotReader {
 
 /** Rejects with `invalid` if the data is not a snapshot, or if it has a newer version. */
 export async function readSnapshot(chunks: AsyncIterable<Bytes>): Promise<SnapshotReader> {
-  const input = new Input(chunks);
+  const input = new PartReader(chunks);
   const [name, version, waiting] = ((await input.part()) ?? []) as [Bytes, Bytes, readonly Bytes[]];
-  if (Buffer.from(name ?? []).toString() !== NAME) throw bad("it does not begin like one");
-  if (version[0] !== VERSION) throw bad("it is of a newer version");
+  if (Buffer.from(name ?? []).toString() !== NAME) throw invalidSnapshot("it does not begin like one");
+  if (version[0] !== VERSION) throw invalidSnapshot("it is of a newer version");
   return {
     waiting: waiting.map((raw) => Uint8Array.from(raw)),
     async *records() {
@@ -76,9 +76,10 @@ export async function readSnapshot(chunks: AsyncIterable<Bytes>): Promise<Snapsh
   };
 }
 
-const bad = (why: string): MojaveError => new MojaveError("invalid", `This is not a snapshot of a sequencer: ${why}.`);
+const invalidSnapshot = (why: string): MojaveError =>
+  new MojaveError("invalid", `This is not a snapshot of a sequencer: ${why}.`);
 
-class Input {
+class PartReader {
   readonly #chunks: AsyncIterator<Bytes>;
   #buffered: Buffer = Buffer.alloc(0);
 
@@ -89,7 +90,7 @@ class Input {
   /** The next part. Undefined after the last one. */
   async part(): Promise<unknown> {
     const length = (await this.#take(PREFIX_BYTES)).readUInt32BE(0);
-    if (length > MAX_BYTES) throw bad("the length of a part is impossible");
+    if (length > MAX_BYTES) throw invalidSnapshot("the length of a part is impossible");
     return length === 0 ? undefined : decodeRlp(await this.#take(length));
   }
 
@@ -103,7 +104,7 @@ class Input {
     let size = this.#buffered.length;
     while (size < length) {
       const { value, done } = await this.#chunks.next();
-      if (done) throw bad("it is cut short");
+      if (done) throw invalidSnapshot("it is cut short");
       parts.push(Buffer.from(value.buffer, value.byteOffset, value.length));
       size += value.length;
     }

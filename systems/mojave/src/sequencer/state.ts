@@ -1,9 +1,10 @@
 /**
- * The sequencers' replicated state machine: the chain, the key-value records and the pending transactions.
+ * The sequencers' replicated state machine: the chain, the key-value records and the pending transactions. It applies
+ * the log's commands (command.ts), and makes and installs snapshots.
  *
- * These are stored separately, so after a crash some may be further ahead than others. The log therefore starts again
- * after the last `flush`, when all of them were on disk. Each part ignores entries that it already has: the chain knows
- * its blocks, and the records know their last entry.
+ * These are stored separately, so after a crash some may be further ahead than others. The log is therefore replayed
+ * from the last `flush`, when all of them were on disk. Each part skips entries that it already has: the chain knows
+ * its blocks, and the records store the position of their last entry (`#recorded`).
  */
 import {
   type Address,
@@ -54,9 +55,9 @@ export interface StateOptions {
 }
 
 const TURN_MS = 50;
-const MAX_UNWRITTEN = 32;
-const DONE: Outcome = {};
-/** How many bytes of a copy to read before other work gets a turn. */
+const MAX_QUEUED_WRITES = 32;
+const ACCEPTED: Outcome = {};
+/** How many bytes of a snapshot to read before yielding to the event loop. */
 const TURN_BYTES = 1 << 20;
 
 export class SequencerState implements StateMachine {
@@ -65,7 +66,7 @@ export class SequencerState implements StateMachine {
   readonly #listeners = new Set<() => void>();
   #applied: Position;
   #recorded: Position;
-  /** The leader's own next block. It has already been executed. */
+  /** The block that this leader has built, executed and proposed. */
   #candidate: Candidate | undefined;
   /**
    * Committed entries that are left for later turns. A sequencer that was away for long has many to apply, but must
@@ -92,6 +93,7 @@ export class SequencerState implements StateMachine {
     return () => this.#listeners.delete(listener);
   }
 
+  /** The leader calls this before it proposes a block, so that `apply` need not execute the block again. */
   expect(candidate: Candidate): void {
     this.#candidate = candidate;
   }
@@ -111,9 +113,9 @@ export class SequencerState implements StateMachine {
     const outcomes: Outcome[] = [];
     for (const { epoch, index, command } of entries) {
       const at = { epoch, index };
-      outcomes.push(command.length === 0 ? DONE : this.#perform(decodeCommand(command), at));
+      outcomes.push(command.length === 0 ? ACCEPTED : this.#applyCommand(decodeCommand(command), at));
       this.#applied = at;
-      if ((performance.now() >= end || (queue?.length ?? 0) > MAX_UNWRITTEN) && !isLeading()) break;
+      if ((performance.now() >= end || (queue?.length ?? 0) > MAX_QUEUED_WRITES) && !isLeading()) break;
     }
     this.#unapplied = entries.slice(outcomes.length);
     if (this.#unapplied.length > 0) this.#applyLater(this.#unapplied);
@@ -124,20 +126,20 @@ export class SequencerState implements StateMachine {
   #applyLater(unapplied: readonly Entry[]): void {
     const { isLeading = () => true, node } = this.#options;
     const resume = () => {
-      // Stop if newer entries have come. On a leader, the log itself passes the entries.
+      // Do nothing if `apply` was called again meanwhile. On a leader, the log itself calls it with these entries.
       if (this.#unapplied === unapplied && !isLeading()) this.apply(unapplied);
     };
     void Promise.resolve(node.chain.settled()).then(() => setImmediate(resume));
   }
 
-  #perform(command: Command, at: Position): Outcome {
+  #applyCommand(command: Command, at: Position): Outcome {
     if (command.kind === "block") return this.#addBlock(this.#decode(command.block), command.seal, at);
     if (command.kind === "records") this.#record(command.changes, at);
     else for (const [index, raw] of command.raw.entries()) this.#addToPool(raw, command.senders?.[index]);
-    return DONE;
+    return ACCEPTED;
   }
 
-  /** The leader has its own block already. The hash of the header tells whether this is it. */
+  /** Skips the decoding if the header's hash shows that this is the leader's own block. */
   #decode(encoded: Bytes): Block {
     const own = this.#candidate?.block;
     const isSame = own && areEqual(keccak256(splitRlpList(encoded)[0] as Bytes), hashHeader(own.header));
@@ -164,6 +166,7 @@ export class SequencerState implements StateMachine {
     const isNew = !present && areEqual(parentHash, chain.headHash);
     if (!isNew && !(present && areEqual(present, hash)))
       return { refused: `block ${number} builds on ${toHex(parentHash)}, and the head is ${toHex(chain.headHash)}` };
+    // In a replay after a crash, the chain or the records may have this block already. Add it where it is missing.
     const isRecorded = at.index <= this.#recorded.index || records.get(recordNames.seal(number)) !== undefined;
     const areMintsValid = isRecorded || areMintsDue(block, records);
     if (!areMintsValid) return { refused: `block ${number} pays out other credits than those that are due` };
@@ -178,7 +181,7 @@ export class SequencerState implements StateMachine {
         ],
         at,
       );
-    return DONE;
+    return ACCEPTED;
   }
 
   /**
@@ -191,10 +194,7 @@ export class SequencerState implements StateMachine {
     return own && areEqual(hashHeader(own.block.header), hash) ? own : this.#options.node.chain.check(block);
   }
 
-  /**
-   * Adds a waiting transaction to the pool. Ignores its errors, since the leader has already reported them to the
-   * sender.
-   */
+  /** Adds a transaction to the pool. Ignores a refusal: the leader has already answered the sender. */
   #addToPool(raw: Bytes, sender?: Address): void {
     const { node } = this.#options;
     // On the leader, the pool already has the transaction.
@@ -271,16 +271,17 @@ export class SequencerState implements StateMachine {
 
 const isLocalRecord = (name: string): boolean => Object.values<string>(localRecordNames).includes(name);
 
+/** Mints (new coins, as for deposits) are a block's `withdrawals`. They must be the first ones that are due. */
 const areMintsDue = ({ withdrawals = [] }: Block, records: RecordStore): boolean => {
   const due = mintsDue(records);
   return withdrawals.every((paid, position) => {
-    const owed = due[position];
+    const expected = due[position];
     return (
-      owed !== undefined &&
-      paid.index === owed.index &&
-      paid.validatorIndex === owed.validatorIndex &&
-      paid.amount === owed.amount &&
-      areEqual(paid.address, owed.address)
+      expected !== undefined &&
+      paid.index === expected.index &&
+      paid.validatorIndex === expected.validatorIndex &&
+      paid.amount === expected.amount &&
+      areEqual(paid.address, expected.address)
     );
   });
 };

@@ -1,4 +1,7 @@
-/** Submits users' transactions to the replicated log, whichever sequencer leads. */
+/**
+ * Submits users' transactions to the replicated log. The leader checks them, adds them to its pool and proposes them. A
+ * standby forwards them to the leader. Both retry while there is no leader.
+ */
 import { pause } from "@coracle/base/async";
 import {
   type Address,
@@ -32,10 +35,7 @@ export interface SubmissionOptions {
   /** Replaces the cap on a transaction's gas with which the rollup began. 0 means none. */
   readonly maxTransactionGas?: number | undefined;
   readonly log: Pick<ReplicatedLog, "propose" | "status" | "refusal">;
-  /**
-   * Passes transactions to another sequencer, which accepts them only if it leads. Rejects with `not-leader` or
-   * `unreachable`.
-   */
+  /** Passes transactions to the leader. Rejects with `not-leader` or `unreachable`. */
   readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly SubmitResult[]>;
 }
 
@@ -44,10 +44,7 @@ const TIMEOUT_MS = 20_000;
 const RETRY_MS = 50;
 /** Maximum number of transactions that may wait for a leader. Further ones are refused. */
 const MAX_WAITING = 10_000;
-/**
- * Transactions are submitted and logged in groups, which end once they have this size: about 150 transfers. A standby
- * applies an entry without a pause.
- */
+/** The size of a log entry or forwarded request: about 150 transfers. A standby applies an entry without yielding. */
 const GROUP_BYTES = 16 << 10;
 const TYPE_BLOB = 3;
 
@@ -62,9 +59,9 @@ export class Submission {
   readonly #options: SubmissionOptions;
   /** The pending log proposals of transactions that are already in this pool. */
   readonly #uncommitted = new Set<Promise<unknown>>();
-  /** What `submitOne` has got since the last microtask. */
+  /** The transactions from `submitOne`, which the next microtask submits together. */
   readonly #queued: QueuedTransaction[] = [];
-  #waiting = 0;
+  #waitingCount = 0;
 
   constructor(options: SubmissionOptions) {
     this.#options = options;
@@ -76,21 +73,21 @@ export class Submission {
    * no leader for too long.
    */
   async submit(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
-    if (this.#waiting + raw.length > MAX_WAITING)
+    if (this.#waitingCount + raw.length > MAX_WAITING)
       throw new MojaveError("unreachable", "Too many transactions are waiting for a leader. Try again later.");
-    this.#waiting += raw.length;
-    const end = performance.now() + TIMEOUT_MS;
+    this.#waitingCount += raw.length;
+    const deadline = performance.now() + TIMEOUT_MS;
     try {
       for (;;) {
         try {
-          return await this.#once(raw, senders);
+          return await this.#trySubmit(raw, senders);
         } catch (error) {
-          if (!isTransient(error) || performance.now() > end) throw error;
+          if (!isTransient(error) || performance.now() > deadline) throw error;
           await pause(RETRY_MS);
         }
       }
     } finally {
-      this.#waiting -= raw.length;
+      this.#waitingCount -= raw.length;
     }
   }
 
@@ -115,24 +112,27 @@ export class Submission {
   async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
-    const admit = this.#admission();
+    /**
+     * Returns the rollup's own admission check. Only the leader runs it, so standbys with other settings can't diverge.
+     */
+    const admit = this.#admissionCheck();
     const added: Transaction[] = [];
     let results: readonly SubmitResult[];
     let commits: readonly Promise<unknown>[];
     try {
-      results = raw.map((each, index) => this.#takeOne(each, senders[index], admit, added));
+      results = raw.map((each, index) => this.#addToPool(each, senders[index], admit, added));
     } finally {
       // Whatever happened, a transaction in the pool must be on its way into the log.
       commits = inGroups(added).map((group) => this.#replicate(group));
     }
-    // A transaction that the pool had already may be in any entry that is not committed yet.
-    const hasKnown = results.filter((result) => "hash" in result).length > added.length;
-    await Promise.all(hasKnown ? this.#uncommitted : commits);
+    // A duplicate may be in any entry that is not committed yet, so then wait for all of them.
+    const hasDuplicates = results.filter((result) => "hash" in result).length > added.length;
+    await Promise.all(hasDuplicates ? this.#uncommitted : commits);
     return results;
   }
 
-  /** Only the leader checks this, so sequencers of any version and with any setting apply the same log. */
-  #admission(): (transaction: Transaction) => void {
+  /** The rollup's own checks. Only the leader runs them, so standbys of other versions or settings can't diverge. */
+  #admissionCheck(): (transaction: Transaction) => void {
     const { node, records, maxTransactionGas } = this.#options;
     const cap = BigInt(maxTransactionGas ?? toInteger(records.get(recordNames.maxTransactionGas) ?? EMPTY));
     const minTip = requiredTip(records);
@@ -148,7 +148,7 @@ export class Submission {
     };
   }
 
-  async #once(raw: readonly Bytes[], senders: Senders): Promise<readonly SubmitResult[]> {
+  async #trySubmit(raw: readonly Bytes[], senders: Senders): Promise<readonly SubmitResult[]> {
     const { node, log, forward } = this.#options;
     const { role, primary } = log.status();
     if (role === "primary") return this.take(raw, senders);
@@ -160,7 +160,7 @@ export class Submission {
   }
 
   /** Adds a new transaction to the pool and to `added`. */
-  #takeOne(
+  #addToPool(
     raw: Bytes,
     sender: Address | undefined,
     admit: (transaction: Transaction) => void,

@@ -28,6 +28,7 @@ export interface TaskSources {
   readonly sequencer: Sequencer;
   readonly settings: SequencerSettings;
   readonly network: Network;
+  /** The clocks of the other sequencers. */
   readonly times: () => Promise<readonly number[]>;
   readonly logger: Logger;
 }

@@ -10,7 +10,7 @@ import { KEY, openRollup } from "../support/rollup.ts";
 import { testTerm } from "../support/term.ts";
 
 describe("an idle rollup", () => {
-  it("is one whose leader has made 300 empty blocks in a row", async () => {
+  it("is detected once its leader has made 300 empty blocks in a row", async () => {
     await using rollup = await openRollup();
     const { chain, records } = rollup;
     const idleTracker = new IdleTracker(chain, records);

@@ -99,10 +99,7 @@ export class MclCurve implements PairingCurve {
     return read === "point" && !group.isInSubgroup(to) ? "none" : read;
   }
 
-  /**
-   * Copies the input into mcl's memory. `size` free bytes follow it. The input's own place may be overwritten once it
-   * was read.
-   */
+  /** Copies the input into mcl's memory, followed by `size` free bytes. Once parsed, the copy may serve as scratch. */
   #copyIn(input: Bytes, size: number): { readonly input: number; readonly free: number } {
     const length = Math.max(Math.ceil(input.length / 16) * 16, FIELD_SIZE);
     const at = this.#module.room(length + size);

@@ -51,10 +51,7 @@ export class MclGroup {
     this.#one = module.bytes.slice(at, at + FIELD_SIZE);
   }
 
-  /**
-   * Reads a point. `from` is its address in memory, and `encoded` is a view of the same bytes. Does not check the
-   * point's order.
-   */
+  /** Parses the point at the address `from`, of which `encoded` is a view, into `to`. Does not check its order. */
   read(to: number, from: number, encoded: Bytes): PointReadResult {
     const { parts, numberSize } = this.#shape;
     const coordinateSize = parts.length * FIELD_SIZE;
@@ -72,7 +69,7 @@ export class MclGroup {
     }
     const { bytes } = this.#module;
     bytes.fill(0, to + 2 * coordinateSize, to + this.size);
-    bytes.set(this.#one, to + 2 * coordinateSize);
+    bytes.set(this.#one, to + 2 * coordinateSize); // mcl's points are projective: set z to 1.
     return this.#functions.isValid(to) === 1 ? "point" : "none";
   }
 
@@ -91,10 +88,7 @@ export class MclGroup {
     else this.#functions.mulVec(to, points, scalars, count);
   }
 
-  /**
-   * Returns the point at `at` in Ethereum's format. Normalizes the point in place. `scratch` must have room for a field
-   * element.
-   */
+  /** Normalizes the point at `at` in place, and returns it in Ethereum's format. `scratch` holds a field element. */
   write(at: number, scratch: number): Bytes {
     const { parts, numberSize } = this.#shape;
     const encoded = new Uint8Array(this.encodedSize);

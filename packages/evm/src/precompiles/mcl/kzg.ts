@@ -7,7 +7,7 @@ import { power64G2 } from "../kzg-setup.ts";
 import { readScalar } from "./group.ts";
 import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
 
-const [g1Size, g2Size] = [3 * FIELD_SIZE, 6 * FIELD_SIZE];
+const [g1Size, g2Size] = [3 * FIELD_SIZE, 6 * FIELD_SIZE]; // Projective points: three coordinates each.
 const ENCODED_SIZE = 48;
 
 /** Checks KZG proofs with the pairing library mcl: that a committed polynomial has a certain value at a point. */
@@ -68,10 +68,7 @@ export class MclKzg {
     return module.call("GT_isOne", target) === 1;
   }
 
-  /**
-   * Checks e(sum of points times `left`, s^64) = e(sum of points times `right`, 1). Scalars are 32-byte numbers below
-   * the group's order.
-   */
+  /** Checks e(sum of points * `left`, s^64) = e(sum of points * `right`, 1). Scalars: 32 bytes, below the order. */
   areCellsProven(points: readonly Bytes[], left: Bytes, right: Bytes): boolean {
     const module = this.#module;
     const count = points.length;
@@ -122,7 +119,7 @@ const infinity = new Uint8Array(ENCODED_SIZE).fill(0xc0, 0, 1);
 
 /** Mcl accepts several encodings of some points, but only the canonical one is valid here. */
 function isCanonical(encoded: Bytes): boolean {
-  const flags = (encoded[0] as number) & 0xe0;
+  const flags = (encoded[0] as number) & 0xe0; // The top bits: 0x80 compressed, 0x40 infinity, 0x20 sign.
   if (flags & 0x40) return areEqual(encoded, infinity);
   return (flags & 0x80) !== 0 && compare(encoded.with(0, (encoded[0] as number) & 0x1f), modulus) < 0;
 }

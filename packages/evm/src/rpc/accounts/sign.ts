@@ -26,10 +26,7 @@ function signerOf({ backend }: Context): Signer {
 const messageDigest = (message: Bytes) =>
   keccak256(concat(Buffer.from(`\x19Ethereum Signed Message:\n${message.length}`), message));
 
-/**
- * Always includes the chain's id, even if the transaction type does not require it. Otherwise anybody could send the
- * transaction on another chain.
- */
+/** Adds the chain's id even to a legacy transaction, so that nobody can replay it on another chain. */
 async function completeForSigning(context: Context, given: CallArguments) {
   return { ...(await complete(context, given)), chainId: context.chain.chainId };
 }

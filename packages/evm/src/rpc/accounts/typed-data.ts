@@ -1,3 +1,4 @@
+/** Parses and hashes EIP-712 typed data, for `eth_signTypedData`. */
 import { concat } from "../../bytes/bytes.ts";
 import { padStart, toWord } from "../../bytes/integers.ts";
 import { keccak256 } from "../../crypto/keccak.ts";
@@ -10,7 +11,6 @@ interface Member {
   readonly type: string;
 }
 
-/** Typed data, which wallets show to the user before signing it (EIP-712). */
 export interface TypedData {
   readonly types: ReadonlyMap<string, readonly Member[]>;
   readonly primaryType: string;
@@ -53,7 +53,6 @@ function parse(value: string): unknown {
   }
 }
 
-/** Returns the hash that is signed. */
 export function typedDataDigest({ types, primaryType, domain, message }: TypedData): Hash {
   const encoder = new Encoder(types);
   const separator = encoder.hash("EIP712Domain", domain, 0);

@@ -41,7 +41,7 @@ export class CallExecutor {
   readonly precompiles: MovablePrecompiles;
   readonly #chain: ChainReader;
   readonly #limits: Pick<RpcLimits, "gasCap" | "evmTimeoutMs">;
-  /** The last requested block, with and without fees. */
+  /** Caches the last block's context, with and without fees. `beginCalls` keeps its cache only for the same object. */
   #lastBlock: { readonly header: Header; readonly priced: BlockContext; readonly free: BlockContext } | undefined;
 
   constructor(backend: Pick<Backend, "chain" | "machine">, limits: Pick<RpcLimits, "gasCap" | "evmTimeoutMs">) {
@@ -73,7 +73,7 @@ export class CallExecutor {
     const { difficulty } = base.header;
     const rules = this.#chain.forks.rulesOf({ difficulty, number: block.number, timestamp: block.timestamp });
     const message = { ...payloadOf(given), from: given.from ?? zeroAddress, gasPrice };
-    const changed = { overrides: accountOverrides(overrides), shouldAbort: deadline.shouldAbort };
+    const callOptions = { overrides: accountOverrides(overrides), shouldAbort: deadline.shouldAbort };
     // Estimates run a call many times, and each run may end before the machine looks at the clock.
     let runs = 0;
     return {
@@ -87,7 +87,7 @@ export class CallExecutor {
           this.machine.beginCalls(block, rules, base.state);
           return this.machine.call(
             changes ? { ...message, ...changes, gasLimit } : { ...message, gasLimit },
-            tracer ? { ...changed, tracer } : changed,
+            tracer ? { ...callOptions, tracer } : callOptions,
           );
         } catch (error) {
           throw error instanceof ExecutionAborted ? deadline.error() : error;

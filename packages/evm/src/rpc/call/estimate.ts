@@ -13,10 +13,7 @@ const CALL_STIPEND = 2_300n;
 /** Wallets add a fifth or more, so a more exact result would not be worth further executions. */
 const TOLERANCE = 0.015;
 
-/**
- * Returns the lowest gas limit with which the call succeeds, or up to 1.5 % more. If the call fails with any amount of
- * gas, throws its error.
- */
+/** Returns the lowest gas limit that suffices, or up to 1.5 % more. If no limit does, throws the call's error. */
 export function estimateGas(
   caller: CallExecutor,
   base: BlockState,
@@ -30,7 +27,7 @@ export function estimateGas(
   const firstResult = runWithGas(call, highest);
   if (firstResult === undefined || firstResult.error === "out of gas")
     throw failed(`gas required exceeds allowance (${highest})`);
-  outputOf(firstResult);
+  outputOf(firstResult); // Throws if the call has failed.
   return bisect(call, firstResult, highest);
 }
 

@@ -1,4 +1,4 @@
-/** Polled filters of JSON-RPC, for logs, new blocks and pending transactions. */
+/** The filters that clients poll with `eth_getFilterChanges`: for logs, new blocks and pending transactions. */
 import { randomBytes } from "node:crypto";
 import type { Backend, ChainEvent } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
@@ -11,12 +11,9 @@ import { logsOfBlock } from "./search.ts";
 
 /** A filter is deleted if its owner has not polled it for this long, as in geth. */
 const LIFETIME_MS = 5 * 60_000;
-/**
- * The number of hashes that are kept for all filters together. If a filter has missed some, it is deleted, and its
- * owner must read the chain again.
- */
+/** How many hashes are kept for all filters. A filter that misses some is deleted; its owner must query the chain. */
 const HASH_LOG_CAPACITY = 100_000;
-/** A poll reads no further block after this time. */
+/** A poll stops reading blocks after this time. The next poll returns the rest. */
 const POLL_MS = 100;
 
 export type FilterKind =
@@ -38,7 +35,6 @@ export type FiltersOptions = Pick<Backend, "chain" | "subscribe"> & {
   readonly now?: () => number;
 };
 
-/** The filters that clients poll: `eth_newFilter`, `eth_getFilterChanges` and related methods. */
 export class Filters {
   readonly #options: FiltersOptions;
   readonly #now: () => number;
@@ -140,6 +136,7 @@ export class Filters {
       this.#blocks.add(event.disconnected, true);
       this.#blocks.add(event.connected);
     }
+    // If the last filter has just expired, nobody will read the hashes.
     if (this.#filters.size > 0) return;
     for (const hashLog of [this.#pending, this.#blocks]) hashLog.dropBefore(hashLog.end);
   }

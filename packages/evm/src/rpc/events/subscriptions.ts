@@ -8,10 +8,7 @@ import { newId } from "./filters.ts";
 import { MAX_WATCHED_VALUES } from "./log-filter.ts";
 import type { SubscriptionSource } from "./sources.ts";
 
-/**
- * The maximum number of unprocessed events. If there are more, events come faster than they can be processed. Clients
- * are then disconnected instead of missing some.
- */
+/** With more unprocessed events than this, subscribers are disconnected, so that they don't silently miss some. */
 const MAX_WAITING_EVENTS = 1_000;
 
 /** A source's cost against `MAX_WATCHED_VALUES`: its addresses and topics, but at least 10, as it reads every block. */
@@ -23,14 +20,14 @@ interface Subscriber {
   readonly from: number;
 }
 
-/** A source with all its subscribers. */
+/** One kind of subscription, such as a log filter, with all its subscribers. Results are computed once for all. */
 class Feed {
   readonly members = new Map<string, Subscriber>();
   readonly weight: number;
   readonly #source: SubscriptionSource;
   readonly #unsubscribe: () => void;
   /** Processes events one after the other, so that results stay in order even if some must be loaded. */
-  #last: Promise<void> = Promise.resolve();
+  #queueTail: Promise<void> = Promise.resolve();
   #receivedCount = 0;
   #processedCount = 0;
 
@@ -63,7 +60,7 @@ class Feed {
       this.#disconnectAll("news come faster than they can be sent: connect again");
       return;
     }
-    this.#last = this.#last
+    this.#queueTail = this.#queueTail
       .then(async () => {
         // Yield, so that other requests are answered even if there are many sources.
         await turn();

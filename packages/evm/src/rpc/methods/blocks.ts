@@ -1,4 +1,4 @@
-/** The JSON-RPC methods that read blocks. */
+/** The JSON-RPC methods that read blocks, and transactions by their position in a block. */
 import type { Block, Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
@@ -76,7 +76,6 @@ const uncleAt = async (context: Context, id: BlockId, index: bigint) => {
   return json;
 };
 
-/** Methods for blocks, and for transactions by their position in a block. */
 export const blockMethods: Methods = {
   eth_blockNumber: method([], ({ chain }) => toQuantity(chain.header(chain.heads().latest)?.number ?? 0n)),
   eth_getBlockByNumber: method([blockNumber, optional(boolean)], getBlock),

@@ -1,4 +1,4 @@
-/** The `debug_*` JSON-RPC methods. */
+/** The `debug_*` JSON-RPC methods: encoded blocks and traces. */
 import type { Block } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { encodeHeader } from "../../block/header.ts";
@@ -54,7 +54,6 @@ function intermediateRoots(context: Context, blockHash: Hash): readonly string[]
 const rawBlock = (context: Context, id: BlockId) => toHex(encodeBlock(requireBlock(context, id).value));
 const rawHeader = (context: Context, id: BlockId) => toHex(encodeHeader(requireBlock(context, id).value.header));
 
-/** Methods for encoded blocks and for traces. */
 export const debugMethods: Methods = {
   debug_getRawBlock: method([blockId], rawBlock),
   debug_getRawHeader: method([blockId], rawHeader),

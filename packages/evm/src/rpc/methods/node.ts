@@ -8,9 +8,7 @@ import { forkConfig } from "../fork-config.ts";
 import { bytes } from "../parameters.ts";
 import { type Methods, method, namespaces } from "./method.ts";
 
-/**
- * Describes what this node can answer. Blocks, transactions and receipts are pruned together, and states earlier.
- */
+/** Describes what this node can answer. Blocks, transactions and receipts are pruned together, states earlier. */
 function capabilities({ chain }: Context) {
   const { hash, value: header } = requireHeader(chain, latest);
   const all = { disabled: false, oldestBlock: toQuantity(oldestNumber(chain)) };
@@ -41,7 +39,6 @@ function oldestState(chain: Context["chain"], head: bigint): bigint {
   return first;
 }
 
-/** Methods that describe the node and its chain. */
 export const nodeMethods: Methods = {
   eth_chainId: method([], ({ chain }) => toQuantity(chain.chainId)),
   eth_syncing: method([], async ({ backend }) => {

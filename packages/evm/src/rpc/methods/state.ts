@@ -18,7 +18,6 @@ const PROOF_BYTES = 8_192;
 const wordAt = (state: StateReader, account: Address, key: Hash): string =>
   toHex(padStart(state.storage(account, key) ?? new Uint8Array(0), 32));
 
-/** Methods for the state of accounts after a block. */
 export const stateMethods: Methods = {
   eth_getBalance: method([address, optional(blockId)], (context, account, id) =>
     withBlockState(context, id, ({ state }) => toQuantity(state.account(account)?.balance ?? 0n)),

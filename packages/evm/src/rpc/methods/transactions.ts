@@ -101,7 +101,6 @@ async function sendAndWait(context: Context, raw: Bytes, timeoutMs = 0n): Promis
   });
 }
 
-/** Methods to find transactions by hash and to send new ones. */
 export const transactionMethods: Methods = {
   eth_getTransactionByHash: method([hash], async (context, txHash) => {
     const found = await findAnywhere(context, txHash);

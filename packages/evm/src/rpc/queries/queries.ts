@@ -83,7 +83,7 @@ function withCappedPrecompiles(options: MachineOptions): MachineOptions {
   };
 }
 
-/** Precompiles compare their price with the gas before they work, so one that fails with less gas has cost nothing. */
+/** Sends expensive calls to the query thread. The trial is free: a precompile checks its price before it works. */
 const cappedPrecompile =
   (run: Precompile): Precompile =>
   (input, gas) => {

@@ -6,10 +6,7 @@ import { RawJson } from "../raw-json.ts";
 import { answerText, errorText, measureMessage, parseMessage, type RequestId, readRequest } from "./message.ts";
 import { type MemoryReservation, RequestMemory } from "./request-memory.ts";
 
-/**
- * Answers a method. `client` is the owner of new subscriptions. It is undefined over HTTP. `isGone` tells whether the
- * client has disconnected.
- */
+/** Answers a method. `client` owns new subscriptions (undefined over HTTP). `isGone`: whether it has disconnected. */
 export type Handler<C> = (method: string, params: unknown, client: C | undefined, isGone: () => boolean) => unknown;
 
 export type DispatchLimits = Pick<RpcLimits, "batchRequestLimit" | "batchResponseMaxSize" | "httpTimeoutMs">;
@@ -62,7 +59,7 @@ export function createDispatch<C>(
   ) => {
     if (batch.length === 0) return errorText(null, errorBody(invalidRequest("empty batch")));
     if (batch.length > limits.batchRequestLimit) return refuseBatch(batch, invalidRequest("batch too large"));
-    const end = now() + (limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
+    const deadline = now() + (limits.httpTimeoutMs || Number.POSITIVE_INFINITY);
     const answers: string[] = [];
     let size = 0;
     let hasRoom = true;
@@ -70,19 +67,20 @@ export function createDispatch<C>(
       // Yield to clients that have sent requests in the meantime.
       if (i > 0) await turn();
       if (isGone()) return undefined;
-      if (now() > end) return join([...answers, ...unanswered(batch.slice(i), timedOut)]);
-      if (!hasRoom) return join([...answers, ...unanswered(batch.slice(i), overloaded)]);
-      const together = batch.slice(i, i + countConcurrent(batch, i));
-      for (const answer of await Promise.all(together.map((value) => answerOne(value, client, isGone)))) {
+      if (now() > deadline) return batchText([...answers, ...errorsFor(batch.slice(i), timedOut)]);
+      if (!hasRoom) return batchText([...answers, ...errorsFor(batch.slice(i), overloaded)]);
+      const concurrent = batch.slice(i, i + countConcurrent(batch, i));
+      for (const answer of await Promise.all(concurrent.map((value) => answerOne(value, client, isGone)))) {
         i++;
         if (answer === undefined) continue;
         size += answer.length;
-        if (size > limits.batchResponseMaxSize) return join([...answers, ...unanswered(batch.slice(i - 1), tooLarge)]);
+        if (size > limits.batchResponseMaxSize)
+          return batchText([...answers, ...errorsFor(batch.slice(i - 1), tooLarge)]);
         answers.push(answer);
         hasRoom = reservation.add(answer.length);
       }
     }
-    return answers.length === 0 ? undefined : join(answers);
+    return answers.length === 0 ? undefined : batchText(answers);
   };
 
   const refuse = (error: unknown) => errorText(null, errorBody(error));
@@ -115,8 +113,8 @@ export function createDispatch<C>(
 }
 
 /**
- * Counts how many requests may run together. Successive transactions reach the pool in order even if none waits for the
- * answer to the one before. Any other request must see the effects of the earlier ones.
+ * Counts how many requests from `start` on may run concurrently. Consecutive `eth_sendRawTransaction` calls may, since
+ * they reach the pool in order anyway. Any other request must see the effects of the earlier ones.
  */
 function countConcurrent(batch: readonly unknown[], start: number): number {
   let count = 0;
@@ -126,7 +124,7 @@ function countConcurrent(batch: readonly unknown[], start: number): number {
 /** The maximum number of transactions sent together: a few milliseconds of work, and one message to the chain. */
 const MAX_CONCURRENT = 100;
 
-const join = (answers: readonly string[]): string => `[${answers.join(",")}]`;
+const batchText = (answers: readonly string[]): string => `[${answers.join(",")}]`;
 const tooLarge = new RpcError(codes.responseTooLarge, "response too large");
 const overloaded = busy("too many large requests are being answered");
 const timedOut = new RpcError(codes.timeout, "request timed out");
@@ -155,7 +153,7 @@ function refuseBatch(batch: readonly unknown[], reason: RpcError): string {
   return `[${errorText(id, errorBody(reason))}]`;
 }
 
-const unanswered = (rest: readonly unknown[], reason: RpcError): string[] =>
+const errorsFor = (rest: readonly unknown[], reason: RpcError): string[] =>
   rest
     .map(readRequest)
     .flatMap((request) => (request?.id === undefined ? [] : [errorText(request.id, errorBody(reason))]));

@@ -40,15 +40,12 @@ export function serveFastPath(server: Server, dispatch: Dispatch<never>, options
   };
 }
 
-/**
- * Handles one connection. Calls `leave` when the connection has ended, or with the data of a request that Node.js's
- * server must answer.
- */
+/** Serves one connection. Calls `release` when it has closed, or with the unread bytes that Node.js must handle. */
 function serve(
   socket: Socket,
   dispatch: Dispatch<never>,
   { access, backlog, height, limits, requests }: FastPathOptions & { readonly requests: SimpleRequestParser },
-  leave: (unread?: Buffer) => void,
+  release: (unread?: Buffer) => void,
 ): void {
   const { httpTimeoutMs, httpIdleTimeoutMs } = limits;
   const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(httpIdleTimeoutMs / 1000)}\r\n\r\n`;
@@ -90,11 +87,11 @@ function serve(
   };
   const destroy = () => socket.destroy();
   const end = () => socket.end();
-  const closed = () => leave();
+  const closed = () => release();
   const handOver = (unread: Buffer): void => {
     socket.off("data", onData).off("end", end).off("timeout", destroy).off("error", destroy).off("close", closed);
     socket.setTimeout(0);
-    leave(unread);
+    release(unread);
   };
   // The time that Node.js's server allows for a request's head.
   socket.setTimeout(httpTimeoutMs);

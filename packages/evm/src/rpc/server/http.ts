@@ -18,9 +18,7 @@ export interface HttpOptions {
  */
 export const HEIGHT = "x-block-height";
 
-/**
- * Serves JSON-RPC over POST. Answers GET with 200 and an empty body, because load balancers use that as a health check.
- */
+/** Serves JSON-RPC over POST. Answers GET with an empty 200, which load balancers use as a health check. */
 export function httpListener(dispatch: Dispatch<never>, options: HttpOptions): RequestListener {
   return (request, response) => {
     // The client has disconnected, so nobody can receive an error.
@@ -75,7 +73,7 @@ export function refusalOf(
   if (method === "OPTIONS" || method === "GET" || method === "HEAD") return undefined;
   if (method !== "POST") return { status: 405, message: "method not allowed: send JSON-RPC by POST" };
   if (Number(headers["content-length"] ?? 0) > maxBodyBytes) return { status: 413, message: tooLarge(maxBodyBytes) };
-  // Accept only these types. Web pages may send others without asking for permission first.
+  // Accept only JSON. Web pages can send some other types without a CORS preflight.
   if (/^application\/(json|json-rpc|jsonrequest)\s*(;|$)/i.test(headers["content-type"] ?? "")) return undefined;
   return { status: 415, message: "invalid content type, only application/json is supported" };
 }

@@ -4,7 +4,7 @@ import { codes, type errorBody, RpcError } from "../errors.ts";
 /** How deep arrays and objects in a request may be nested. Ethereum's own methods need 8 levels. */
 const MAX_DEPTH = 100;
 
-/** Far more than the largest batch of real requests has. `{},` takes three bytes as text and twenty times that parsed. */
+/** Far more than any real batch has. `{},` takes three bytes as text, and twenty times that once parsed. */
 const MAX_VALUES = 500_000;
 const VALUE_BYTES = 64;
 

@@ -27,11 +27,11 @@ export function serveSocket(
 ): void {
   const client = clientOf(socket, backlog, limits.maxUnreadBytes);
   const queue = new RequestQueue(socket, backlog);
-  let isBusy = false;
+  let isDraining = false;
   let isAnswering = false;
-  const work = async () => {
-    if (isBusy) return;
-    isBusy = true;
+  const drainQueue = async () => {
+    if (isDraining) return;
+    isDraining = true;
     for (let next = queue.take(); next !== undefined; next = queue.take()) {
       isAnswering = true;
       const text = await dispatch(next.body, client, () => socket.readyState !== socket.OPEN);
@@ -40,11 +40,11 @@ export function serveSocket(
       if (socket.readyState !== socket.OPEN) break;
       if (text !== undefined) await sendAndFlush(socket, backlog, text);
     }
-    isBusy = false;
+    isDraining = false;
   };
   socket.on("message", (data) => {
     queue.add(data as Buffer);
-    void work();
+    void drainQueue();
   });
   // A `close` event follows. The reason does not matter here.
   socket.on("error", () => socket.terminate());
@@ -57,10 +57,7 @@ interface QueuedRequest {
   readonly release: () => void;
 }
 
-/**
- * The waiting requests of one connection. If there are too many, the socket is paused, so that TCP slows the client
- * down.
- */
+/** The waiting requests of one connection. For back-pressure, the socket is paused while there are too many. */
 class RequestQueue {
   readonly #socket: WebSocket;
   readonly #backlog: Backlog;
@@ -95,10 +92,7 @@ class RequestQueue {
   }
 }
 
-/**
- * Resolves when the text has been passed to the network. Waiting for this prevents that more answers are produced for a
- * client that does not read.
- */
+/** Resolves when the socket has taken the text. Awaiting this stops the work for a client that does not read. */
 const sendAndFlush = (socket: WebSocket, backlog: Backlog, text: string): Promise<void> =>
   new Promise((resolve) => {
     const release = backlog.add(text.length, () => socket.terminate());

@@ -27,10 +27,7 @@ export interface Settings {
   readonly withTransfers: boolean;
   readonly deadline: Deadline;
   readonly budget: ResponseBudget;
-  /**
-   * The gas that the request may still use. There is no value for "no limit", so callers without a limit set a very
-   * high one.
-   */
+  /** The gas that the request may still use. Without a limit, it starts very high. */
   gasBudget: bigint;
 }
 
@@ -57,12 +54,12 @@ export function executeBlock(
   rootOf: (changes: StateChanges) => Hash,
 ): SimulatedBlockResult {
   const { machine } = settings.caller;
-  startBlock(systemOf(settings), header, rules);
+  startBlock(systemCallerOf(settings), header, rules);
   const logs = new SimulatedLogs(settings.withTransfers);
   const [transactions, calls, receipts]: [Transaction[], SimulatedCall[], Receipt[]] = [[], [], []];
   let gasUsed = 0n;
   for (const given of givenCalls) {
-    const { transaction, isCapped } = complete(settings, given, context, context.gasLimit - gasUsed);
+    const { transaction, isCapped } = toTransaction(settings, given, context, context.gasLimit - gasUsed);
     const result = transact(settings, transaction, logs);
     gasUsed += result.gasUsed;
     settings.gasBudget -= result.gasUsed;
@@ -92,7 +89,7 @@ export function executeBlock(
 }
 
 /** The machine for system calls. Overrides may have replaced their contracts, so they too end at the deadline. */
-const systemOf = ({ caller: { machine }, deadline }: Settings) => ({
+const systemCallerOf = ({ caller: { machine }, deadline }: Settings) => ({
   startCalls: machine.startCalls ?? [],
   account: (address: Address) => machine.account(address),
   systemCall: (to: Address, data: Bytes) => withDeadline(deadline, () => machine.systemCall(to, data, deadline)),
@@ -113,13 +110,13 @@ const callBytes = ({ result: { output, error }, logs }: SimulatedCall): number =
 
 const requestsOf = (settings: Settings, receipts: readonly Receipt[]) =>
   collectRequests(
-    systemOf(settings),
+    systemCallerOf(settings),
     receipts.flatMap(({ logs }) => logs),
     settings.depositContract,
   );
 
 /** Converts a call into a transaction. By default it may use all gas that is left in the block and for the request. */
-function complete(
+function toTransaction(
   { caller, chainId, gasBudget }: Settings,
   given: CallArguments,
   block: BlockContext,
@@ -142,7 +139,7 @@ function transact(settings: Settings, transaction: Transaction, tracer: Simulate
     const { shouldAbort } = deadline;
     return withDeadline(deadline, () => caller.machine.transact(transaction, { tracer, unchecked, shouldAbort }));
   } catch (error) {
-    throw error instanceof InvalidTransaction ? refusal(error, transaction.gasLimit) : error;
+    throw error instanceof InvalidTransaction ? toRpcError(error, transaction.gasLimit) : error;
   }
 }
 
@@ -162,7 +159,7 @@ const receiptOf = ({ type }: Transaction, { status, logs }: TransactionResult, c
 });
 
 /** The error codes of `eth_simulateV1` for invalid transactions. */
-const byReason: Partial<Record<InvalidReason, number>> = {
+const codesByReason: Partial<Record<InvalidReason, number>> = {
   NONCE_TOO_LOW: codes.nonceTooLow,
   NONCE_TOO_HIGH: codes.nonceTooHigh,
   TIP_ABOVE_FEE_CAP: codes.invalidParameters,
@@ -172,5 +169,5 @@ const byReason: Partial<Record<InvalidReason, number>> = {
   INIT_CODE_TOO_LARGE: codes.initCodeTooLarge,
 };
 
-const refusal = ({ reason, message }: InvalidTransaction, gas: bigint): RpcError =>
-  new RpcError(byReason[reason] ?? codes.internal, `err: ${message} (supplied gas ${gas})`);
+const toRpcError = ({ reason, message }: InvalidTransaction, gas: bigint): RpcError =>
+  new RpcError(codesByReason[reason] ?? codes.internal, `err: ${message} (supplied gas ${gas})`);

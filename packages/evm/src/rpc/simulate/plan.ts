@@ -33,10 +33,7 @@ export interface PlannedBlock extends SimulatedBlock {
   readonly timestamp: bigint;
 }
 
-/**
- * Determines each block's height and time, and fills gaps with empty blocks. Throws if heights or times do not
- * increase.
- */
+/** Sets each block's height and time, and fills gaps with empty blocks. Throws unless both increase. */
 export function planBlocks({ blockStateCalls: given = [] }: Simulation, base: Header): readonly PlannedBlock[] {
   requireBounds(given);
   const planned: PlannedBlock[] = [];

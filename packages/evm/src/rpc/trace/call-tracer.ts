@@ -32,7 +32,7 @@ class CallTracer implements TraceRecorder {
   readonly #transaction: TracedTransaction;
   readonly #budget: ResponseBudget;
   readonly #isTopOnly: boolean;
-  readonly #open: Frame[] = [];
+  readonly #openFrames: Frame[] = [];
   #root: Frame | undefined;
   #logIndex: number;
   /** Set only if logs are wanted, because observing every instruction is expensive. */
@@ -48,15 +48,15 @@ class CallTracer implements TraceRecorder {
 
   enter(start: FrameStart): void {
     const frame: Frame = { start, end: undefined, calls: [], logs: [], logIndex: this.#logIndex };
-    const parent = this.#open.at(-1);
+    const parent = this.#openFrames.at(-1);
     if (!parent) this.#root = frame;
     else if (!this.#isTopOnly) parent.calls.push(frame);
-    this.#open.push(frame);
+    this.#openFrames.push(frame);
     this.#spend(frame, FRAME_BYTES + 2 * start.input.length);
   }
 
   exit(end: FrameEnd): void {
-    const frame = this.#open.pop();
+    const frame = this.#openFrames.pop();
     if (!frame) return;
     const reason = end.error === REVERTED ? revertReason(end.output) : undefined;
     this.#spend(frame, 2 * end.output.length + ESCAPE_BYTES * (reason?.length ?? 0));
@@ -75,7 +75,7 @@ class CallTracer implements TraceRecorder {
   }
 
   #takeLog(step: Step): void {
-    const frame = this.#open.at(-1);
+    const frame = this.#openFrames.at(-1);
     const log = logOf(step);
     if (!frame || !log) return;
     this.#spend(frame, logBytes(log));
@@ -94,7 +94,7 @@ export function logOf(step: Step): Log | undefined {
   const count = opcode - opcodes.log0;
   if (stackSize < count + 2) return undefined;
   const [offset, size] = [Number(step.stack(0)), Number(step.stack(1))];
-  // The instruction will run out of gas, so don't allocate the size that it asks for.
+  // Don't allocate the size that the instruction asks for if it will run out of gas (32 MiB cost billions of gas).
   if (size > 1 << 25 || size * LOG_GAS_PER_BYTE > step.gas) return undefined;
   // Memory grows only when the instruction runs, so bytes beyond its current end are 0.
   const data = new Uint8Array(size);

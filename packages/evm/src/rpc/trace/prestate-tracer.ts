@@ -29,10 +29,7 @@ interface AccountJson {
   storage?: Record<string, string>;
 }
 
-/**
- * Geth's `prestateTracer`: returns the state that a transaction needs to run. With `diffMode`, returns what it changed,
- * before and after.
- */
+/** Geth's `prestateTracer`: the state that a transaction needs or, with `diffMode`, its changes (before and after). */
 export const prestateTracer: TracerFactory = (transaction, config, budget) => {
   const options = {
     diffMode: config.diffMode === true,
@@ -88,9 +85,9 @@ class PrestateTracer implements TraceRecorder {
   }
 
   result(): string {
-    if (this.#options.diffMode) return JSON.stringify(this.#difference());
+    if (this.#options.diffMode) return JSON.stringify(this.#diff());
     const shown = [...this.#touched].flatMap(([name, touched]) => {
-      const account = this.#show(this.#before, touched);
+      const account = this.#accountJson(this.#before, touched);
       return this.#options.includeEmpty || exists(account) ? [[name, account] as const] : [];
     });
     return JSON.stringify(Object.fromEntries(shown));
@@ -108,7 +105,7 @@ class PrestateTracer implements TraceRecorder {
     return touched;
   }
 
-  #show(state: StateReader, { address, slots }: TouchedAccount): AccountJson {
+  #accountJson(state: StateReader, { address, slots }: TouchedAccount): AccountJson {
     const { balance = 0n, nonce = 0n, codeHash = EMPTY_CODE_HASH } = state.account(address) ?? {};
     const hasCode = !areEqual(codeHash, EMPTY_CODE_HASH);
     const code = hasCode && !this.#options.disableCode ? state.code(codeHash) : undefined;
@@ -124,11 +121,11 @@ class PrestateTracer implements TraceRecorder {
   }
 
   /** In `pre`, each changed account is complete except for unchanged slots. `post` has only the changed fields. */
-  #difference() {
+  #diff() {
     const after = this.#transaction.after();
     const [pre, post]: [Record<string, AccountJson>, Record<string, AccountJson>] = [{}, {}];
     for (const [name, touched] of this.#touched) {
-      const [old, now] = [this.#show(this.#before, touched), this.#show(after, touched)];
+      const [old, now] = [this.#accountJson(this.#before, touched), this.#accountJson(after, touched)];
       const isGone = after.account(touched.address) === undefined;
       const changes = changedFields(old, now);
       if (Object.keys(changes).length === 0) continue;

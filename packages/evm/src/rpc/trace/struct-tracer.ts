@@ -45,9 +45,9 @@ class StructTracer implements TraceRecorder {
   readonly #entries: string[] = [];
   #size = 0;
   /** The last instruction. It is written later, because its cost and the value it read are known only afterwards. */
-  #last: Entry | undefined;
+  #pendingEntry: Entry | undefined;
   #hasCost = false;
-  #load: { readonly address: string; readonly key: string } | undefined;
+  #pendingSload: { readonly address: string; readonly key: string } | undefined;
   /** The slots that each contract was seen to read or write. */
   readonly #storage = new Map<string, Record<string, string>>();
 
@@ -57,27 +57,28 @@ class StructTracer implements TraceRecorder {
   }
 
   step(step: Step): void {
-    if (this.#load) this.#remember(this.#load.address, this.#load.key, toHex(toWord(step.stack(0))));
-    this.#finish();
+    if (this.#pendingSload)
+      this.#recordSlot(this.#pendingSload.address, this.#pendingSload.key, toHex(toWord(step.stack(0))));
+    this.#flushEntry();
     if (this.#options.limit > 0 && this.#size > this.#options.limit) return;
-    this.#last = this.#entryOf(step);
+    this.#pendingEntry = this.#entryOf(step);
     this.#hasCost = false;
     if (!this.#options.disableStorage) this.#watchStorage(step);
   }
 
   cost(gas: bigint): void {
-    if (this.#last) this.#last.gasCost = Number(gas);
+    if (this.#pendingEntry) this.#pendingEntry.gasCost = Number(gas);
     this.#hasCost = true;
   }
 
   exit({ error }: FrameEnd): void {
     // If the gas does not suffice for an instruction, the call ends, and the instruction gets the error.
-    if (this.#last && !this.#hasCost && error !== undefined) this.#last.error = error;
-    this.#finish();
+    if (this.#pendingEntry && !this.#hasCost && error !== undefined) this.#pendingEntry.error = error;
+    this.#flushEntry();
   }
 
   result({ gasUsed, error, output }: TransactionResult): string {
-    this.#finish();
+    this.#flushEntry();
     const hasOutput = error === undefined || error === "execution reverted";
     const head = { gas: Number(gasUsed), failed: error !== undefined, returnValue: hasOutput ? toHex(output) : "0x" };
     return `${JSON.stringify(head).slice(0, -1)},"structLogs":[${this.#entries.join(",")}]}`;
@@ -102,24 +103,24 @@ class StructTracer implements TraceRecorder {
   #watchStorage(step: Step): void {
     const address = toHex(step.address);
     if (step.opcode === opcodes.sload && step.stackSize >= 1)
-      this.#load = { address, key: toHex(toWord(step.stack(0))) };
+      this.#pendingSload = { address, key: toHex(toWord(step.stack(0))) };
     if (step.opcode === opcodes.sstore && step.stackSize >= 2)
-      this.#remember(address, toHex(toWord(step.stack(0))), toHex(toWord(step.stack(1))));
+      this.#recordSlot(address, toHex(toWord(step.stack(0))), toHex(toWord(step.stack(1))));
   }
 
-  #remember(address: string, key: string, value: string): void {
+  #recordSlot(address: string, key: string, value: string): void {
     const slots = this.#storage.get(address) ?? {};
     slots[key] = value;
     this.#storage.set(address, slots);
-    if (this.#last) this.#last.storage = { ...slots };
-    this.#load = undefined;
+    if (this.#pendingEntry) this.#pendingEntry.storage = { ...slots };
+    this.#pendingSload = undefined;
   }
 
-  #finish(): void {
-    if (!this.#last) return;
-    const text = JSON.stringify(this.#last);
-    this.#last = undefined;
-    this.#load = undefined;
+  #flushEntry(): void {
+    if (!this.#pendingEntry) return;
+    const text = JSON.stringify(this.#pendingEntry);
+    this.#pendingEntry = undefined;
+    this.#pendingSload = undefined;
     this.#size += text.length;
     this.#budget.spend(text.length + 1);
     this.#entries.push(text);

@@ -14,20 +14,20 @@ describe("Counter", () => {
     assert.equal((await counter.queryFilter("Raised")).length, 1);
   });
 
-  it("is as it was at the snapshot, and says why it refuses", async () => {
+  it("is restored by a snapshot, and reports its revert reason", async () => {
     const { counter } = await loadFixture(deployed);
     assert.equal(await counter.value(), 7n);
     await assert.rejects(counter.fail("because"), /because/);
   });
 
-  it("lives in blocks whose time can be moved", async () => {
+  it("runs on a chain whose block time can be advanced", async () => {
     const before = await time.latest();
     await time.increaseTo(before + 10_000);
     await mine(3, { interval: 60 });
     assert.equal(await time.latest(), before + 10_000 + 1 + 2 * 60);
   });
 
-  it("is used by accounts that nobody has a key for", async () => {
+  it("can be called from impersonated accounts", async () => {
     const { counter } = await loadFixture(deployed);
     const stranger = "0x00000000000000000000000000000000000000aa";
     await setBalance(stranger, 10n ** 18n);
