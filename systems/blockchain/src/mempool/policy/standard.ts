@@ -54,7 +54,9 @@ const keyPushLength = (script: Buffer, at: number): number => {
 
 function kindOf(script: Buffer): Kind {
   if (isPayToAnchor(script)) return "anchor";
-  if (witnessProgram(script)) return "witness";
+  const witness = witnessProgram(script);
+  // Nobody can spend a version 0 program that is neither a key hash nor a script hash.
+  if (witness) return witness.version !== 0 || [20, 32].includes(witness.program.length) ? "witness" : "nonstandard";
   if (isPayToScriptHash(script)) return "scripthash";
   if (isPubKeyHash(script)) return "pubkeyhash";
   if (script[0] === op.OP_RETURN) {
