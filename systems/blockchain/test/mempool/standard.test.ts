@@ -17,3 +17,7 @@ it("an output to a version 0 witness program is standard only with 20 or 32 byte
     expect(check("51", bytes)).toBeUndefined();
   }
 });
+
+it("a pay-to-anchor output of less than 240 satoshis is dust", () => {
+  expect([0, 239, 240].map((value) => checkOutput("51024e73", value))).toEqual(["dust", "dust", undefined]);
+});

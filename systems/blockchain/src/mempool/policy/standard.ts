@@ -103,7 +103,7 @@ const WITNESS_SPEND_BYTES = 67;
 
 /** Whether spending the output costs more than the output is worth at this fee rate. */
 function isDust({ value, script }: TxOutput, dustFeeRate: number): boolean {
-  if (isUnspendable(script) || isPayToAnchor(script)) return false;
+  if (isUnspendable(script)) return false;
   const outputBytes = 8 + 1 + script.length;
   const spendBytes = witnessProgram(script) ? WITNESS_SPEND_BYTES : LEGACY_SPEND_BYTES;
   return value < feeAt(dustFeeRate, outputBytes + spendBytes);
