@@ -11,9 +11,10 @@ const V4_PREFIX_BITS = 96;
  */
 export function subnetText(text: string): string | undefined {
   const [address = "", mask, ...more] = text.split("/");
-  const family = isIP(address);
   if (more.length > 0) return undefined;
-  if (family === 0) return /^[a-z2-7]{56}\.onion$/.test(text) ? text : undefined;
+  if (isIP(address) === 0) return /^[a-z2-7]{56}\.onion$/.test(text) ? text : undefined;
+  // As in Bitcoin Core, `::ffff:1.2.3.4` is an IPv4 address, with a prefix of at most 32 bits.
+  const family = isIP(addressText(addressBytes(address)));
   const addressBits = family === 4 ? 32 : 128;
   const bits = mask === undefined ? addressBits : Number(/^\d{1,3}$/.test(mask) ? mask : Number.NaN);
   if (!(bits <= addressBits)) return undefined;

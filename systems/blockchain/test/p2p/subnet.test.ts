@@ -46,3 +46,9 @@ it("whitelist entries grant permissions by address, including implied ones", () 
     expect(() => permissionsOf([`noban@${subnet}`]), subnet).toThrow(`'${subnet}'`);
   expect(() => permissionsOf(["noban@home"])).toThrow("Invalid netmask specified in -whitelist: 'home'");
 });
+
+it("IPv6 addresses with a dotted IPv4 part or a zone keep their value, and IPv4-mapped ones count as IPv4", () => {
+  const texts = ["::ffff:1.2.3.4", "::ffff:102:304", "::ffff:1.2.3.4/24", "64:ff9b::1.2.3.4", "fe80::1%eth0"];
+  expect(texts.map(subnetText)).toEqual(["1.2.3.4", "1.2.3.4", "1.2.3.0/24", "64:ff9b::102:304", "fe80::1"]);
+  expect(["::ffff:1.2.3.4/120", "::ffff:102:304/120"].map(subnetText)).toEqual([undefined, undefined]);
+});

@@ -1,7 +1,7 @@
 /**
  * Network addresses in their three forms: in `version`, in `addr` (with a time before it) and in `addrv2` (BIP 155).
  */
-import { isIPv4 } from "node:net";
+import { isIPv4, isIPv6 } from "node:net";
 import type { ByteReader, ByteWriter } from "../../primitives/bytes.ts";
 import { P2pError } from "../errors.ts";
 import type { NetAddress, TimedAddress } from "./types.ts";
@@ -74,12 +74,18 @@ function compress(text: string): string {
 export function addressBytes(host: string): Buffer {
   if (isIPv4(host)) return Buffer.concat([V4_PREFIX, Buffer.from(host.split(".").map(Number))]);
   const bytes = Buffer.alloc(16);
-  if (!/^[0-9a-f:]+$/i.test(host) || !host.includes(":")) return bytes;
-  const [before = "", after] = host.split("::");
+  if (!isIPv6(host)) return bytes;
+  const withoutZone = host.replace(/%.*/, "");
+  const [before = "", after] = withoutZone.replace(/\d+\.[\d.]+$/, asHexGroups).split("::");
   const head = before === "" ? [] : before.split(":");
   const tail = after === undefined || after === "" ? [] : after.split(":");
-  if (head.length + tail.length > 8) return bytes;
   const groups = [...head, ...Array<string>(8 - head.length - tail.length).fill("0"), ...tail];
   for (const [index, group] of groups.entries()) bytes.writeUInt16BE(Number.parseInt(group, 16) & 0xffff, index * 2);
   return bytes;
+}
+
+/** An IPv6 address may end with four bytes in IPv4's notation: `1.2.3.4` stands for `0102:0304`. */
+function asHexGroups(dotted: string): string {
+  const bytes = addressBytes(dotted);
+  return `${bytes.toString("hex", 12, 14)}:${bytes.toString("hex", 14)}`;
 }
