@@ -60,21 +60,33 @@ export function permissionsOf(
   const rules = entries.map((entry) => ({
     hosts: hostsOf(entry.slice(entry.indexOf("@") + 1)),
     granted: grantedBy(entry),
+    directions: directionsOf(entry),
   }));
   const inbound = ofInbound.flatMap(grantedBy);
   return (host, isInbound) => {
     const family = isIP(host) === 6 ? "ipv6" : "ipv4";
-    const granted = rules.filter(({ hosts }) => isIP(host) !== 0 && hosts.check(host, family));
+    const granted = rules.filter(
+      ({ hosts, directions }) =>
+        directions.includes(isInbound ? "in" : "out") && isIP(host) !== 0 && hosts.check(host, family),
+    );
     const all = [...granted.flatMap((rule) => rule.granted), ...(isInbound ? inbound : [])];
     return all.length === 0 ? NONE : new Set(all);
   };
+}
+
+const DIRECTIONS: readonly string[] = ["in", "out"];
+
+/** An entry that names no direction applies to both. In Bitcoin Core it applies to inbound peers only. */
+function directionsOf(entry: string): readonly string[] {
+  const names = entry.split(/[,@]/).filter((name) => DIRECTIONS.includes(name));
+  return names.length > 0 ? names : DIRECTIONS;
 }
 
 const grantsOf = (names: string): readonly Permission[] => names.split(",").filter(Boolean).flatMap(grantOf);
 
 function grantOf(name: string): readonly Permission[] {
   if (name === "all") return PERMISSIONS;
-  if (name === "in" || name === "out") return [];
+  if (DIRECTIONS.includes(name)) return [];
   const permission = PERMISSIONS.find((each) => each === name || (name === "bloom" && each === "bloomfilter"));
   if (permission === undefined) throw new P2pError("unsuitable", `Invalid P2P permission: '${name}'`);
   return [permission, ...(IMPLIED_BY[permission] ?? [])];

@@ -35,7 +35,7 @@ it("a subnet's ban covers its addresses until it expires or is removed", () => {
 
 it("whitelist entries grant permissions by address, including implied ones", () => {
   const permissions = permissionsOf(["noban@10.0.0.0/8", "forcerelay,in@10.0.0.1", "1.2.3.4"]);
-  expect([...permissions("10.0.0.1", false)]).toEqual(["noban", "download", "forcerelay", "relay"]);
+  expect([...permissions("10.0.0.1", true)]).toEqual(["noban", "download", "forcerelay", "relay"]);
   expect([...permissions("1.2.3.4", false)]).toEqual(["noban", "mempool", "download", "relay"]);
   expect([...permissions("5.6.7.8", false)]).toEqual([]);
   const bound = permissionsOf(["noban@10.0.0.0/8"], { ofInbound: ["forcerelay@127.0.0.1:5"] });
@@ -51,4 +51,13 @@ it("IPv6 addresses with a dotted IPv4 part or a zone keep their value, and IPv4-
   const texts = ["::ffff:1.2.3.4", "::ffff:102:304", "::ffff:1.2.3.4/24", "64:ff9b::1.2.3.4", "fe80::1%eth0"];
   expect(texts.map(subnetText)).toEqual(["1.2.3.4", "1.2.3.4", "1.2.3.0/24", "64:ff9b::102:304", "fe80::1"]);
   expect(["::ffff:1.2.3.4/120", "::ffff:102:304/120"].map(subnetText)).toEqual([undefined, undefined]);
+});
+
+it("a whitelist entry with `in` or `out` applies to that direction, and one with both or neither to both", () => {
+  const inboundAndOutbound = (entry: string) =>
+    [true, false].map((isInbound) => permissionsOf([entry])("10.0.0.1", isInbound).has("noban"));
+  expect(inboundAndOutbound("noban,in@10.0.0.1")).toEqual([true, false]);
+  expect(inboundAndOutbound("out,noban@10.0.0.1")).toEqual([false, true]);
+  for (const entry of ["noban,in,out@10.0.0.1", "noban@10.0.0.1", "10.0.0.1"])
+    expect(inboundAndOutbound(entry), entry).toEqual([true, true]);
 });
