@@ -35,7 +35,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
         </div>
         <Search />
       </header>
-      <Lost />
+      <ConnectionLost />
       <main id="content">{children}</main>
       <footer>
         <Status />
@@ -50,8 +50,8 @@ const isAt = (path: string, href: string): boolean => path === href || (href !==
 /** Shorter disconnections are not shown. */
 const LOST_AFTER_MS = 1500;
 
-/** Says above the content, where one looks, that the node can't be reached. */
-function Lost() {
+/** A banner above the content while the node can't be reached. */
+function ConnectionLost() {
   const { isReady, isConnected } = useLive();
   const [since, setSince] = useState<Date>();
   useEffect(() => {
@@ -90,7 +90,7 @@ function Status() {
   );
 }
 
-const found: Readonly<Record<string, string>> = { block: "block", transaction: "tx", address: "address" };
+const pathByKind: Readonly<Record<string, string>> = { block: "block", transaction: "tx", address: "address" };
 
 function Search() {
   const [error, setError] = useState<string>();
@@ -112,7 +112,7 @@ function Search() {
     try {
       const { kind, id } = await request<{ kind: string; id: string }>(`/api/v1/search?q=${encodeURIComponent(text)}`);
       setError(undefined);
-      navigate(`/${found[kind]}/${id}`);
+      navigate(`/${pathByKind[kind]}/${id}`);
     } catch (failure) {
       setError(plain(failure));
     }

@@ -1,7 +1,4 @@
-/**
- * A drop-in `bitcoind`: runs this node with Bitcoin Core's options and data directory layout, for tools that start
- * `bitcoind` themselves.
- */
+/** A drop-in `bitcoind` for tools that start one: runs this node with Bitcoin Core's options and data directory. */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -25,13 +22,13 @@ import { highFees } from "./wallet-defaults.ts";
 export async function bitcoind(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
   setPrivateUmask();
   if (argv.some((word) => /^--?(version|help|h|\?)$/.test(word))) {
-    endWithReader();
+    endWithReader(); // Exits quietly if the pipe of standard output is closed, as by `| head`.
     process.stdout.write(
       argv.some((word) => word.endsWith("version")) ? VERSION_TEXT : `${VERSION_TEXT}\n${helpText()}`,
     );
     return;
   }
-  outliveReader();
+  outliveReader(); // A running node must survive a closed pipe of its output.
   try {
     await run(argv);
     await reportStart({});
@@ -58,6 +55,7 @@ async function run(argv: readonly string[]): Promise<void> {
   for (const note of notes) logger.info(note);
   for (const warning of highFees(options)) logger.warn(warning);
   const pidPath = resolve(folder, options.pid || "bitcoind.pid");
+  // Until the pod runtime below exists, JSON-RPC's `stop` can only send the signal.
   const pod = { stop: (): void => void process.kill(process.pid, "SIGTERM") };
   const identity: PodIdentity = podIdentity({});
   const node = await openNode({ settings, tuning, logger, identity, env: {}, onStop: () => pod.stop() });

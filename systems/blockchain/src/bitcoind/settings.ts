@@ -63,7 +63,7 @@ function filterIndex(value: string | undefined): string | undefined {
 
 const flagText = (value: boolean | undefined): string | undefined => (value === undefined ? undefined : String(value));
 
-/** These have the same names in both programs. */
+/** The ZeroMQ options have the same names in both programs. */
 const notifications = (options: Options): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(options)
@@ -71,7 +71,7 @@ const notifications = (options: Options): Readonly<Record<string, string>> =>
       .map(([name, value]) => [name, String(value)]),
   );
 
-/** What only `bitcoind` can set. */
+/** The "tuning": settings that have no flag in `blockchain node`, so that only `bitcoind` can change them. */
 export function tuningOf(options: Options): NodeTuning {
   if (options.peertimeout !== undefined && options.peertimeout <= 0)
     throw new BlockchainError("config", "peertimeout must be a positive integer.");
@@ -84,7 +84,7 @@ export function tuningOf(options: Options): NodeTuning {
     rpcUsers: (options.rpcauth ?? []).filter((entry) => entry !== ""),
     rpcIdleMs: options.rpcservertimeout && Math.min(options.rpcservertimeout * 1000, MAX_TIMER_MS),
     rpcClients: options.rpcallowip,
-    // The index exists anyway, and its methods use it.
+    // The transaction index always exists. This only decides whether `getindexinfo` lists it.
     namesTransactionIndex: options.txindex ?? false,
     hasWallets: !options.disablewallet,
     loadedWallets: options.wallet,
@@ -108,7 +108,7 @@ export function tuningOf(options: Options): NodeTuning {
         handshakeMs: (options.peertimeout ?? 60) * 1000,
         pingEveryMs: 120_000,
         pingAnswerMs: 1_200_000,
-        // As long as Bitcoin Core waits before it repeats what nobody asked for.
+        // When to announce the mempool to a new peer. Bitcoin Core waits about as long before it rebroadcasts.
         poolAfterMs: 600_000,
         headers: { answerMs: 1_200_000, refreshMs: 30_000 },
       },

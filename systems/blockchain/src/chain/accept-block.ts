@@ -29,7 +29,7 @@ export interface BlockAcceptorDependencies {
 export const MAX_HEADERS = 2000;
 const HEADER_ROW_BYTES = 256;
 /** How far above the tip a block may be that nobody requested. */
-const MAX_AHEAD = 288;
+const MAX_UNREQUESTED_AHEAD = 288;
 
 const diskFull = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
 
@@ -68,7 +68,7 @@ export class BlockAcceptor {
     const entry = this.#acceptHeader(block.header, added);
     if (!(entry instanceof Entry)) return entry;
     if (entry.hasBlock || isPruned(entry)) return { ok: true, entry, isNew: false };
-    if (!requested && (entry.work < tree.tip.work || entry.height > tree.tip.height + MAX_AHEAD)) {
+    if (!requested && (entry.work < tree.tip.work || entry.height > tree.tip.height + MAX_UNREQUESTED_AHEAD)) {
       // Its header is worth keeping: the block may be wanted once its branch has more work.
       return (await this.#add([...added.values()])) ?? refuse("refused", "unrequested", "of no use now");
     }
@@ -134,7 +134,7 @@ export class BlockAcceptor {
     return undefined;
   }
 
-  /** Limits the cost of a flood of cheap headers: see `HeaderTree`. */
+  /** Enforces the limits on headers (see `HeaderTree`), if need be by forgetting side branches. */
   async #makeRoom(parent: Entry, last: Entry, count: number): Promise<Rejection | undefined> {
     const { tree, store, maxSideHeaders, maxHeadersAhead, awaitsSnapshot } = this.#deps;
     if (last.work > tree.best.work) {

@@ -114,6 +114,7 @@ export class ChainActivator {
     await store.database.write([store.headerRow(entry)], { durable: true });
   }
 
+  /** Disconnects or connects one block. Returns false if the disk has no room for that. */
   async #stepTowards(goal: Entry): Promise<boolean> {
     const { tree, tipWriter, disk, store } = this.#deps;
     if (!(await disk.hasRoom(BLOCK_DISK_BYTES))) return false;

@@ -1,4 +1,6 @@
-/** The chain's public methods. Reads are answered from memory or the database; changes run one after the other. */
+// Wires up the chain: `BlockAcceptor` stores headers and blocks, `ChainActivator` moves the tip to the best branch,
+// `TipWriter` applies one block, `Lookahead` validates the next meanwhile. Reads run at once; `#change` queues writes.
+
 import { medianTimePast } from "../consensus/difficulty.ts";
 import type { Network } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";
@@ -30,7 +32,7 @@ import type { HeaderTree } from "./tree/tree.ts";
 import type * as api from "./types.ts";
 import { verifyChain } from "./verify-chain.ts";
 
-const MAX_WAITING = 1024;
+const MAX_QUEUED_CHANGES = 1024;
 
 export class NodeChain implements api.Chain {
   readonly network: Network;
@@ -47,11 +49,11 @@ export class NodeChain implements api.Chain {
   readonly #acceptor: BlockAcceptor;
   readonly #scripts: ScriptQueries;
   readonly #pruner: Pruner;
-  readonly #serial = new SerialQueue(MAX_WAITING);
-  readonly #events: Listeners<readonly [api.ChainEvent]>;
-  readonly #settled: Listeners<Parameters<api.TipListener>>;
-  readonly #refused: Listeners<Parameters<api.RefusedListener>>;
-  readonly #states: Listeners<readonly [api.ChainState]>;
+  readonly #serial = new SerialQueue(MAX_QUEUED_CHANGES);
+  readonly #blockListeners: Listeners<readonly [api.ChainEvent]>;
+  readonly #tipListeners: Listeners<Parameters<api.TipListener>>;
+  readonly #refusedListeners: Listeners<Parameters<api.RefusedListener>>;
+  readonly #stateListeners: Listeners<readonly [api.ChainState]>;
   readonly #followers: Followers;
   #closing: Promise<void> | undefined;
 
@@ -62,10 +64,10 @@ export class NodeChain implements api.Chain {
     this.#tree = tree;
     this.#store = new ChainStore(database);
     this.#database = database;
-    this.#events = new Listeners(logger);
-    this.#settled = new Listeners(logger);
-    this.#refused = new Listeners(logger);
-    this.#states = new Listeners(logger);
+    this.#blockListeners = new Listeners(logger);
+    this.#tipListeners = new Listeners(logger);
+    this.#refusedListeners = new Listeners(logger);
+    this.#stateListeners = new Listeners(logger);
     this.#followers = new Followers(logger);
     this.#coins = new CoinSet(database, options.coinCacheBytes);
     this.#scripts = new ScriptQueries(database, indexes);
@@ -76,6 +78,7 @@ export class NodeChain implements api.Chain {
       onChange: (state) => this.#stateChanged(state),
       onRoom: () => void this.resume().catch((error) => logger.error("the chain can't go on", { error })),
     });
+    // The row with the database's format version. It changes once old blocks are missing: pruned, or before a snapshot.
     const formatRow = (lacksBlocks: boolean) => formatMark(network, indexes, lacksBlocks);
     this.#pruner = new Pruner({ tree, store: this.#store, indexes, formatRow: formatRow(true) });
     this.snapshot = new SnapshotLoader({
@@ -83,17 +86,18 @@ export class NodeChain implements api.Chain {
       isPruned: () => this.#pruner.last > 0,
       hasRoom: (bytes) => this.#disk.hasRoom(bytes),
       change: (work) => this.#change(work),
-      moved: (tip) => this.#settled.notify(tip, { reorganised: false }),
+      moved: (tip) => this.#tipListeners.notify(tip, { reorganised: false }),
       activate: () => this.#activation.run(),
       fail: (error) => this.#disk.failed(error),
     });
+    // After a snapshot, blocks must not be pruned before the background validation has checked them.
     const validatedHeight = () => this.snapshot.backgroundValidation?.checked.height ?? Number.POSITIVE_INFINITY;
     this.#pruner.hold({ neededFrom: () => validatedHeight() + 1 });
     const nowSeconds = (): number => Math.floor(clock.wallMs() / 1000);
     this.#lookahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
     const shared = { tree, store: this.#store, rules, lookahead: this.#lookahead, followers: this.#followers };
-    this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#events });
-    const hooks = { settled: this.#settled, refused: this.#refused };
+    this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#blockListeners });
+    const hooks = { settled: this.#tipListeners, refused: this.#refusedListeners };
     const writing = { tipWriter: this.#tipWriter, disk: this.#disk };
     this.#activation = new ChainActivator({ ...shared, ...hooks, ...writing, logger });
     this.#acceptor = new BlockAcceptor({
@@ -128,14 +132,12 @@ export class NodeChain implements api.Chain {
     return this.#disk.state;
   }
 
-  /** The size of the UTXO cache, for metrics. */
   get coinCache(): { readonly count: number; readonly sizeBytes: number } {
     return { count: this.#coins.cachedCount, sizeBytes: this.#coins.cachedBytes };
   }
 
-  /** For metrics: headers in memory, of all branches. */
   get headerCount(): number {
-    return this.#tree.size;
+    return this.#tree.size; // Of all branches.
   }
 
   entry(hash: Buffer): api.ChainEntry | undefined {
@@ -253,7 +255,7 @@ export class NodeChain implements api.Chain {
   }
 
   inspect(options: api.VerifyOptions): Promise<string | undefined> {
-    const parts = { tree: this.#tree, store: this.#store, coins: this.#coins, events: this.#events };
+    const parts = { tree: this.#tree, store: this.#store, coins: this.#coins, events: this.#blockListeners };
     return verifyChain({ ...this.#options, ...parts, serial: this.#serial }, options);
   }
 
@@ -333,7 +335,7 @@ export class NodeChain implements api.Chain {
   }
 
   subscribe(listener: api.ChainListener): () => void {
-    return this.#events.add(listener);
+    return this.#blockListeners.add(listener);
   }
 
   follow(follower: api.ChainFollower): () => void {
@@ -341,15 +343,15 @@ export class NodeChain implements api.Chain {
   }
 
   onSettled(listener: api.TipListener): () => void {
-    return this.#settled.add(listener);
+    return this.#tipListeners.add(listener);
   }
 
   onRefused(listener: api.RefusedListener): () => void {
-    return this.#refused.add(listener);
+    return this.#refusedListeners.add(listener);
   }
 
   onStateChange(listener: (state: api.ChainState) => void): () => void {
-    return this.#states.add(listener);
+    return this.#stateListeners.add(listener);
   }
 
   close(): Promise<void> {
@@ -385,7 +387,7 @@ export class NodeChain implements api.Chain {
 
   #stateChanged(state: api.ChainState): void {
     logState(this.#options.logger, state);
-    this.#states.notify(state);
+    this.#stateListeners.notify(state);
   }
 }
 

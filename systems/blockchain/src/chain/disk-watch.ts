@@ -27,6 +27,7 @@ export interface DiskWatchOptions {
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
   #state: ChainState = { kind: "running" };
+  /** Infinity forces a check at the next write. */
   #bytesSinceCheck = Number.POSITIVE_INFINITY;
   #mustReopen = false;
   #cancel: (() => void) | undefined;

@@ -24,22 +24,20 @@ const FORMAT = 2;
  */
 const PRUNED_FORMAT = 3;
 
-const describe = (network: Network, indexes: IndexOptions, format: number): string =>
+const formatText = (network: Network, indexes: IndexOptions, format: number): string =>
   JSON.stringify({ format, network: network.name, genesis: network.genesisHash.toString("hex"), ...indexes });
 
 /** Marks the database as one that lacks old blocks, or as one that has all. */
 export const formatMark = (network: Network, indexes: IndexOptions, lacksBlocks: boolean): Operation => ({
   type: "put",
   key: META_KEYS.format,
-  value: Buffer.from(describe(network, indexes, lacksBlocks ? PRUNED_FORMAT : FORMAT)),
+  value: Buffer.from(formatText(network, indexes, lacksBlocks ? PRUNED_FORMAT : FORMAT)),
 });
 
-/**
- * Rejects with `damagedError`, or with `bad-config` if the database was created for another network or other indexes.
- */
+/** Rejects with `damagedError`, or with `bad-config` if the database is of another network or other indexes. */
 export async function loadTree(store: ChainStore, network: Network, indexes: IndexOptions): Promise<HeaderTree> {
   const genesis = new Entry(network.genesis.header, undefined);
-  await prepare(store, network, indexes, genesis);
+  await checkOrInitialize(store, network, indexes, genesis);
   const tree = new HeaderTree(genesis);
   const snapshot = await readSnapshotRecord(store);
   if (snapshot?.step === "loading") await undoLoad(store.database);
@@ -50,7 +48,7 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
     entry.isInvalid ||= record.isFailed;
     if (entry !== genesis) tree.add(entry);
     if (record.transactionCount > 0) tree.blockStored(entry, record.transactionCount);
-    // A pruned block links its branch as a stored one does.
+    // `blockStored` also ran for a pruned block, since it completes its branch. Restore the true flag.
     entry.hasBlock = record.hasBlock;
     if (entry.key === base) tree.assume(entry);
   }
@@ -59,10 +57,15 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
   return tree;
 }
 
-async function prepare(store: ChainStore, network: Network, indexes: IndexOptions, genesis: Entry): Promise<void> {
-  const expected = describe(network, indexes, FORMAT);
+async function checkOrInitialize(
+  store: ChainStore,
+  network: Network,
+  indexes: IndexOptions,
+  genesis: Entry,
+): Promise<void> {
+  const expected = formatText(network, indexes, FORMAT);
   const found = (await store.database.get(META_KEYS.format))?.toString();
-  if (found === expected || found === describe(network, indexes, PRUNED_FORMAT)) return;
+  if (found === expected || found === formatText(network, indexes, PRUNED_FORMAT)) return;
   if (found !== undefined) throw otherFormat(store.database.dir, found, expected);
   if (await store.tipHash()) throw damagedError("it has a tip but does not say of which network");
   const format = { type: "put", key: META_KEYS.format, value: Buffer.from(expected) } as const;

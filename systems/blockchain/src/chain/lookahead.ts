@@ -73,10 +73,7 @@ export class Lookahead {
     return this.#expectedByParent.has(key);
   }
 
-  /**
-   * `entry` is now being connected and changes the coins in this way. From now on its child is validated, even if that
-   * is announced later.
-   */
+  /** Call this when `entry` starts being connected. Its child is then validated against `changes` once announced. */
   begin(entry: Entry, changes: CoinChanges): void {
     this.#current = { entry, changes };
     this.#prevalidated = undefined;

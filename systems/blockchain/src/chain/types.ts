@@ -23,9 +23,7 @@ export interface Coin {
   readonly isCoinbase: boolean;
 }
 
-/**
- * A header in the tree. One object per header for as long as the chain is open, so entries may be compared by identity.
- */
+/** A header in the tree. While the chain is open there is one object per header, so `===` compares entries. */
 export interface ChainEntry {
   /** Internal byte order. */
   readonly hash: Buffer;
@@ -76,10 +74,7 @@ export type ChainListener = (event: ChainEvent) => void;
 /** Called when a stored block turns out invalid on the way to a better tip. It may have come long before. */
 export type RefusedListener = (entry: ChainEntry, refusal: Pick<Rejection, "reason" | "detail">) => void;
 
-/**
- * Called with the new tip after a block was connected or a whole reorganisation is complete. `reorganised` if blocks
- * were disconnected.
- */
+/** Called once the tip has stopped moving. `reorganised` is true if blocks were disconnected on the way. */
 export type TipListener = (tip: ChainEntry, change: { readonly reorganised: boolean }) => void;
 
 /** Why a header or block was not accepted. `reason` is Bitcoin Core's code for it. */
@@ -105,10 +100,7 @@ export type HeadersResult =
   | (Rejection & { readonly last?: ChainEntry | undefined });
 
 export type BlockResult =
-  /**
-   * The block is stored. It is also connected if that gave the branch with the most work. `isNew` is false if the block
-   * was stored before.
-   */
+  /** The block is stored, and connected if its branch has the most work. `isNew`: it was not stored before. */
   { readonly ok: true; readonly entry: ChainEntry; readonly isNew: boolean } | Rejection;
 
 /** Whether the chain accepts blocks. It answers reads in every state except `closed`. */
@@ -116,10 +108,7 @@ export type ChainState =
   | { readonly kind: "running" }
   /** The disk is full. The chain accepts nothing until there is room, and checks for that itself. */
   | { readonly kind: "disk-full"; readonly message: string }
-  /**
-   * The database is damaged or the disk fails. The node must be restarted and perhaps synchronised again; the message
-   * says which.
-   */
+  /** The database is damaged or the disk fails. The message says whether to restart or to synchronise again. */
   | { readonly kind: "failed"; readonly message: string }
   | { readonly kind: "closed" };
 
@@ -248,23 +237,15 @@ export interface Chain extends ChainView {
   addBlock(block: Block, options?: AddOptions): Promise<BlockResult>;
   /** Resolves once neither a crash nor a power cut can undo the tip. */
   makeDurable(): Promise<void>;
-  /**
-   * Whether a block on the tip would be valid, apart from its proof of work. Stores nothing. Used for block templates
-   * and `proposal`.
-   */
+  /** For templates and proposals: whether a block on the tip is valid, proof of work aside. Stores nothing. */
   testBlock(block: Block): Promise<{ readonly ok: true } | Rejection>;
   /** The next missing blocks on the way to `target` (default: the best header), lowest first. */
   missing(limit: number, target?: ChainEntry): readonly ChainEntry[];
   invalidate(hash: Buffer): Promise<void>;
   reconsider(hash: Buffer): Promise<void>;
-  /**
-   * Treats the block as if it had come before all others with as much work, until another is preferred or the node
-   * restarts.
-   */
+  /** Lets the block win against others with equal work, until another is preferred or the node restarts. */
   prefer(hash: Buffer): Promise<void>;
-  /**
-   * Checks the newest blocks again as they are stored, while others may come. Returns the first fault, or undefined.
-   */
+  /** Checks the newest stored blocks again, while new ones may arrive. Returns the first fault, or undefined. */
   inspect(options: VerifyOptions): Promise<string | undefined>;
   readonly snapshot: ChainSnapshot;
   readonly pruning: Pruning;
@@ -284,22 +265,20 @@ export interface Chain extends ChainView {
   block(entry: ChainEntry): Promise<Block | undefined>;
   /** The coins that the block spent. Undefined if it was never connected, or was pruned. */
   spent(entry: ChainEntry): Promise<readonly (readonly Coin[])[] | undefined>;
-  /**
-   * Finds a transaction of the active chain. Of pruned blocks, only transactions that a `BlockHolder` keeps are found.
-   */
+  /** Finds a transaction of the active chain; in pruned blocks, only if a `BlockHolder` keeps it. */
   transaction(txid: Buffer): Promise<FoundTransaction | undefined>;
   /** The coins that a found transaction spent, in the order of its inputs. */
   spentBy(found: FoundTransaction): Promise<readonly Coin[] | undefined>;
   scriptSummary(script: Buffer): ScriptSummary;
-  /** As `transaction`. So it may be shorter than the count in the summary. */
+  /** Omits pruned transactions that no `BlockHolder` keeps, so it may be shorter than the summary's count. */
   scriptHistory(script: Buffer, options?: PageOptions): Promise<Page<HistoryItem>>;
   scriptCoins(script: Buffer, options?: PageOptions): Promise<Page<CoinItem>>;
   /** Reads all coins, which takes a while. Rejects with the signal's reason once it is aborted. */
   coinStats(hash?: CoinSetHash, signal?: AbortSignal): Promise<CoinStats>;
   scanCoins(): Promise<CoinScan>;
   /**
-   * Calls the listener synchronously, after those that subscribed before. Errors in listeners are logged. Returns a
-   * function that unsubscribes.
+   * Calls the listener synchronously for each connected or disconnected block, after earlier subscribers. Errors in
+   * listeners are logged. Returns a function that unsubscribes.
    */
   subscribe(listener: ChainListener): () => void;
   follow(follower: ChainFollower): () => void;

@@ -27,7 +27,7 @@ export interface VerifyContext {
   readonly logger: Logger;
 }
 
-/** The coins as they were after the block that is checked next, where they may differ from those at the tip. */
+/** An overlay on the tip's UTXO set: the coins as they were after the block that is checked next. */
 type RewoundCoins = Map<string, Coin | undefined>;
 
 /**

@@ -18,7 +18,7 @@ import { type Rejection, rejection } from "./rejection.ts";
 import { isActiveAt, type SoftForkHeights } from "./soft-forks.ts";
 import { checkTransaction } from "./transaction-checks.ts";
 
-/** What `precheckBlock` found. Blocks never change, so it stays true. */
+/** Caches the results of `precheckBlock`. Blocks are immutable, so the results stay true. */
 const prechecked = new WeakMap<
   Block,
   { readonly failure: Rejection | undefined; readonly witnessRoot: Buffer | undefined }
@@ -84,10 +84,7 @@ function* checkTransactions({ transactions }: Block): Steps<Rejection | undefine
     : undefined;
 }
 
-/**
- * The checks that need the block's ancestors: lock times, the height in the coinbase, the witness commitment and the
- * weight.
- */
+/** The checks that need the ancestors: lock times, the coinbase's height, the witness commitment and the weight. */
 export function checkBlockOn(block: Block, parent: ChainNode, softForks?: SoftForkHeights): Rejection | undefined {
   const height = parent.height + 1;
   // BIP 113 came with the relative locks. Before, a block's own time counted.

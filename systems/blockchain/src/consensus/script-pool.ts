@@ -7,10 +7,7 @@ import type { FailedInput } from "./script-batch.ts";
 
 /** Two, so that a thread finds its next batch waiting when it finishes one. */
 const BATCHES_PER_THREAD = 2;
-/**
- * The most bytes that may wait; beyond that, `run` rejects. A block has at most 4 MB, and what it spends is rarely
- * larger.
- */
+/** Beyond this many queued bytes, `run` rejects. A block has at most 4 MB, and its spent outputs rarely more. */
 const MAX_WAITING_BYTES = 256 * 2 ** 20;
 
 interface Task {
@@ -28,10 +25,7 @@ interface Thread {
 
 const workerUrl = compiledUrl("./script-worker.js", import.meta.url);
 
-/**
- * Starts threads as batches come, and keeps them until `close`. If a thread dies, its batches fail and another replaces
- * it.
- */
+/** Starts threads on demand and keeps them until `close`. If one dies, its batches fail and it is replaced. */
 export class ScriptPool {
   readonly #size: number;
   readonly #threads: Thread[] = [];

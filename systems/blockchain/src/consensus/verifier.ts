@@ -12,9 +12,7 @@ import { ScriptCache } from "./script-cache.ts";
 import { ScriptPool } from "./script-pool.ts";
 
 export interface VerifierOptions {
-  /**
-   * The number of worker threads. Default: the number of cores. With 0, everything is checked in the calling thread.
-   */
+  /** The number of worker threads. Default: the number of cores. With 0, the calling thread checks everything. */
   readonly threads?: number;
   /** How many valid transactions to remember. Default: 100,000, which take about 12 MB. */
   readonly cacheEntries?: number;
@@ -57,10 +55,7 @@ export interface Verifier {
   close(): Promise<void>;
 }
 
-/**
- * Transactions of up to this many bytes in total are checked in the calling thread. That takes a few milliseconds at
- * worst.
- */
+/** Up to this many bytes of transactions are checked in the calling thread: a few milliseconds at worst. */
 export const INLINE_BYTES = 1000;
 /**
  * The number of inputs in a batch. They take a few milliseconds, so that all threads finish at about the same time and
@@ -147,7 +142,6 @@ function* jobsOf(transactions: readonly SpendingTransaction[]): Generator<Script
   }
 }
 
-/** Combines jobs into batches. */
 function batchesOf(transactions: readonly SpendingTransaction[]): ScriptJob[][] {
   const batches: ScriptJob[][] = [];
   let room = 0;

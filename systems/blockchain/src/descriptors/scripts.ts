@@ -23,7 +23,7 @@ export interface Expansion {
 
 type Scripts = Omit<Expansion, "keys">;
 
-/** Returns the key at this descriptor's index, and notes it. */
+/** Returns the public key at the index being expanded, and records it in `Expansion.keys`. */
 type Derive = (key: KeyExpression) => Buffer;
 
 class PrivateKeyNeeded extends Error {}

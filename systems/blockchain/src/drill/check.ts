@@ -63,10 +63,7 @@ async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: Com
   return nodes.flatMap(({ name }, i) => (hashes[i] === hash ? [] : [`${name} lost block ${height}, agreed on before`]));
 }
 
-/**
- * The drilled networks' `maxFutureSeconds`, and as much again for differences between clocks and for the time that the
- * requests take.
- */
+/** The drilled networks' `maxFutureSeconds`, doubled to allow for clock skew and slow requests. */
 const MAX_AHEAD_SECONDS = 240;
 
 /** However wrong a clock was, no tip may have a time so far ahead that other nodes would refuse it. */

@@ -36,10 +36,7 @@ export const partition: FaultStep = async ({ context, nodes, before }) => {
   }
 };
 
-/**
- * Waits until the halves no longer reach each other. Some networks never close open connections, and then the drill is
- * impossible.
- */
+/** Waits until the halves are apart. Throws `impossible` if the cluster's network keeps open connections. */
 async function waitUntilApart(context: ScenarioContext, [left, right]: readonly [Side, Side]): Promise<void> {
   const areLinked = async (): Promise<boolean> =>
     (await hasLivePeerIn(left, right)) || (await hasLivePeerIn(right, left));
@@ -85,10 +82,7 @@ async function tipOf([first]: Side): Promise<Tip | undefined> {
   return isAnswer(header) ? { height: header.height, hash } : undefined;
 }
 
-/**
- * Waits until neither side knows the other's tip, even longer than the hold time. False if a side finds no block in
- * time.
- */
+/** Waits, beyond the hold time, until neither side knows the other's tip. False if a side finds no block. */
 async function bothMined(context: ScenarioContext, [left, right]: readonly [Side, Side]): Promise<boolean> {
   try {
     await context.waitFor("a block on each side", async () => {

@@ -1,9 +1,7 @@
 /**
- * Builds the block filters (BIP 158) of the active chain, in the background.
- *
- * Nothing is stored about how far the index is. A filter is written only after that of the block before it, so the
- * blocks with a filter are the beginning of each branch, and the last one can be searched for. Neither a crash nor a
- * reorganisation can make the index wrong: both only move the end of what it has on the active chain.
+ * Builds the block filters (BIP 158) of the active chain, in the background. No progress marker is stored: a filter is
+ * written only after its parent block's, so the indexed blocks are a prefix of each branch, and a binary search finds
+ * its end. A crash or a reorganisation can only move that end, never corrupt the index.
  */
 import type { Logger } from "@coracle/pod";
 import type { Chain, ChainEntry, ChainEvent } from "../chain/types.ts";
@@ -12,8 +10,8 @@ import { basicFilter } from "./basic-filter.ts";
 import { DURABLE_EVERY, type FilterStore } from "./filter-store.ts";
 import type { FilterIndex } from "./types.ts";
 
-/** New blocks are kept until their turn, so that they needn't be read again. Older ones are read from the disk. */
-const MAX_KEPT = 4;
+/** How many newly connected blocks are cached, so that they needn't be read from disk again. */
+const MAX_RECENT_BLOCKS = 4;
 /** If more filters than this are missing at the start, the log says so. */
 const MANY_MISSING = 1000;
 
@@ -24,7 +22,7 @@ export class FilterFollower implements FilterIndex {
   readonly #chain: Source;
   readonly #store: FilterStore;
   readonly #logger: Logger;
-  readonly #fresh = new Map<ChainEntry, Content>();
+  readonly #recentBlocks = new Map<ChainEntry, Content>();
   readonly #unsubscribe: () => void;
   #best: ChainEntry | undefined;
   #isSynced = false;
@@ -50,6 +48,7 @@ export class FilterFollower implements FilterIndex {
   }
 
   get neededFrom(): number {
+    // A crash may lose the last `DURABLE_EVERY` filters, so their blocks must not be pruned yet.
     return (this.best?.height ?? -1) + 1 - DURABLE_EVERY;
   }
 
@@ -79,8 +78,9 @@ export class FilterFollower implements FilterIndex {
   }
 
   #onEvent({ kind, entry, block, spent }: ChainEvent): void {
-    if (kind === "connected") this.#fresh.set(entry, { block, spent });
-    for (const [oldest] of this.#fresh) if (this.#fresh.size > MAX_KEPT) this.#fresh.delete(oldest);
+    if (kind === "connected") this.#recentBlocks.set(entry, { block, spent });
+    for (const [oldest] of this.#recentBlocks)
+      if (this.#recentBlocks.size > MAX_RECENT_BLOCKS) this.#recentBlocks.delete(oldest);
     this.#follow();
   }
 
@@ -108,7 +108,7 @@ export class FilterFollower implements FilterIndex {
       this.#mustReopen = true;
       if (!this.#isStopping) this.#logger.error("a block filter could not be made", { error });
     } finally {
-      // Here and not after the promise: a block that comes in between would be missed.
+      // Clear this here, not in a callback of the promise: a block that arrived in between would be missed.
       this.#isRunning = false;
     }
   }
@@ -125,8 +125,8 @@ export class FilterFollower implements FilterIndex {
 
   /** Returns false if the block isn't stored here. */
   async #make(entry: ChainEntry): Promise<boolean> {
-    const content = this.#fresh.get(entry) ?? (await this.#read(entry));
-    this.#fresh.delete(entry);
+    const content = this.#recentBlocks.get(entry) ?? (await this.#read(entry));
+    this.#recentBlocks.delete(entry);
     if (!content) return false;
     await this.#store.add(entry, await inSlices(basicFilter(content.block, entry.hash, content.spent)));
     this.#best = entry;

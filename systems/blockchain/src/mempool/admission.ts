@@ -32,10 +32,7 @@ import type { AcceptOptions, AcceptResult, MempoolPolicy } from "./types.ts";
 import type { ScriptFault, ScriptVerifier } from "./verify.ts";
 
 const MAX_SIGOP_COST = 16_000;
-/**
- * A smaller transaction (without its witness) could be mistaken for an inner node of a merkle tree, so no policy allows
- * it.
- */
+/** Without its witness, a smaller transaction could be mistaken for an inner node of a merkle tree. */
 const MIN_BASE_BYTES = 65;
 
 /**
@@ -43,7 +40,7 @@ const MIN_BASE_BYTES = 65;
  * raising the fee by spending its own output as often as is allowed. So each transaction may have one more small child.
  */
 const CARVE_OUT = { descendants: 1, vbytes: 10_000, ancestors: 1 } as const;
-const NONE = { descendants: 0, vbytes: 0 } as const;
+const NO_ALLOWANCE = { descendants: 0, vbytes: 0 } as const;
 
 export interface AdmissionDependencies {
   readonly chain: ChainView;
@@ -175,9 +172,7 @@ export class Admission {
     return entry;
   }
 
-  /**
-   * The output that an input refers to, in the pool or the chain. It may be spent already by a transaction in the pool.
-   */
+  /** Looks up an output in the pool or the chain, even if a transaction in the pool already spends it. */
   coinOf(outpoint: OutPoint): Coin | undefined {
     const { chain, graph } = this.#deps;
     const parent = graph.get(outpoint.hash)?.tx ?? this.#earlierInPackage?.get(hashKey(outpoint.hash));
@@ -241,7 +236,7 @@ export class Admission {
     const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
     const truc = checkTruc(entry, ancestors, conflicts);
     if (!truc) return this.#checkReplacement(entry, ancestors, conflicts);
-    // Nothing is replaced for a package.
+    // A TRUC transaction may evict its parent's only other child, unless it comes in a package.
     if (!truc.sibling || this.#earlierInPackage) return refused(TRUC_VIOLATION, truc.detail);
     const result = this.#checkReplacement(entry, ancestors, new Set([...conflicts, truc.sibling]));
     return result.ok ? result : { ...result, reason: `${result.reason} (including sibling eviction)` };
@@ -277,22 +272,23 @@ export class Admission {
   ): string | undefined {
     const { policy } = this.#deps;
     const allowance =
-      carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NONE;
+      carveOut && entry.vsize <= carveOut.vbytes && ancestors.size <= carveOut.ancestors ? carveOut : NO_ALLOWANCE;
     const maxDescendants = policy.maxDescendants + allowance.descendants;
     const maxVbytes = policy.maxDescendantVbytes + allowance.vbytes;
     let vsize = entry.vsize;
     for (const ancestor of ancestors) {
       vsize += ancestor.vsize;
-      let { count, vsize: below } = ancestor.descendants;
+      let { count, vsize: descendantVbytes } = ancestor.descendants;
       if (replaced.size > 0) {
         for (const other of withDescendants([ancestor])) {
           if (!replaced.has(other)) continue;
           count--;
-          below -= other.vsize;
+          descendantVbytes -= other.vsize;
         }
       }
       if (count + 1 > maxDescendants) return `too many descendants [limit: ${policy.maxDescendants}]`;
-      if (below + entry.vsize > maxVbytes) return `exceeds descendant size limit for tx ${hashText(ancestor.txid)}`;
+      if (descendantVbytes + entry.vsize > maxVbytes)
+        return `exceeds descendant size limit for tx ${hashText(ancestor.txid)}`;
     }
     return vsize > policy.maxAncestorVbytes ? "exceeds ancestor size limit" : undefined;
   }
@@ -306,17 +302,11 @@ function refusalOf(entry: PoolEntry, fault: ScriptFault | undefined): AcceptFail
   return isStripped ? { ...refusal, lacksWitness: true } : refusal;
 }
 
-/**
- * Whether the transaction lacks a witness that it needs. Old nodes, which know no witnesses, relay valid transactions
- * without them.
- */
+/** Whether a needed witness is missing. Nodes from before segwit relay valid transactions without witnesses. */
 const lacksWitness = ({ tx, coins }: PoolEntry): boolean =>
   !hasWitness(tx) && coins.some(({ script }, i) => needsWitness(script, tx.inputs[i]?.script));
 
-/**
- * Whether spending the output needs a witness: either the output is a witness program itself, or the input reveals one
- * for a script hash (BIP 141).
- */
+/** Whether the output is a witness program, or a P2SH whose input reveals a witness program (BIP 141). */
 function needsWitness(script: Buffer, spending: Buffer | undefined): boolean {
   if (isPayToScriptHash(script)) return spending !== undefined && witnessProgram(spending.subarray(1)) !== undefined;
   return witnessProgram(script) !== undefined && !isPayToAnchor(script);

@@ -37,7 +37,7 @@ interface TransactionKeys {
 interface Returning {
   /** Staged in the graph, parents first. */
   readonly entries: readonly PoolEntry[];
-  /** The coinbase, and what the pool does not take. */
+  /** The coinbase, and the transactions that the pool refuses. */
   readonly dropped: readonly Transaction[];
 }
 
@@ -136,6 +136,7 @@ export class BlockUpdates {
     const dropped: Transaction[] = [];
     for (const [position, tx] of block.transactions.entries()) {
       const coins = spent[position] ?? [];
+      // False for the coinbase, and for a transaction whose parent in this block was dropped.
       const hasInputs =
         position > 0 && tx.inputs.every(({ prevout }, i) => coins[i]!.height < height || blockGraph.get(prevout.hash));
       const entry = hasInputs ? admission.entryOf(tx, coins, { returningFrom: height }) : undefined;

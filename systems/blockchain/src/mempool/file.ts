@@ -27,6 +27,8 @@ const VERSION = 1;
 const HEAD = new ByteWriter().bytes(MAGIC).u32(VERSION).take();
 const CHECKSUM_BYTES = 32;
 const HASHED_BYTES = 2 ** 20;
+const MIN_ENTRY_BYTES = 14;
+const DELTA_BYTES = 40;
 
 const PIECE_TRANSACTIONS = 50;
 
@@ -63,12 +65,12 @@ function* decodePool(bytes: Buffer): Steps<PoolFile | undefined> {
   }
   if (!hash.digest().equals(bytes.subarray(-CHECKSUM_BYTES))) return undefined;
   const reader = new ByteReader(content, HEAD.length);
-  const waiting = yield* mapNestedSteps(Array(reader.count(14)), function* () {
+  const waiting = yield* mapNestedSteps(Array(reader.count(MIN_ENTRY_BYTES)), function* () {
     return { time: reader.u32(), tx: yield* decodeTransactionSteps(Buffer.from(reader.varBytes())) };
   });
   // Earlier versions wrote deltas beyond 2^53.
   const readDelta = () => [Buffer.from(reader.hash()), Number(reader.wideI64())] as const;
-  const deltas = yield* mapSteps(Array(reader.count(40)), readDelta);
+  const deltas = yield* mapSteps(Array(reader.count(DELTA_BYTES)), readDelta);
   return { waiting, deltas, estimates: JSON.parse(reader.varBytes().toString()) };
 }
 

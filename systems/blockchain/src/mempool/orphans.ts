@@ -60,10 +60,7 @@ export class Orphans {
     return keys.flatMap((key) => this.#remove(key) ?? []);
   }
 
-  /**
-   * Drops the orphans that spend the same outputs as a block's transactions, and returns how many these were. `spends`
-   * has keys of `outPointKey`.
-   */
+  /** Drops the orphans that a block's transactions double-spend (`spends`: `outPointKey`s). Returns how many. */
   forgetSpenders(transactions: readonly { readonly spends: readonly string[] }[]): number {
     if (this.#all.size === 0) return 0;
     const keysOf = ({ tx }: Orphan): string[] => tx.inputs.map(({ prevout }) => outPointKey(prevout));

@@ -136,7 +136,7 @@ function trucFault(graph: PoolGraph, entries: readonly PoolEntry[]): string | un
     .find((fault) => fault !== undefined);
 }
 
-/** Marks those of a package's accepted transactions as rejected that a full pool has evicted since. */
+/** Reports accepted transactions as rejected if the full pool has evicted them since. */
 export function withoutEvicted(result: PackageResult, graph: PoolGraph): PackageResult {
   const isGone = (outcome: PackageOutcome): boolean => outcome.kind !== "rejected" && !graph.get(outcome.entry.txid);
   if (![...result.outcomes.values()].some(isGone)) return result;

@@ -50,13 +50,12 @@ export class Pool {
   readonly #admission: Admission;
   readonly #orphans: Orphans;
   readonly #blocks: BlockUpdates;
-  readonly #rolling: RollingMinimum;
+  readonly #rollingMinimumFee: RollingMinimum;
   readonly #listeners: Listeners<readonly [api.MempoolEvent]>;
   /** Fee deltas, by key of the transaction id. The transaction may not be in the pool yet. */
   readonly deltas = new Map<string, number>();
   sequence = 0;
-  /** When old entries were last looked for. */
-  #expiredAt = 0;
+  #lastExpiryCheck = 0;
   /** No entry came before this time. */
   #earliestTime = Number.POSITIVE_INFINITY;
   /** By how much a disconnected block has overfilled the pool. `cleanUp` evicts that, not the next transaction. */
@@ -66,7 +65,7 @@ export class Pool {
     const { chain, policy, scripts } = options;
     this.#options = options;
     this.#orphans = new Orphans(policy.maxOrphans);
-    this.#rolling = new RollingMinimum(policy.incrementalFeeRate);
+    this.#rollingMinimumFee = new RollingMinimum(policy.incrementalFeeRate);
     this.#listeners = new Listeners(options.logger);
     const admission: AdmissionDependencies = {
       chain,
@@ -92,7 +91,7 @@ export class Pool {
   }
 
   get #rollingMinimum(): number {
-    return this.#rolling.rate(this.graph.usageBytes / this.#options.policy.maxSizeBytes, this.now);
+    return this.#rollingMinimumFee.rate(this.graph.usageBytes / this.#options.policy.maxSizeBytes, this.now);
   }
 
   info(): api.MempoolInfo {
@@ -177,7 +176,7 @@ export class Pool {
     return { kind: "accepted", entry, feeRate, includes: [entry.wtxid], replaced };
   }
 
-  /** All that the child spends must be in the package or the chain. */
+  /** Each input of the package's last transaction, the child, must come from the package or the chain. */
   #parentsFault(transactions: readonly Transaction[]): string | undefined {
     const parents = new Set(transactions.slice(0, -1).map((tx) => hashKey(txidOf(tx))));
     const { chain } = this.#options;
@@ -192,10 +191,7 @@ export class Pool {
     return { chain, policy, graph: this.graph, admission: this.#admission, rollingMinimum: () => this.#rollingMinimum };
   }
 
-  /**
-   * Accepts orphans whose parents have now arrived, then the orphans that spend from those. Large ones are accepted
-   * later.
-   */
+  /** Accepts the orphans that waited for these parents, then their own orphans. Large ones are submitted later. */
   adopt(parents: readonly Transaction[]): void {
     const queue = [...parents];
     for (let i = 0; i < queue.length && i < MAX_ADOPTED; i++) {
@@ -251,10 +247,10 @@ export class Pool {
     // As in Bitcoin Core, the shortest target is two blocks: a transaction that came too late for the next block says
     // nothing about that block's price.
     const target = Math.max(2, Math.min(Math.floor(blocks), MAX_TARGET));
-    const share = mode === "conservative" ? 0.95 : 0.85;
-    for (let longer = target; longer <= MAX_TARGET; longer++) {
-      const rate = this.estimator.estimate(longer, share);
-      if (rate !== undefined) return { feeRate: Math.max(rate, this.info().minFeeRate), blocks: longer, errors: [] };
+    const successThreshold = mode === "conservative" ? 0.95 : 0.85;
+    for (let tried = target; tried <= MAX_TARGET; tried++) {
+      const rate = this.estimator.estimate(tried, successThreshold);
+      if (rate !== undefined) return { feeRate: Math.max(rate, this.info().minFeeRate), blocks: tried, errors: [] };
     }
     return { feeRate: undefined, blocks: target, errors: ["Insufficient data or no feerate found"] };
   }
@@ -277,10 +273,7 @@ export class Pool {
     }
   }
 
-  /**
-   * The chain has reached its new tip. Removes entries that a reorganisation made invalid for the next block, and those
-   * that have waited too long.
-   */
+  /** Once the tip has stopped moving, removes expired entries and those that a reorganisation made invalid. */
   protected onSettled({ reorganised }: { readonly reorganised: boolean }): void {
     if (reorganised) this.#removeStale();
     this.#expire();
@@ -288,7 +281,7 @@ export class Pool {
   }
 
   #expire(): void {
-    this.#expiredAt = this.now;
+    this.#lastExpiryCheck = this.now;
     const oldest = this.now - this.#options.policy.expirySeconds;
     if (this.#earliestTime > oldest) return;
     const old = this.graph.filter(({ time }) => time <= oldest);
@@ -308,11 +301,11 @@ export class Pool {
     const result = this.#admission.validate(tx);
     if (!result.ok || result.replaced.size > 0) return false;
     const { entry } = result;
-    const older = new PoolEntry({ ...entry, bytesPerSigop: this.#options.policy.bytesPerSigop, time });
-    older.feeDelta = entry.feeDelta;
-    Object.assign(older.ancestors, { fees: entry.modifiedFee });
-    Object.assign(older.descendants, { fees: entry.modifiedFee });
-    this.#insert(older);
+    const backdated = new PoolEntry({ ...entry, bytesPerSigop: this.#options.policy.bytesPerSigop, time });
+    backdated.feeDelta = entry.feeDelta;
+    Object.assign(backdated.ancestors, { fees: entry.modifiedFee });
+    Object.assign(backdated.descendants, { fees: entry.modifiedFee });
+    this.#insert(backdated);
     this.#trim();
     return true;
   }
@@ -324,7 +317,7 @@ export class Pool {
     this.removeRecursive(replaced, "replaced");
     this.#insert(entry);
     // On a chain without new blocks, this is when old entries are dropped.
-    if (Math.abs(this.now - this.#expiredAt) >= EXPIRY_EVERY_SECONDS) this.#expire();
+    if (Math.abs(this.now - this.#lastExpiryCheck) >= EXPIRY_EVERY_SECONDS) this.#expire();
     this.#trim();
     if (!this.graph.get(entry.txid)) return refused("mempool full");
     return { ok: true, entry, replaced: [...replaced] };
@@ -357,7 +350,7 @@ export class Pool {
       if (!worst) return;
       const leaving = totalOf(withDescendants([worst]));
       const rate = (leaving.fees * 1000) / leaving.vsize;
-      this.#rolling.evicted(rate, this.now);
+      this.#rollingMinimumFee.evicted(rate, this.now);
       this.#options.logger.debug("minimum fee raised", { rate });
       this.removeRecursive([worst], "evicted");
     }
@@ -366,7 +359,7 @@ export class Pool {
   #connected(event: ChainEvent): void {
     const orphans = this.#blocks.connected(event);
     if (orphans > 0) this.#options.logger.debug("orphans dropped for a block", { count: orphans });
-    this.#rolling.blockConnected(this.now);
+    this.#rollingMinimumFee.blockConnected(this.now);
     this.adopt(event.block.transactions);
   }
 
@@ -391,8 +384,8 @@ export class Pool {
     const height = tip.height + 1;
     if (!isFinal(tx, height, medianTime)) return false;
     // An input's coin may be in another block now, or only in the pool, so its height is determined again.
-    const now = tx.inputs.map(({ prevout }, i) => this.#admission.coinOf(prevout) ?? coins[i]!);
-    if (!locksSatisfied(tx, now, tip)) return false;
-    return now.every((coin) => !coin.isCoinbase || height - coin.height >= network.coinbaseMaturity);
+    const currentCoins = tx.inputs.map(({ prevout }, i) => this.#admission.coinOf(prevout) ?? coins[i]!);
+    if (!locksSatisfied(tx, currentCoins, tip)) return false;
+    return currentCoins.every((coin) => !coin.isCoinbase || height - coin.height >= network.coinbaseMaturity);
   }
 }

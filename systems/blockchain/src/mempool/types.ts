@@ -6,10 +6,7 @@ import type { Steps } from "../time-slices.ts";
 
 /** Rates are in satoshis per 1000 virtual bytes, as in Bitcoin Core. */
 export interface MempoolPolicy {
-  /**
-   * Refuse transactions of a form that nodes don't relay by default, although blocks may contain them. Scripts always
-   * follow the rules for relaying.
-   */
+  /** Refuse non-standard transactions, which blocks may still contain. Scripts always follow the relay rules. */
   readonly requireStandard: boolean;
   /** The lowest fee rate accepted. Default: 1000. */
   readonly minRelayFeeRate: number;
@@ -47,10 +44,7 @@ export type MempoolEvent =
   | { readonly kind: "added"; readonly entry: MempoolEntry; readonly isReturning?: true }
   | { readonly kind: "removed"; readonly entry: MempoolEntry; readonly reason: RemovalReason };
 
-/**
- * A transaction in the pool and its relatives there. Counts, sizes and fees of relatives include the transaction
- * itself.
- */
+/** A transaction in the pool. The totals of its ancestors and descendants include the transaction itself. */
 export interface MempoolEntry {
   readonly tx: Transaction;
   readonly txid: Buffer;
@@ -93,10 +87,7 @@ export type AcceptResult =
       readonly reason: "missing-inputs";
       readonly missing: readonly Buffer[];
     }
-  /**
-   * `reason` and `detail` are as in Bitcoin Core. `isInvalid` means that it breaks consensus rules, so no honest node
-   * relays it.
-   */
+  /** `reason` and `detail` are Bitcoin Core's. `isInvalid`: it breaks consensus, so no honest node relays it. */
   | {
       readonly ok: false;
       readonly kind: "rejected";
@@ -184,10 +175,7 @@ export interface Mempool {
   descendantsOf(entry: MempoolEntry): ReadonlySet<MempoolEntry>;
   /** `blocks` is the target, from 1 to 1008. */
   estimateFee(blocks: number, mode?: "economical" | "conservative"): FeeEstimate;
-  /**
-   * The counts behind an estimate: `share` of the transactions must have been confirmed within `blocks`, which is at
-   * most `MAX_TARGET`.
-   */
+  /** The counts behind an estimate in which `share` were confirmed within `blocks` (at most `MAX_TARGET`). */
   explainFee(blocks: number, share: number): RawEstimate;
   subscribe(listener: (event: MempoolEvent) => void): () => void;
   /** All fee deltas from `prioritise`, also those of transactions that are not in the pool. */

@@ -14,10 +14,7 @@ export interface FindOptions {
   readonly signal: AbortSignal;
 }
 
-/**
- * Up to this many hashes on average, the calling thread searches itself. That takes a few milliseconds, so waking
- * another thread is not worth it.
- */
+/** Up to this many expected hashes, a few milliseconds, it is not worth waking a worker thread. */
 const MAX_INLINE_WORK = 30_000n;
 const NONCES_PER_SLICE = 4096;
 
@@ -32,7 +29,7 @@ export class NonceFinder {
   /** Never used twice. Otherwise a block that was invalidated manually would be found again. */
   #extraNonce: number;
 
-  /** `firstExtraNonce` must be above all that were used before. The current time is. */
+  /** `firstExtraNonce` must be above all that earlier runs used, so the caller passes the current time. */
   constructor(hashPool: HashWorkerPool, firstExtraNonce: number) {
     this.#hashPool = hashPool;
     this.#extraNonce = firstExtraNonce;
@@ -91,10 +88,7 @@ export async function requireValid(chain: Chain, block: Block): Promise<void> {
   if (!result.ok) throw new BlockRefused(result);
 }
 
-/**
- * The total fees of transactions that a block will contain. Unknown outputs count as 0: the chain will refuse whatever
- * spends them.
- */
+/** The total fees of a block's transactions. Unknown inputs count as 0: the chain will refuse the block anyway. */
 export function* feesOf(
   transactions: readonly Transaction[],
   coin: (outpoint: { hash: Buffer; index: number }) => Coin | undefined,

@@ -176,7 +176,7 @@ class NodeMiner implements Miner {
 
   async #mineOne(template: BlockTemplate, script: Buffer, signal: AbortSignal): Promise<void> {
     const { cpuShare, logger } = this.#options;
-    const stopTicking = this.#tick(template);
+    const stopTicking = this.#watchForStaleTemplate(template);
     // Start at a random value, so that two miners with the same address do not try the same blocks.
     let extraNonce = Math.floor(Math.random() * 2 ** 48);
     try {
@@ -193,8 +193,8 @@ class NodeMiner implements Miner {
     }
   }
 
-  /** Once a second, measures the hash rate and checks whether to start again with a new template. */
-  #tick(template: BlockTemplate): () => void {
+  /** Each second, records the hash rate and aborts the round if the template is stale. Returns a stop function. */
+  #watchForStaleTemplate(template: BlockTemplate): () => void {
     const { clock, mempool } = this.#options;
     const startedAtMs = clock.now();
     let lastPoolSequence = mempool.sequence;
@@ -232,6 +232,7 @@ class NodeMiner implements Miner {
 
   #isDue(intervalMs: number): boolean {
     const { chain, clock } = this.#options;
+    // A new chain has no spendable coins, so mine without a pause until the first reward matures.
     if (chain.tip.height <= chain.network.coinbaseMaturity) return true;
     return clock.now() - this.#foundAt >= intervalMs;
   }
@@ -254,8 +255,7 @@ class NodeMiner implements Miner {
         // A block with payments is written at once: wallets and mempool forget them when it is connected.
         const isEmpty = found.block.transactions.length === 1;
         hashes.push(await this.#submitTemplate(found.block, isEmpty && hashes.length + 1 < count));
-        // Yield, so that peers' requests about this block are answered before the next one is announced. Otherwise the
-        // next would not connect for them.
+        // Answer peers' requests for this block before announcing the next, whose parent they would otherwise lack.
         await setImmediate();
       }
     } finally {
@@ -272,9 +272,7 @@ class NodeMiner implements Miner {
     return hash;
   }
 
-  /**
-   * Submits a block made from a template. If it is rejected and has transactions, only empty blocks follow on that tip.
-   */
+  /** If the chain rejects the block and it has transactions, only empty blocks are mined on that tip. */
   async #submitTemplate(block: Block, moreFollow = false): Promise<Buffer> {
     try {
       return await this.#submit(block, moreFollow);

@@ -62,7 +62,7 @@ export interface OpenNodeOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly metrics?: Registry | undefined;
   readonly tuning?: NodeTuning;
-  /** Called by `stop` in JSON-RPC. */
+  /** Called by the JSON-RPC method `stop`. */
   readonly onStop: () => void;
 }
 
@@ -93,11 +93,12 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   const { settings, logger, identity, metrics, tuning = {} } = options;
   const clock = nodeClock();
   if (tuning.mockTimeSeconds) clock.setMockTime(tuning.mockTimeSeconds);
-  const own = hostPort(settings.nodeAddr);
+  const ownAddress = hostPort(settings.nodeAddr);
   const dir = resolve(settings.treeDir, settings.blocksTree);
   await privateFolder(dir);
   const { chain, mempool } = await openState(options, dir, clock, cleanup);
   const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
+  // The miner is opened before the network, but asks it whether the node is syncing.
   const late: { network?: PeerNetwork } = {};
   const isSyncing = (): boolean => late.network?.isSyncing ?? false;
   const miner = await openMining(options, { chain, mempool, wallets, clock, isSyncing }, cleanup);
@@ -105,7 +106,7 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   chain.holdBlocks(walletBlocks(wallets));
   if (filters) chain.holdBlocks({ neededFrom: () => filters.neededFrom });
   cleanup.add("pruning", startPruning(chain, logger));
-  const network = await joinNetwork(options, own, dir, { chain, mempool, filters, clock }, cleanup);
+  const network = await joinNetwork(options, ownAddress, dir, { chain, mempool, filters, clock }, cleanup);
   late.network = network;
   const reload = async (): Promise<void> => {
     await wallets.reload();
@@ -176,8 +177,7 @@ async function openWalletFile(
 ): Promise<Wallets> {
   if (tuning?.hasWallets === false) return noWallets;
   const path = resolve(settings.walletFile);
-  // Do not restrict the working folder, which may contain other things. The wallet file itself is readable only by its
-  // owner.
+  // Leave the working folder's mode alone: it may hold other things, and the wallet file is private anyway.
   if (dirname(path) !== process.cwd()) await privateFolder(dirname(path));
   const wallets = await openWallets(path, {
     network: chain.network,
@@ -270,7 +270,7 @@ interface ServedComponents {
 
 async function joinNetwork(
   { settings, logger, identity, env, tuning }: OpenNodeOptions,
-  own: HostPort,
+  ownAddress: HostPort,
   dir: string,
   { chain, mempool, filters, clock }: ServedComponents,
   cleanup: CleanupStack,
@@ -283,9 +283,9 @@ async function joinNetwork(
     transports: tcpTransports,
     clock: clock.network,
     logger,
-    host: listenHost(own.host),
-    port: own.port,
-    externalHost: externalHost(own, identity.ip),
+    host: listenHost(ownAddress.host),
+    port: ownAddress.port,
+    externalHost: externalHost(ownAddress, identity.ip),
     encrypts: settings.v2transport,
     maxInbound: settings.maxInboundPeers,
     maxOutbound: settings.maxOutboundPeers,
@@ -295,8 +295,8 @@ async function joinNetwork(
     ...tuning?.peers,
   });
   cleanup.add("the peer network", () => network.stop());
-  const fixed = nodesToDial(settings.nodeConnectNodes, settings.centralNode, own);
-  const discovery = startDiscovery(env, own.port, logger);
+  const fixed = nodesToDial(settings.nodeConnectNodes, settings.centralNode, ownAddress);
+  const discovery = startDiscovery(env, ownAddress.port, logger);
   cleanup.add("discovery", () => discovery?.stop());
   cleanup.add("following discovery", followDiscovery(network, discovery, fixed, identity));
   return network;

@@ -1,4 +1,4 @@
-/** Opens, reads and closes this node's connections. What the messages mean is handled elsewhere. */
+/** Opens, reads and closes the connections to peers. Passes each decoded message to `onMessage`. */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import type { NetClock } from "./clock.ts";

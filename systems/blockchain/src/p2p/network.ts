@@ -1,6 +1,6 @@
 /**
- * The node's connection to the peer network. One peer's messages are handled one after the other, and its connection is
- * not read meanwhile: TCP slows down whoever sends too fast, and memory stays limited. One timer checks all timeouts.
+ * Accepts and dials peers, and passes their messages to handlers/. A connection is not read while one of its messages
+ * is handled, so TCP's back-pressure slows a fast sender and memory stays limited. One timer checks all timeouts.
  */
 import type { ChainEntry } from "../chain/types.ts";
 import { BanList } from "./bans.ts";
@@ -98,7 +98,7 @@ export class PeerNetwork implements Network {
       isConnected: (host, port) => this.#connections.isConnected(host, port),
       isBannedOrDiscouraged: (host, source) =>
         this.#bans.isBanned(host) || (source === "gossip" && this.#misbehaviour.isDiscouraged(host)),
-      connected: (transport, ...how) => this.#open(transport, ...how),
+      connected: (transport, ...how) => this.#openPeer(transport, ...how),
     });
     this.#state = this.#makeState();
   }
@@ -149,7 +149,7 @@ export class PeerNetwork implements Network {
     };
   }
 
-  /** Sets all addresses that discovery names now. */
+  /** Replaces the addresses that come from service discovery. */
   setNamed(addresses: readonly Target[]): void {
     this.#knownPeers.setNamed(addresses);
   }
@@ -280,7 +280,7 @@ export class PeerNetwork implements Network {
       punish: (peer, reason) => this.#misbehaviour.punish(peer, reason),
       disconnect: (peer, reason) => this.#connections.disconnect(peer, reason),
       foundSelf: (peer) => this.#foundSelf(peer),
-      schedule: () => this.#schedule(),
+      schedule: () => this.#scheduleSend(),
     };
   }
 
@@ -294,11 +294,11 @@ export class PeerNetwork implements Network {
     const slot =
       isBanned || !this.#isActive ? undefined : findInboundSlot(host, inbound, { maxInbound, isDiscouraged });
     if (slot?.evicted) this.#connections.disconnect(slot.evicted, "it makes room for another");
-    if (slot) this.#open(transport);
+    if (slot) this.#openPeer(transport);
     else transport.close();
   }
 
-  #open(
+  #openPeer(
     transport: Transport,
     target?: Target,
     isManual = false,
@@ -329,7 +329,7 @@ export class PeerNetwork implements Network {
     // If the handshake did not succeed, the failure was already counted when the address was dialled.
     if (target && hasVerack) knownPeers.failed(target.host, target.port, clock.now());
     if (target && channel.seemsV1Only && this.#isActive) this.#dialer.retryWithV1(target, isManual);
-    this.#schedule();
+    this.#scheduleSend();
   }
 
   #foundSelf(peer: Peer): void {
@@ -355,7 +355,7 @@ export class PeerNetwork implements Network {
     for (const peer of this.#peers()) if (peer.ping) peer.ping = { ...peer.ping, sinceMs: now };
   }
 
-  #schedule(): void {
+  #scheduleSend(): void {
     if (this.#immediate !== undefined || this.#stopped) return;
     this.#immediate = setImmediate(() => {
       this.#immediate = undefined;
@@ -374,14 +374,14 @@ export class PeerNetwork implements Network {
     this.#progress.update(this.#syncView(), this.#options.clock.now());
     const isSilent = this.isSyncing || tip.work < this.#options.minimumWork;
     if (!isSilent) for (const peer of this.#peers()) if (peer.isReady) announceTip(this.#state, peer, tip);
-    this.#schedule();
+    this.#scheduleSend();
   }
 
   announce(txid: Buffer): void {
     const entry = this.#options.mempool.get(txid);
     if (!entry) return;
     for (const peer of this.#peers()) queueTransaction(peer, entry);
-    this.#schedule();
+    this.#scheduleSend();
   }
 
   #syncView(): SyncView {

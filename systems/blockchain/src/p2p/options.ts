@@ -46,7 +46,7 @@ export interface NetworkOptions {
   readonly takesTransactions?: boolean;
   /** Whether to talk to peers from the start, or only once `setActive` says so. Default: true. */
   readonly isActive?: boolean;
-  /** Whether to dial addresses that other nodes named. Default: true. */
+  /** Whether to dial addresses that were learned from peers (gossip). Default: true. */
   readonly dialsStrangers?: boolean;
   readonly banMs?: number;
   readonly bans?: readonly Ban[];
@@ -96,10 +96,7 @@ export const NETWORK_DEFAULTS = {
 
 /** Version 70016 has `wtxidrelay` and `sendaddrv2`. */
 export const PROTOCOL_VERSION = 70016;
-/**
- * The first version that answers pings (BIP 31). Programs that only read the chain, such as electrs, still announce
- * 70001.
- */
+/** The first version that answers pings (BIP 31). Chain readers such as electrs still announce 70001. */
 export const OLDEST_VERSION = 60001;
 
 export type ResolvedNetworkOptions = NetworkOptions & Required<Pick<NetworkOptions, keyof typeof NETWORK_DEFAULTS>>;

@@ -17,7 +17,7 @@ import type { Command, InventoryItem, Message, VersionBody } from "./wire/types.
 
 const KNOWN_INVENTORY = 50_000;
 const COMPACT_REMEMBERED = 100;
-/** The first version of the protocol with messages that this node sends unasked. */
+/** The protocol version that introduced each of these messages. Older peers are not sent them. */
 const MIN_PROTOCOL_VERSION: { readonly [C in Command]?: number } = {
   sendheaders: 70012,
   feefilter: 70013,
@@ -82,7 +82,7 @@ export class Peer {
   isMempoolAnnounced = false;
   /** How many headers and blocks in a row connected to no known header. */
   unconnectingHeaders = 0;
-  /** When it was asked for the headers before a compact block, if they have not come yet. */
+  /** When it was asked for the missing headers before a compact block. -Infinity once headers have come. */
   askedBeforeCompactAt = Number.NEGATIVE_INFINITY;
   /** How many new headers it has sent since the last one with as much work as our tip. */
   weakHeaders = 0;
@@ -98,10 +98,7 @@ export class Peer {
   wasAskedFromTip = false;
   /** The last header that was announced to the peer. */
   bestHeaderSent: ChainEntry | undefined;
-  /**
-   * The last block in a full answer to `getblocks`. When the peer fetches it, our tip is announced, so that it asks for
-   * the rest.
-   */
+  /** The last block of a full `getblocks` answer. When the peer fetches it, we announce our tip to continue. */
   continueAt: string | undefined;
   /** How many blocks from this peer have arrived and are being checked. */
   blocksProcessing = 0;
@@ -142,7 +139,7 @@ export class Peer {
     return this.#bytesSent;
   }
 
-  /** Whether it stays connected whatever it sends: the operator wants it. */
+  /** Whether the operator chose this peer, so that misbehaviour never disconnects it. */
   get isTrusted(): boolean {
     return this.isManual || this.permissions.has("noban");
   }
@@ -164,7 +161,7 @@ export class Peer {
     return `${this.target?.host ?? this.transport.host}:${this.target?.port ?? this.transport.port}`;
   }
 
-  /** Leaves out what the peer's version of the protocol does not know. */
+  /** Drops the message if the peer's protocol version is too old for it. */
   send(message: Message): void {
     if ((this.version?.version ?? 0) >= (MIN_PROTOCOL_VERSION[message.command] ?? 0))
       this.sendRaw(message.command, encodePayload(message));

@@ -1,4 +1,4 @@
-/** Sends the requests that header sync, block downloads and transaction requests decide on. */
+/** The I/O side of syncing: `headerSync`, `downloads` and `requests` decide whom to ask, and this sends it. */
 import type { ChainEntry } from "../chain/types.ts";
 import { hashFromKey } from "../primitives/hash.ts";
 import { selectOutboundToEvict } from "./eviction.ts";
@@ -10,7 +10,6 @@ import { isTooOldFor } from "./pruned.ts";
 import { type BlockSource, DOWNLOAD_WINDOW, type WantedBlock } from "./sync/downloads.ts";
 import { INVENTORY, SERVICES } from "./wire/types.ts";
 
-/** Requests the headers, blocks and transactions that are due. */
 export function sendDueRequests(net: NetState): void {
   fetchHeaders(net);
   fetchBlocks(net);

@@ -81,10 +81,7 @@ export class ByteReader {
     return size;
   }
 
-  /**
-   * The number of elements that follow. Throws if the remaining bytes can't hold that many elements of at least
-   * `elementBytes` each.
-   */
+  /** Reads a count. Throws if the remaining bytes can't hold that many elements of `elementBytes` each. */
   count(elementBytes = 1): number {
     const count = this.compactSize();
     if (count * elementBytes > this.left) throw malformed(`${count} elements announced, ${this.left} bytes left`);

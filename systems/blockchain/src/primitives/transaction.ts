@@ -1,7 +1,4 @@
-/**
- * Transactions. They are plain objects that must never be changed, because their ids are cached. To alter one, spread
- * it into a new object.
- */
+/** Transactions and their serialization. Their ids are cached, so never mutate one: spread it into a new object. */
 
 import { BlockchainError } from "../errors.ts";
 import { ITEMS_PER_STEP, runToEnd, type Steps } from "../time-slices.ts";
@@ -27,10 +24,7 @@ export interface TxInput {
 export interface TxOutput {
   /** In satoshis. `checkTransaction` checks that it is between 0 and 21 million coins, and so a safe integer. */
   readonly value: number;
-  /**
-   * The exact amount if `value` is not a safe integer. It is needed because the transaction's id covers even an invalid
-   * amount.
-   */
+  /** The exact amount if `value` is not a safe integer: the txid covers even an invalid amount. */
   readonly wideValue?: bigint;
   /** The scriptPubKey. */
   readonly script: Buffer;
@@ -138,8 +132,8 @@ function derivedOf(tx: Transaction): Derived {
 const noWitness: readonly Buffer[] = [];
 const WITNESS_MARKER = 0;
 const WITNESS_FLAG = 1;
-const MIN_INPUT = 41;
-const MIN_OUTPUT = 9;
+const MIN_INPUT_BYTES = 41;
+const MIN_OUTPUT_BYTES = 9;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -156,7 +150,7 @@ export function readOutput(reader: ByteReader): TxOutput {
   return typeof value === "number" ? { value, script } : { value: Number(value), wideValue: value, script };
 }
 
-export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(MIN_OUTPUT, () => readOutput(reader));
+export const readOutputs = (reader: ByteReader): TxOutput[] => reader.list(MIN_OUTPUT_BYTES, () => readOutput(reader));
 
 /** A witness may have millions of empty items, and each buffer of its own would take a hundred bytes. */
 const EMPTY_ITEM = Buffer.alloc(0);
@@ -181,15 +175,15 @@ export function* transactionSteps(reader: ByteReader, options: ReadOptions = {})
   const version = reader.u32();
   const inputs: Mutable<TxInput>[] = [];
   const outputs: TxOutput[] = [];
-  let count = reader.count(MIN_INPUT);
+  let count = reader.count(MIN_INPUT_BYTES);
   let flags = 0;
   if (count === 0 && options.witness !== false) {
     flags = reader.u8();
     if (flags === 0) return { version, inputs, outputs, lockTime: reader.u32() };
-    count = reader.count(MIN_INPUT);
+    count = reader.count(MIN_INPUT_BYTES);
   }
   while (inputs.length < count) if (inputs.push(readInput(reader)) % ITEMS_PER_STEP === 0) yield;
-  count = reader.count(MIN_OUTPUT);
+  count = reader.count(MIN_OUTPUT_BYTES);
   while (outputs.length < count) if (outputs.push(readOutput(reader)) % ITEMS_PER_STEP === 0) yield;
   const witnessFrom = flags === 0 ? 0 : reader.offset;
   if ((flags & WITNESS_FLAG) !== 0) {

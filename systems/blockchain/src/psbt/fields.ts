@@ -42,7 +42,7 @@ export const outputField = {
   tapDerivation: 0x07,
 } as const;
 
-/** Whether bytes are valid. A text says what is wrong with them, in Bitcoin Core's words. */
+/** True if the bytes are valid. Otherwise false, or Bitcoin Core's error message for them. */
 type Check = (bytes: Buffer) => boolean | string;
 
 interface FieldRow {

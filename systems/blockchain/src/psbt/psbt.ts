@@ -22,15 +22,17 @@ export interface Psbt {
 const MAGIC = Buffer.from("70736274ff", "hex");
 /** Far more than the largest relayable transaction needs with all its previous transactions. */
 const MAX_BYTES = 16 * 1024 * 1024;
+/** Base64 takes four characters for three bytes. Rounded up, since `decodePsbt` checks the exact limit. */
+const MAX_BASE64_LENGTH = MAX_BYTES * 1.4;
 
 export const createPsbt = (transaction: Transaction): Psbt => ({
-  transaction: bare(transaction),
+  transaction: withoutSignatures(transaction),
   global: NO_FIELDS,
   inputs: transaction.inputs.map(() => NO_FIELDS),
   outputs: transaction.outputs.map(() => NO_FIELDS),
 });
 
-const bare = (transaction: Transaction): Transaction => ({
+const withoutSignatures = (transaction: Transaction): Transaction => ({
   ...transaction,
   inputs: transaction.inputs.map((input) => ({ ...input, script: Buffer.alloc(0), witness: [] })),
 });
@@ -50,7 +52,7 @@ export function decodePsbt(bytes: Buffer): Psbt {
 /** Reads base64, the form in which programs exchange PSBTs. Throws `bad-psbt`. */
 export function parsePsbt(text: string): Psbt {
   const compact = text.replaceAll(/\s/g, "");
-  if (compact.length > MAX_BYTES * 1.4 || compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact))
+  if (compact.length > MAX_BASE64_LENGTH || compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact))
     throw badPsbt("invalid base64");
   return decodePsbt(Buffer.from(compact, "base64"));
 }
@@ -90,10 +92,7 @@ function unsignedOf(global: FieldMap): Transaction {
   return transaction;
 }
 
-/**
- * Checks that the given previous transaction is the one that the input spends from. Otherwise its amounts would mean
- * nothing.
- */
+/** The input's previous transaction must have the txid of its outpoint, or its amounts would mean nothing. */
 function checkPrevious(map: FieldMap, prevout: { readonly hash: Buffer; readonly index: number }, index: number): void {
   const previous = previousOf(map);
   if (!previous) return;

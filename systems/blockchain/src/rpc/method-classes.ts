@@ -1,7 +1,4 @@
-/**
- * The resource class of each JSON-RPC method (see `limits/request-classes.ts`). A method that is not listed does not
- * compile.
- */
+/** The resource class (limits/request-classes.ts) of each JSON-RPC method. An unlisted method doesn't compile. */
 import type { RequestClass } from "../limits/request-classes.ts";
 
 export const METHOD_CLASSES = {

@@ -1,7 +1,4 @@
-/**
- * Methods of JSON-RPC, defined as rows of a table: the name, the parameters in order with their types, and the
- * function. Parameters can be given by position or by name. They have been checked when the function is called.
- */
+/** Declares JSON-RPC methods with typed parameters, and checks a call's arguments, by position or by name. */
 import { hashFromText } from "../primitives/hash.ts";
 import type { RpcCode } from "../rpc-codes.ts";
 import { RpcError } from "./errors.ts";
@@ -69,7 +66,7 @@ const throwWrongType = (name: string, value: unknown, expected: string): never =
   throw new RpcError("type", `${name}: JSON value of type ${typeOf(value)} is not of expected type ${expected}`);
 };
 
-const isNothing = (value: unknown): value is undefined | null => value === undefined || value === null;
+const isNullish = (value: unknown): value is undefined | null => value === undefined || value === null;
 
 /** A number as JSON writes it. The groups are the digits after its point, and its exponent. */
 export const DECIMAL = /^-?\d+(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
@@ -78,18 +75,18 @@ export const DECIMAL = /^-?\d+(?:\.(\d+))?(?:e([+-]?\d{1,3}))?$/i;
 export const param = {
   string: (help: string) =>
     defineParameter(help, (value, name) => (typeof value === "string" ? value : throwWrongType(name, value, "string"))),
-  /** `otherwise` is the error's code for numbers out of range. */
+  /** `errorCode` is for numbers out of range. */
   integer: (
     help: string,
     min = Number.MIN_SAFE_INTEGER,
     max = Number.MAX_SAFE_INTEGER,
-    otherwise: RpcCode = "invalidParameter",
+    errorCode: RpcCode = "invalidParameter",
   ) =>
     defineParameter(help, (value, name) => {
       if (typeof value !== "number") return throwWrongType(name, value, "number");
-      if (!Number.isSafeInteger(value) || (otherwise === "misc" && (value < min || value > max)))
+      if (!Number.isSafeInteger(value) || (errorCode === "misc" && (value < min || value > max)))
         throw new RpcError("misc", `${name}: JSON integer out of range`);
-      if (value < min || value > max) throw new RpcError(otherwise, `${name} is out of range`);
+      if (value < min || value > max) throw new RpcError(errorCode, `${name} is out of range`);
       return value;
     }),
   number: (help: string) =>
@@ -119,13 +116,13 @@ export const param = {
           : `of length 64 (not ${value.length}, for '${shown}')`;
       throw new RpcError("invalidParameter", `${name} must be ${why}`);
     }),
-  /** `otherwise` is the error's code for text that is not hexadecimal, and `what` names the content in its text. */
-  hex: (help: string, otherwise: RpcCode = "deserialization", what = "TX") =>
+  /** `errorCode` is for text that is not hexadecimal. `what` names the content in that error's message. */
+  hex: (help: string, errorCode: RpcCode = "deserialization", what = "TX") =>
     defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       if (value.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(value)) return Buffer.from(value, "hex");
-      const failure = otherwise === "deserialization" ? `${what} decode failed. ` : "";
-      throw new RpcError(otherwise, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
+      const failure = errorCode === "deserialization" ? `${what} decode failed. ` : "";
+      throw new RpcError(errorCode, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
     }),
   /** Any JSON. The method checks it itself. */
   json: (help: string) => defineParameter(help, (value) => value),
@@ -138,13 +135,13 @@ export const param = {
         ? (value as unknown[]).map((each, index) => element.read(each, elementName ?? `${name}[${index}]`))
         : throwWrongType(name, value, "array"),
     ),
-  /** `otherwise` is the error's code for any other text. */
-  oneOf: <const T extends string>(help: string, values: readonly T[], otherwise: RpcCode = "invalidParameter") =>
+  /** `errorCode` is for any other text. */
+  oneOf: <const T extends string>(help: string, values: readonly T[], errorCode: RpcCode = "invalidParameter") =>
     defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       const found = values.find((each) => each === value);
       if (found !== undefined) return found;
-      throw new RpcError(otherwise, `'${value.slice(0, 100)}' is not a valid ${name}: one of ${values.join(", ")}`);
+      throw new RpcError(errorCode, `'${value.slice(0, 100)}' is not a valid ${name}: one of ${values.join(", ")}`);
     }),
   /** A verbosity level: a number, or false and true for 0 and 1. */
   verbosity: (help: string) =>
@@ -157,13 +154,13 @@ export const param = {
 export const optional = <T>(parameter: Parameter<T>): Parameter<T | undefined> => ({
   help: parameter.help,
   isOptional: true,
-  read: (value, name) => (isNothing(value) ? undefined : parameter.read(value, name)),
+  read: (value, name) => (isNullish(value) ? undefined : parameter.read(value, name)),
 });
 
 export const withDefault = <T>(parameter: Parameter<T>, value: T): Parameter<T> => ({
   help: parameter.help,
   isOptional: true,
-  read: (given, name) => (isNothing(given) ? value : parameter.read(given, name)),
+  read: (given, name) => (isNullish(given) ? value : parameter.read(given, name)),
 });
 
 /** The names of `fields` may also be given beside the other parameters, instead of this one. */
@@ -181,7 +178,7 @@ export function readParameters(
   const all = Object.entries(parameters);
   // As in Bitcoin Core, missing parameters are reported before invalid ones.
   for (const [key, { isOptional, help }] of all)
-    if (isNothing(named.get(key)) && !isOptional) throw new RpcError("misc", `${name}: ${key} is missing (${help})`);
+    if (isNullish(named.get(key)) && !isOptional) throw new RpcError("misc", `${name}: ${key} is missing (${help})`);
   return Object.fromEntries(all.map(([key, parameter]) => [key, parameter.read(named.get(key), key)] as const));
 }
 

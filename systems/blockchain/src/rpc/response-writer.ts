@@ -12,7 +12,7 @@ const SAFE_BYTES = 1024 * 1024;
 
 export interface ResponseOptions {
   readonly maxBytes?: number | undefined;
-  /** Counts the bytes together with those of other clients. */
+  /** This request's share of the memory budget for all clients' responses. */
   readonly reservation?: Pick<BufferReservation, "add"> | undefined;
 }
 
@@ -35,7 +35,7 @@ export class ResponseWriter {
     return this.#refusal;
   }
 
-  /** Rejects with RpcError `outOfMemory`, with what a lazy list throws, or with the signal's reason. */
+  /** Rejects with RpcError `outOfMemory`, with a lazy list's error, or with the signal's reason. */
   async write(value: unknown): Promise<Buffer[]> {
     const [chunks, before, slicer] = [[] as Buffer[], this.#bytes, new TimeSlicer(this.#signal)];
     const json = new JsonChunker(value);
@@ -56,7 +56,7 @@ export class ResponseWriter {
     }
   }
 
-  /** Counts an answer that is no JSON. It has one block at most, so it is never refused. */
+  /** Counts a binary response against the limits. It has one block at most, so it is never refused. */
   raw(bytes: Buffer): Buffer[] {
     return [this.#counted(bytes)];
   }
@@ -73,7 +73,6 @@ export class ResponseWriter {
 
 const DELIMITERS = { array: "[]", object: "{}", text: '""' } as const;
 
-/** A value that is being written. */
 interface OpenValue {
   readonly items: Iterator<unknown>;
   readonly kind: keyof typeof DELIMITERS;
@@ -81,6 +80,7 @@ interface OpenValue {
   isEmpty: boolean;
 }
 
+/** An incremental `JSON.stringify`, with its own stack of open values so that it can pause anywhere. */
 class JsonChunker {
   readonly #open: OpenValue[] = [];
   #text = "";

@@ -15,10 +15,7 @@ export interface TaprootContext {
   readonly tapscript?: TapscriptContext | undefined;
 }
 
-/**
- * What the interpreter needs to know about its input. With another implementation, scripts can run without a
- * transaction.
- */
+/** The interpreter's view of its input. Another implementation lets scripts run without a transaction. */
 export interface Checker {
   /** `signature` includes its hash type, as in a script. */
   checkEcdsa(signature: Buffer, key: Buffer, scriptCode: Buffer, isWitness: boolean): boolean;

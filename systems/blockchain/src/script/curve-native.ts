@@ -28,8 +28,7 @@ function load(): Binding | undefined {
   try {
     return createRequire(import.meta.url)("secp256k1/bindings.js");
   } catch {
-    // There is no binary for this platform. The package's own JavaScript fallback is slower than WebAssembly, so don't
-    // use it.
+    // No binary for this platform. The package's JavaScript fallback is slower than WebAssembly, so don't use it.
     return undefined;
   }
 }

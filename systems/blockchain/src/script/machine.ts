@@ -62,7 +62,7 @@ export class Machine {
   readonly tapscript: TapscriptState | undefined;
   /** The number of operations so far, skipped ones included. Before tapscript, 201 are allowed. */
   opCount = 0;
-  /** Where the part of the script begins that signatures cover. */
+  /** The offset from which signatures cover the script: after the last executed OP_CODESEPARATOR. */
   codeStart = 0;
   /** The position of the last executed OP_CODESEPARATOR, counted in opcodes. */
   separator = NO_SEPARATOR;

@@ -1,7 +1,4 @@
-/**
- * What each opcode does: control flow, stack, numbers and hashes. Those that check signatures are in
- * `signature-operations.ts`.
- */
+/** The opcodes for control flow, stack, numbers and hashes. Signature checks are in signature-operations.ts. */
 import { hash160, ripemd160, sha1, sha256, sha256d } from "../primitives/hash.ts";
 import { SEQUENCE_DISABLED } from "./checker.ts";
 import { isTrue, type Machine, type Operation } from "./machine.ts";

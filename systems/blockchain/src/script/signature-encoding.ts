@@ -107,9 +107,7 @@ function hasLowS(sig: Buffer): boolean {
   return compact === undefined || !isHighS(compact);
 }
 
-/**
- * Checks the encoding of an ECDSA signature. An empty signature is allowed: it is the valid way to make a check fail.
- */
+/** Checks an ECDSA signature's encoding. An empty one is allowed: it is the valid way to make a check fail. */
 export function checkSignatureEncoding(sig: Buffer, flags: number): ScriptResult {
   if (sig.length === 0) return undefined;
   const strict = flags & (scriptFlag.DERSIG | scriptFlag.LOW_S | scriptFlag.STRICTENC);

@@ -62,9 +62,7 @@ const keyHashTail = Buffer.from([op.OP_EQUALVERIFY, op.OP_CHECKSIG]);
 /** The script that a segwit v0 key hash stands for. */
 export const keyHashScript = (hash: Buffer): Buffer => Buffer.concat([keyHashHead, hash, keyHashTail]);
 
-/**
- * Runs a script from a witness. The size of items is limited, and exactly one item must be left, which must be true.
- */
+/** Runs a witness script. Its items have a size limit, and it must leave exactly one item, which is true. */
 function execute(script: Buffer, stack: Buffer[], context: ScriptContext, mode: Mode): ScriptResult {
   for (const item of stack) if (item.length > MAX_SCRIPT_ELEMENT_SIZE) return "PUSH_SIZE";
   const error = runScript(script, stack, context, mode);

@@ -93,7 +93,7 @@ function satisfactionsOf(node: Miniscript, satisfier: Satisfier): Satisfactions 
     : combinedSatisfactions(node, subs as [Satisfactions, Satisfactions, Satisfactions]);
 }
 
-/** Undefined if there are too few. */
+/** The `count` smallest of the possible candidates. Undefined if there are too few. */
 function smallest(
   candidates: readonly (Satisfaction | undefined)[],
   count: number,

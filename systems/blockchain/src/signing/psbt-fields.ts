@@ -13,7 +13,7 @@ type SharedFields = Pick<
   "redeemScript" | "witnessScript" | "derivation" | "tapInternalKey" | "tapDerivation"
 >;
 
-/** Reads a fingerprint, and steps up to the end. */
+/** Reads a key origin: a 4-byte fingerprint, then the derivation path in all remaining bytes. */
 export function readOrigin(reader: ByteReader): KeyOrigin {
   const fingerprint = Buffer.from(reader.bytes(4));
   const path: number[] = [];
@@ -41,7 +41,7 @@ function readShared(map: FieldMap, field: SharedFields, sigData: SignatureData):
   }
 }
 
-/** Adds what was found. Fields that are there already stay as they are. */
+/** Writes the fields that inputs and outputs share. Existing ones stay, except for taproot derivation paths. */
 function withShared(map: FieldMap, field: SharedFields, sigData: SignatureData): FieldMap {
   let all = map;
   const add = (type: number, value: Buffer | undefined, keyData?: Buffer): void => {

@@ -33,7 +33,7 @@ interface PsbtSpendContext {
   readonly hasAllSpent: boolean;
 }
 
-/** Each input needs the outputs of all, and to read them for each would take quadratic time. */
+/** A cache: each input needs the spent outputs of all inputs, and rereading them would take quadratic time. */
 const spendings = new WeakMap<Psbt, PsbtSpendContext>();
 
 /** The transaction with the outputs that it spends, as far as the PSBT has them. */
@@ -89,7 +89,7 @@ export interface SigningOptions extends Pick<InputToSign, "ecdsa"> {
   readonly finalize: boolean;
 }
 
-/** Finds what is spent. */
+/** Looks up the outputs that a PSBT's inputs spend. */
 export interface Lookups {
   /** Finds a whole transaction in mempool or chain. */
   readonly transactionOf: (txid: Buffer) => Promise<Transaction | undefined>;
@@ -180,7 +180,7 @@ function processInput(
   { hashType: requestedHashType, finalize, ecdsa }: SigningOptions,
 ): FieldMap {
   if (isFinal(map)) return map;
-  // Taproot tells the two apart, and both sign everything.
+  // SIGHASH_DEFAULT and SIGHASH_ALL both sign everything, but differ in taproot, so follow the PSBT's choice.
   const hashType =
     requestedHashType === sigHash.default && sighashTypeOf(map) === sigHash.all ? sigHash.all : requestedHashType;
   const solved = solveInput(psbt, index, store, (spending, hasAllSpent) =>
@@ -193,7 +193,7 @@ function processInput(
   return sigData.isWitness ? updated.with(inputField.witnessUtxo, outputBytes(output)) : updated;
 }
 
-/** Taproot signatures cover all spent outputs. If there are no others, the previous transactions are not needed. */
+/** If all inputs are taproot, drops the previous transactions: the signatures commit to all spent outputs. */
 function withoutUnneededPrevious(psbt: Psbt): Psbt {
   const isTaproot = psbt.inputs.every((map, index) => {
     const output = map.get(inputField.witnessUtxo) && spentOutput(psbt, index);

@@ -50,7 +50,7 @@ export class AddressBook {
     const known = this.#addresses.get(script);
     if (known !== undefined) return known;
     const address = addressOfScript(script, this.#network);
-    // Copied, because the text was put together letter by letter, and V8 keeps each piece.
+    // Flatten the string: it was built letter by letter, and V8 would keep each piece in memory.
     if (address !== undefined) this.#addresses.set(script, Buffer.from(address, "latin1").toString("latin1"));
     return this.#addresses.get(script);
   }

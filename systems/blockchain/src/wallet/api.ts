@@ -36,7 +36,7 @@ export interface Wallet {
   readonly quotes: Quotes;
   info(): WalletInfo;
   balances(): Balances;
-  /** Returns a function that tells whether transactions and height are still as now. See `readWallet`. */
+  /** Returns a check that transactions and height are unchanged since this call. See `readWallet`. */
   changeGuard(): () => boolean;
   coins(): Steps<readonly Coin[]>;
   /**
@@ -46,9 +46,7 @@ export interface Wallet {
   history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
   /** The history entries in reverse order. Each is created only when requested. */
   lastSeen(): Iterable<HistoryEntry>;
-  /**
-   * `count` entries after the `skip` newest, newest first, and the total number. Costs only as much as these entries.
-   */
+  /** A page of the history, newest first, and the total number of entries. Costs only as much as the page. */
   historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
   transaction(txid: string): WalletTransaction | undefined;
 
@@ -130,10 +128,7 @@ export interface Wallets {
   /** The names of all wallets in the file. */
   names(): readonly string[];
   get(name: string): Wallet | undefined;
-  /**
-   * The wallet that the REST API and the miner use. It is called `default`, and is created without a passphrase if it
-   * does not exist.
-   */
+  /** The wallet `default`, which the REST API and the miner use. Created without a passphrase if it is missing. */
   defaultWallet(): Promise<Wallet>;
   /** Reloads all wallets after a UTXO snapshot changed the history. Those that need missing blocks stay unloaded. */
   reload(): Promise<void>;

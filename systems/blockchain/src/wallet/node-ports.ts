@@ -1,4 +1,4 @@
-/** Adapters that give wallets access to the node's chain and mempool. */
+/** Adapts the node's `Chain` and `Mempool` to `WalletChain` and `WalletPool`, the interfaces that wallets use. */
 import type { BlockHolder, Chain, HistoryItem, ScriptSummary } from "../chain/types.ts";
 import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
@@ -53,6 +53,7 @@ const notChecked = ({ snapshot: { backgroundValidation } }: Chain): WalletError 
       `${backgroundValidation?.checked.height ?? 0} of ${backgroundValidation?.base.height ?? 0} are.`,
   );
 
+/** Whether pruning has removed transactions of the script: its summary then counts more than its history lists. */
 async function lacksHistory(chain: Chain, script: Buffer, fromHeight: number): Promise<boolean> {
   if (fromHeight > chain.pruning.last) return false;
   for (;;) {

@@ -92,7 +92,7 @@ export class Rebroadcaster {
   }
 }
 
-/** Not if a later payment in the mempool spends the same coin: with a higher fee, this one would replace it. */
+/** Our own inactive payments, unless a later one in the mempool spends the same coin: this could replace it. */
 const mayRebroadcast = (txStore: TxStore, wtx: WalletTx): wtx is WalletTx & { readonly transaction: Transaction } =>
   wtx.transaction !== undefined &&
   txStore.state(wtx) === "inactive" &&

@@ -53,6 +53,7 @@ export class TxStoreSync {
   readonly #options: TxStoreSyncOptions;
   #txStore: TxStore;
   #height: number;
+  /** The events since the current scan began. Undefined while no scan runs. */
   #queued: QueuedEvent[] | undefined;
   readonly #unsubscribers: (() => void)[] = [];
   #stopped = false;
@@ -100,6 +101,7 @@ export class TxStoreSync {
     const { chain, keyPool } = this.#options;
     const stop = chain.beforeBlock?.((block) => this.#txStore.screen(block, () => keyPool.version));
     if (stop) this.#unsubscribers.push(stop);
+    // The scan starts at the lower of `first` and each birthday, so Infinity means the birthdays.
     await this.#scanAll({ first: Number.POSITIVE_INFINITY }, unconfirmedRecords, notes);
   }
 
@@ -114,9 +116,7 @@ export class TxStoreSync {
     await this.#scanAll({ first, last }, unconfirmedRecordsOf(this.#txStore), notesOf(this.#txStore));
   }
 
-  /**
-   * Removes a payment that was never sent. Without this, a scan would bring it back, and it would be sent after all.
-   */
+  /** Removes a payment that was never sent, so that a scan doesn't restore it and have it sent after all. */
   discardUnsent(wtx: WalletTx): void {
     this.#txStore.discard(wtx);
     if (this.scanning) this.#discardedKeys.add(wtx.key);
@@ -271,9 +271,7 @@ export class TxStoreSync {
   }
 }
 
-/**
- * Empties the list as it goes: a transaction takes more memory than its `WalletTx`, and both together might not fit.
- */
+/** Empties `history` as it goes: the full transactions and their `WalletTx` might not fit in memory together. */
 function* replayAll(txStore: TxStore, history: ConfirmedTransaction[]): Steps<void> {
   for (history.reverse(); history.length > 0; yield) txStore.replay(history.pop() as ConfirmedTransaction);
 }

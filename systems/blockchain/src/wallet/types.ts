@@ -7,10 +7,7 @@
 
 import type { Expansion } from "../descriptors/scripts.ts";
 
-/**
- * The type of an address, with Bitcoin Core's names: P2PKH (BIP 44), P2SH-P2WPKH (BIP 49), P2WPKH (BIP 84) and P2TR
- * (BIP 86).
- */
+/** Bitcoin Core's names for P2PKH (BIP 44), P2SH-P2WPKH (BIP 49), P2WPKH (BIP 84) and P2TR (BIP 86). */
 export type AddressType = "legacy" | "p2sh-segwit" | "bech32" | "bech32m";
 export const addressTypes: readonly AddressType[] = ["legacy", "p2sh-segwit", "bech32", "bech32m"];
 
@@ -81,7 +78,7 @@ export interface Coin {
   readonly coinbase: boolean;
   /** Whether it may be selected as an input: it must be mature, not locked, and either confirmed or our own change. */
   readonly spendable: boolean;
-  /** Whether it is known what it takes to spend it, apart from private keys. */
+  /** Whether the wallet knows the scripts and public keys that are needed to spend it. */
   readonly solvable: boolean;
   readonly locked: boolean;
   readonly change: boolean;

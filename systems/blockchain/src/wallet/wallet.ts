@@ -1,4 +1,7 @@
-/** One wallet: its keys, its transactions, and its record in the file. */
+/**
+ * One loaded wallet (see `Wallet` in api.ts for its methods). `TxStoreSync` follows the chain, `Payer` queues the
+ * payments, and `AddressBook` holds the labels. Each lasting change saves the wallet's whole record in the wallet file.
+ */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
 import { inSlices, type Steps } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
@@ -244,7 +247,7 @@ export class ChainWallet implements Wallet {
     return {
       parent,
       timestamp,
-      // Long lists need only the parent, and these take a derivation each.
+      // Getters, because each costs a key derivation, and long lists need only `parent`.
       get descriptor() {
         return descriptorOf(owned, config.network);
       },
@@ -263,7 +266,7 @@ export class ChainWallet implements Wallet {
   }
 
   async setLabel(address: string, label: string): Promise<void> {
-    this.#book.scriptOf(address);
+    this.#book.scriptOf(address); // Throws if the address is invalid.
     this.#book.label(address, label);
     await this.#save();
   }
@@ -352,8 +355,8 @@ export class ChainWallet implements Wallet {
   }
 
   /**
-   * Birthdays move only if there were earlier payments. They then move to where the rescan began, not to the first
-   * payment, which may get into an earlier block when the chain is reorganized.
+   * If the rescan finds payments before a descriptor's birthday (its first scanned height), the birthday moves back to
+   * `fromHeight`, not just to the first payment, which a reorganisation may move into an earlier block.
    */
   async rescan(fromHeight: number, toHeight?: number): Promise<void> {
     await this.#txStoreSync.rescan({ first: fromHeight, last: toHeight });
@@ -387,7 +390,7 @@ export class ChainWallet implements Wallet {
 
   #changed({ wtx, kind }: TxChange): void {
     const { amount } = transactionOf(this.#historyContext, wtx);
-    // After a payment of ours has lost its block, perhaps nobody else has it. So save it.
+    // A reorganisation took a payment of ours out of its block. Save it: no other node may still have it.
     if (kind === "unconfirmed" && this.#txStoreSync.txStore.debitOf(wtx).value > 0)
       this.#save().catch((error: unknown) => this.#deps.config.onError?.("a wallet could not be saved", error));
     this.#deps.onEvent({ wallet: this.name, kind, txid: hashText(wtx.txid), amount });

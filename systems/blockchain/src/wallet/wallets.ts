@@ -1,4 +1,7 @@
-/** All wallets of a node: the file, and the loaded wallets, which follow the chain. */
+/**
+ * Creates, loads and unloads a node's wallets, one operation at a time. All are stored in one wallet file. A record's
+ * `loaded` flag, which the options call `atStart`, says whether the wallet is loaded when the node starts.
+ */
 import { randomBytes, randomInt } from "node:crypto";
 import { createSerialQueue } from "@coracle/base/async";
 import { outPointKey } from "../primitives/transaction.ts";
@@ -79,7 +82,7 @@ export class ChainWallets implements Wallets {
 
   create(name: string, options: CreateWalletOptions = {}): Promise<ChainWallet> {
     return this.#enqueue(async () => {
-      this.#requireFree(name);
+      this.#checkNewName(name);
       if (options.passphrase === "") throw new WalletError("bad-passphrase", "passphrase cannot be empty");
       // Scan from genesis even for new keys: a deep reorganisation may put a payment below today's tip, and the index
       // makes a full scan cheap.
@@ -92,7 +95,7 @@ export class ChainWallets implements Wallets {
     });
   }
 
-  /** Drops the accounts that are added only when they are needed, unless a restored mnemonic has used them. */
+  /** Keeps the default accounts (`firstPurposes`) and any that a restored mnemonic used. Others come on demand. */
   #withUsedAccounts(keyRecord: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
     const { network, chain, gapLimit = GAP_LIMIT, hasAllTypes = false } = this.#config;
     const accounts: Partial<Record<Purpose, string>> = {};
@@ -115,7 +118,7 @@ export class ChainWallets implements Wallets {
 
   restore(name: string, backupPath: string, atStart = this.#staysLoaded): Promise<ChainWallet> {
     return this.#enqueue(async () => {
-      this.#requireFree(name);
+      this.#checkNewName(name);
       const document = await readWallets(backupPath);
       if (!document) throw new WalletError("not-found", `${backupPath} does not exist.`);
       if (document.network !== this.#config.network.name)
@@ -199,7 +202,7 @@ export class ChainWallets implements Wallets {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    await this.#queue(async () => undefined);
+    await this.#queue(async () => undefined); // Waits for the queued operations.
     for (const wallet of this.#loaded.values()) {
       await wallet.stop();
       await this.#file.put(wallet.record());
@@ -209,7 +212,7 @@ export class ChainWallets implements Wallets {
     this.#listeners.clear();
   }
 
-  #requireFree(name: string): void {
+  #checkNewName(name: string): void {
     // The name is part of API paths, where `.` and `..` have a special meaning.
     if (name.length === 0 || name.length > MAX_NAME_LENGTH || !/^(?!\.\.?$)[\p{L}\p{N} _.-]+$/u.test(name))
       throw new WalletError(

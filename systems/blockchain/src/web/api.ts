@@ -1,4 +1,4 @@
-/** Serves the REST API's table of routes, and its event streams. */
+/** Serves the REST routes and event streams at three "mounts": `/api/v1` (public), `/api/wallet`, `/api/admin`. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../errors.ts";
 import { createSemaphores } from "../limits/request-classes.ts";
@@ -42,7 +42,7 @@ export function installKeys(server: FastifyInstance, keys: ApiKeys): void {
   server.addHook("onRequest", async (request) => {
     const { access = "open" } = request.routeOptions.config;
     const key = request.headers["x-api-key"];
-    // For unknown paths, too, only clients with the right key learn that nothing is there.
+    // Require the key before answering 404 too, so that clients without it can't probe for routes.
     const asked = request.is404 ? accessOfUnknown(request.url) : access;
     gate(asked, Array.isArray(key) ? undefined : key);
   });

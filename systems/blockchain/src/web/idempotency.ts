@@ -30,7 +30,7 @@ export interface RequestEffect {
   readonly txid?: string;
 }
 
-/** Must call `remember` before it pays: whoever asks again after a crash gets this answer, if the payment was made. */
+/** Must call `remember` before it pays, so that a retry after a crash gets this answer if the payment went out. */
 export type Task<T> = (remember: (answer: T, effect: RequestEffect) => Promise<void>) => Promise<T>;
 
 export interface IdempotencyStore {
@@ -147,7 +147,7 @@ export async function openIdempotencyStore(
   });
 }
 
-/** A file that can't be read must not keep the wallets from their owners. */
+/** An unreadable file counts as empty: it must not keep the webserver, and so the wallets, from starting. */
 async function readAnswers(path: string, logger: Logger): Promise<readonly StoredResponse[]> {
   try {
     const { format, answers } = JSON.parse(await readText(path)) as {

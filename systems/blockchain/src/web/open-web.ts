@@ -19,7 +19,7 @@ export interface OpenWebOptions {
       readonly webHost?: string | undefined;
       readonly rlSettingsPath: string;
       readonly walletFile: string;
-      /** The headless Service of the webservers behind one address. */
+      /** The headless Service that lists all replicas of the webserver, so that each can forward to the others. */
       readonly webServiceName?: string | undefined;
     };
   readonly logger: Logger;
@@ -27,7 +27,7 @@ export interface OpenWebOptions {
   readonly metrics?: Registry | undefined;
 }
 
-/** The default path of the file with the rate limits. The file is optional. */
+/** The file with the rate limits may be missing only at this default path. */
 const DEFAULT_LIMITS_PATH = "./Settings.toml";
 
 /** Resolves once the server listens. Rejects with BlockchainError("config") if a setting is invalid. */
@@ -35,8 +35,9 @@ export async function openWeb({ parts: deps, settings, logger, version, metrics 
   const limits = await limitsOf(settings.rlSettingsPath, logger);
   const keys = await openKeys(settings, logger);
   const identity = podIdentity();
-  const { inKubernetes: anyName } = identity;
-  const webHost = listenHost(settings.webHost ?? (anyName ? "0.0.0.0" : "127.0.0.1"));
+  // In a cluster, clients arrive under the names of Services and ingresses, so any `Host` header is accepted.
+  const anyName = identity.inKubernetes;
+  const webHost = listenHost(settings.webHost ?? (identity.inKubernetes ? "0.0.0.0" : "127.0.0.1"));
   const confirmedMnemonics = await openConfirmedMnemonics(confirmedMnemonicsPath(settings.walletFile));
   const { wallets, now } = deps;
   const idempotency = await openIdempotencyStore(idempotencyPath(settings.walletFile), { wallets, now, logger });

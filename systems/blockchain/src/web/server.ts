@@ -1,7 +1,4 @@
-/**
- * The webserver: REST, events, OpenAPI and web pages of one node on one port, with the limits that a public server
- * needs.
- */
+/** A node's webserver: REST, events, OpenAPI and web pages on one port, with the limits of a public server. */
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import type { Logger } from "@coracle/pod";
@@ -39,7 +36,7 @@ export interface WebSettings {
   /** Whether `/api/v1` spends and mines without a key. */
   readonly openSpending: boolean;
   readonly trustedProxyHops: number;
-  /** Whether to accept requests under any host name. This never applies to routes that spend or mine without a key. */
+  /** Whether any `Host` header is accepted. Never applies to routes that spend or mine without a key. */
   readonly anyName: boolean;
   readonly allowedHosts?: readonly string[] | undefined;
   readonly allowedOrigins?: readonly string[] | undefined;
@@ -58,7 +55,7 @@ export interface WebServerOptions {
   /** The folder with the build of the pages. */
   readonly pagesDir?: string;
   readonly events?: Partial<EventsOptions>;
-  /** The webservers that share this one's public address, if there are several. */
+  /** The replicas behind the same load balancer, if any. Wallet requests go to the one that stores the wallet. */
   readonly webservers?: Webservers | undefined;
   /** Stores the responses to requests with an `Idempotency-Key`. Default: in memory only. */
   readonly idempotency?: IdempotencyStore;
@@ -192,14 +189,14 @@ function bareServer(): FastifyInstance {
   // payment of 1 satoshi.
   const lenient = build({}, { customOptions: { ...common, coerceTypes: true } });
   const strict = build({}, { customOptions: { ...common, coerceTypes: false } });
-  server.setValidatorCompiler(atFirstUse((part) => (part.httpPart === "body" ? strict(part) : lenient(part))));
+  server.setValidatorCompiler(compileLazily((part) => (part.httpPart === "body" ? strict(part) : lenient(part))));
   return server;
 }
 
 type Compiler = FastifySchemaCompiler<FastifySchema>;
 
 /** Compiles each schema when a request needs it. All of them together would take a quarter of a webserver's start. */
-const atFirstUse =
+const compileLazily =
   (compile: Compiler): Compiler =>
   (part) => {
     let compiled: ReturnType<Compiler> | undefined;

@@ -89,9 +89,7 @@ export interface WalletAddressView {
 }
 
 export interface WalletView {
-  /**
-   * What the routes of this wallet accept: its name or, if several webservers share an address, `webserver-0:name`.
-   */
+  /** The wallet's id in routes: its name or, with several webservers, `POD:NAME`, such as `webserver-0:name`. */
   readonly id: string;
   readonly name: string;
   readonly encrypted: boolean;

@@ -27,7 +27,7 @@ export class Notifier {
   readonly #active: ActiveNotification[] = [];
   readonly #publishers = new Map<string, Publisher>();
   #unsubscribe: readonly (() => void)[] = [];
-  #last: ChainEvent | undefined;
+  #lastChainEvent: ChainEvent | undefined;
   /**
    * Mempool events that are not published yet. The mempool takes back the transactions of a disconnected block before
    * the block is announced here, but subscribers must hear of the block first.
@@ -46,7 +46,7 @@ export class Notifier {
     return notifier;
   }
 
-  /** With the ports that were chosen. */
+  /** The active notifications, with the addresses that were really bound. */
   get notifications(): readonly Notification[] {
     return this.#active.map(({ topic, publisher, highWaterMark }) => ({
       topic,
@@ -98,13 +98,13 @@ export class Notifier {
     for (const transaction of block.transactions) this.#notify({ kind: "transaction", transaction });
     this.#notify({ kind: "sequence", label: kind === "connected" ? "C" : "D", hash });
     this.#notifyMempool();
-    this.#last = event;
+    this.#lastChainEvent = event;
   }
 
-  /** A tip that was there before, as after `invalidateblock`, is not new. */
+  /** Publishes the tip only if the last event connected it, so not after `invalidateblock`. */
   #onTip(): void {
-    const last = this.#last;
-    this.#last = undefined;
+    const last = this.#lastChainEvent;
+    this.#lastChainEvent = undefined;
     if (last?.kind === "connected" && !this.#options.isSyncing())
       this.#notify({ kind: "tip", hash: last.hash, block: last.block });
   }

@@ -60,24 +60,21 @@ export interface ListenOptions {
 export async function listen(options: ListenOptions): Promise<void> {
   const { key, wallet, signal, onConnected } = options;
   const reader = eventReader();
-  const ofWallet = key !== undefined && wallet !== undefined;
-  let pauseMs = FIRST_PAUSE_MS;
+  const withWalletEvents = key !== undefined && wallet !== undefined;
+  let backoffMs = MIN_BACKOFF_MS;
   while (!signal.aborted) {
-    let end = ofWallet ? await connection(options, reader, ofWallet) : undefined;
+    let end = withWalletEvents ? await connection(options, reader, withWalletEvents) : undefined;
     if (end === undefined || end.kind === "refused") end = await connection(options, reader, false);
     if (end.kind === "hidden") await untilSeen(signal);
     if (signal.aborted || end.kind === "hidden") continue;
     onConnected(false);
-    if (end.kind === "lost") pauseMs = FIRST_PAUSE_MS;
-    await sleep(Math.max(pauseMs, end.waitMs ?? 0), signal);
-    pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS);
+    if (end.kind === "lost") backoffMs = MIN_BACKOFF_MS;
+    await sleep(Math.max(backoffMs, end.waitMs ?? 0), signal);
+    backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
   }
 }
 
-/**
- * How a connection ended. `refused`: it never began. `lost`: it did, and ended without this page's doing. `hidden`:
- * nobody sees the page.
- */
+/** How a connection ended. `refused`: it never opened. `lost`: it broke off. `hidden`: the tab was hidden. */
 interface End {
   readonly kind: "refused" | "lost" | "hidden";
   /** The server's Retry-After. */
@@ -87,7 +84,7 @@ interface End {
 async function connection(
   { key, wallet = "", signal, onEvent, onConnected }: ListenOptions,
   reader: Reader,
-  ofWallet: boolean,
+  withWalletEvents: boolean,
 ): Promise<End> {
   const hidden = new AbortController();
   const silence = new AbortController();
@@ -105,9 +102,9 @@ async function connection(
   try {
     const lastId = reader.lastId();
     const response = await fetch(
-      ofWallet ? `/api/wallet/events?wallet=${encodeURIComponent(wallet)}` : "/api/v1/events",
+      withWalletEvents ? `/api/wallet/events?wallet=${encodeURIComponent(wallet)}` : "/api/v1/events",
       {
-        headers: { ...(ofWallet && key && { "x-api-key": key }), ...(lastId && { "last-event-id": lastId }) },
+        headers: { ...(withWalletEvents && key && { "x-api-key": key }), ...(lastId && { "last-event-id": lastId }) },
         signal: AbortSignal.any([signal, hidden.signal, silence.signal]),
       },
     );
@@ -121,7 +118,7 @@ async function connection(
       for (const event of reader.take(chunk)) onEvent(event);
     }
   } catch {
-    // The node is unreachable, or nobody sees the page.
+    // The node is unreachable, or the tab was hidden.
   } finally {
     clearTimeout(timer);
     stopWatching();
@@ -131,8 +128,8 @@ async function connection(
 }
 
 const MAX_SILENCE_MS = 40_000;
-const FIRST_PAUSE_MS = 1000;
-const MAX_PAUSE_MS = 10_000;
+const MIN_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 10_000;
 
 /** Reads a stream chunk by chunk. Not every browser can iterate over streams. */
 async function* chunksOf(stream: ReadableStream<string>): AsyncGenerator<string> {

@@ -21,8 +21,8 @@ export interface Live {
   /** Increases with each event about a wallet's payments. */
   readonly payments: number;
   /**
-   * Changes after blocks and payments, but at most every two seconds. Data that follows them is loaded again then, so
-   * that a busy chain does not exhaust the rate limit.
+   * A version for `useData`. Changes after blocks and payments, but at most every two seconds, so that refetching on a
+   * busy chain does not exhaust the rate limit.
    */
   readonly revision: string;
   /** Selects the wallet whose payment events to receive. */
@@ -49,13 +49,13 @@ export function LiveProvider({ children }: { readonly children: ReactNode }) {
   const { key } = useSession();
   const [live, setLive] = useState(empty);
   const [wallet, watch] = useState(walletInAddress);
-  const loaded = useRef(0);
+  const latestRequest = useRef(0);
   const load = useCallback(async (): Promise<void> => {
-    const number = ++loaded.current;
+    const requestNumber = ++latestRequest.current;
     const chain = await request<ChainView>("/api/v1/blockchain").catch(() => undefined);
-    if (number !== loaded.current) return;
+    if (requestNumber !== latestRequest.current) return;
     if (chain) setLive((now) => withChain(now, chain));
-    else setTimeout(() => number === loaded.current && void load(), RETRY_MS);
+    else setTimeout(() => requestNumber === latestRequest.current && void load(), RETRY_MS);
   }, []);
   useEffect(() => {
     const abort = new AbortController();
@@ -79,16 +79,16 @@ const walletInAddress = (): string | undefined =>
     ? (new URLSearchParams(location.search).get("wallet") ?? undefined)
     : undefined;
 
-const PAUSE_MS = 2000;
+const THROTTLE_MS = 2000;
 const RETRY_MS = 5000;
 
-/** Follows `value` at most once per `PAUSE_MS`. The first value is not delayed. */
+/** Follows `value` at most once per `THROTTLE_MS`. The first value is not delayed. */
 function useThrottled(value: string | undefined): string {
   const [throttled, setThrottled] = useState(value);
   if (throttled === undefined && value !== undefined) setThrottled(value);
   const changedAt = useRef(0);
   useEffect(() => {
-    const wait = Math.max(0, changedAt.current + PAUSE_MS - Date.now());
+    const wait = Math.max(0, changedAt.current + THROTTLE_MS - Date.now());
     const timer = setTimeout(() => {
       changedAt.current = Date.now();
       setThrottled(value);
@@ -125,14 +125,14 @@ export function reduce(live: Live, name: string, data: string): Live {
   }
 }
 
-/** Events may overtake the answer about the chain, so they are applied to it again. */
+/** Events may be newer than the fetched state of the chain, so they are applied to it again. */
 const withChain = (live: Live, chain: ChainView): Live => ({
   ...live,
   chain: { ...live.blocks.reduceRight(withBlock, chain), ...live.mempool },
 });
 
 function withBlock(chain: ChainView, block: BlockView): ChainView {
-  // Either the answer has overtaken this event, or there was a reorganisation and a new answer follows.
+  // The fetched state already includes this block, or there was a reorganisation and a new fetch follows.
   if (block.height <= chain.height) return chain;
   return {
     ...chain,

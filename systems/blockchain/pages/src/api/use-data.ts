@@ -21,7 +21,7 @@ interface Answer {
   readonly at: number;
 }
 
-/** Answers of this tab, so that going back asks nothing again. They are lost with the page. */
+/** This tab's response cache, least recently stored first, so that going back fetches nothing again. */
 const answers = new Map<string, Answer>();
 const MAX_ANSWERS = 100;
 const FRESH_MS = 60_000;
@@ -40,10 +40,7 @@ function cache(name: string, answer: Answer): void {
   if (answers.size > MAX_ANSWERS) answers.delete(answers.keys().next().value ?? "");
 }
 
-/**
- * Loads `path` from the API, and again when the path, the key or `version` changes. Loads nothing if the path is
- * undefined.
- */
+/** Fetches `path`, unless it is undefined, and again whenever the path, the API key or `version` changes. */
 export function useData<T>(
   path: string | undefined,
   options: { readonly key?: string | undefined; readonly version?: unknown } = {},
@@ -75,14 +72,14 @@ export function useData<T>(
     );
     return () => abort.abort();
   }, [path, key, name, version, reloads, isReady]);
-  // A node that is only restarting needs no click to be asked again.
+  // Retry by itself if the node is unreachable (status 0), rate-limiting or busy.
   const { error: failure } = state;
   useEffect(() => {
     if (!(failure instanceof ApiError) || ![0, 429, 503].includes(failure.status)) return;
     const timer = setTimeout(reload, Math.max(RETRY_MS, 1000 * (failure.retryAfterSeconds ?? 0)));
     return () => clearTimeout(timer);
   }, [failure, reload]);
-  // Don't show data or errors of the previous path. Show what is known of this one at once.
+  // Don't show data or errors of the previous path. Show this path's cached data at once.
   const known = answers.get(name)?.data as T | undefined;
   const isLoaded = state.path === path;
   const { data = known, error } = isLoaded ? state : {};

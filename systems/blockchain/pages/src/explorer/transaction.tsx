@@ -9,22 +9,19 @@ import { count, time, withUnit } from "../parts/format.ts";
 import { Amount, Copy, Facts, Failure, Heading, Id, Loading } from "../parts/parts.tsx";
 import { Link } from "../router.tsx";
 
-/**
- * Loads an unconfirmed transaction again with each block. Once it is confirmed, its depth can be calculated from the
- * tip's height.
- */
+/** Refetches with each block until the transaction is confirmed, and after that only if `generation` changes. */
 function useTransaction(id: string) {
   const { chain, generation } = useLive();
-  const [settled, setSettled] = useState<{ readonly generation: number; readonly version: string }>();
+  const [frozen, setFrozen] = useState<{ readonly generation: number; readonly version: string }>();
   const current = `${generation} ${chain?.last_block_hash}`;
   const loaded = useData<TransactionView>(chain && `/api/v1/transactions/${encodeURIComponent(id)}`, {
-    version: settled?.generation === generation ? settled.version : current,
+    version: frozen?.generation === generation ? frozen.version : current,
   });
   const isConfirmed = (loaded.data?.block_height ?? null) !== null;
   useEffect(() => {
-    if (isConfirmed) setSettled((now) => (now?.generation === generation ? now : { generation, version: current }));
+    if (isConfirmed) setFrozen((now) => (now?.generation === generation ? now : { generation, version: current }));
     // After a reorganisation, the old answer says that it is confirmed until the new one arrives.
-    else setSettled(undefined);
+    else setFrozen(undefined);
   }, [isConfirmed, generation, current]);
   // A payment that was just made may not have reached this webserver yet: ask once more.
   const isMissing = loaded.data === undefined && loaded.error !== undefined;

@@ -23,7 +23,7 @@ const columns: readonly Column<PeerView>[] = [
   { name: "Received", cell: ({ bytes_received }) => scaled(bytes_received, "B"), isNumber: true },
 ];
 
-/** Data without events is loaded again after this many blocks. */
+/** No event tells when mining or peers change, so they are refetched after this many blocks. */
 const REFRESH_BLOCKS = 6;
 
 export function NodePage() {

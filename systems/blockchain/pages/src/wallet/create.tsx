@@ -91,13 +91,13 @@ const PAUSE_MS = 1000;
 const MAX_TRIES = 10;
 
 interface Expected extends PendingWallet {
-  /** Undefined after a reload. */
+  /** Undefined if the page was reloaded before the response came. */
   readonly id?: string;
   /** Where to go once the wallet is in the list. */
   readonly view: string;
 }
 
-/** Waits for a new wallet to be in the list. It may also be one that was being made when the page was reloaded. */
+/** Polls until a new wallet is listed, then opens it. After a reload, finds it by `once`, its Idempotency-Key. */
 function useNewWallet(wallets: readonly WalletView[], key: string, reload: () => void) {
   const [expected, setExpected] = useState<Expected | undefined>(() => {
     const made = pendingWallet();

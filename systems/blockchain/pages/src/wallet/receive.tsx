@@ -24,18 +24,18 @@ export function Receive({ wallet, apiKey }: WalletContext) {
     list.reload();
   });
   const current = list.data?.items.find(({ used }) => !used);
-  // Whoever comes here wants an address that nobody has paid to.
-  const isDue = !list.isLoading && list.data !== undefined && current === undefined && isConnected;
-  const first = useAction(async () => {
+  // If no address is unused, create one without a click.
+  const needsAddress = !list.isLoading && list.data !== undefined && current === undefined && isConnected;
+  const autoCreate = useAction(async () => {
     await request(walletPath(wallet, "/addresses"), { method: "POST", key: apiKey, body: {} });
     list.reload();
   });
-  const { run: createFirst } = first;
+  const { run: runAutoCreate } = autoCreate;
   // With a passive effect, the button would be enabled for one frame, and a click at that moment would be lost.
-  // biome-ignore lint/correctness/useExhaustiveDependencies: `createFirst` is new each time, and asks once
+  // biome-ignore lint/correctness/useExhaustiveDependencies: `runAutoCreate` changes with each render
   useLayoutEffect(() => {
-    if (isDue) createFirst();
-  }, [isDue]);
+    if (needsAddress) runAutoCreate();
+  }, [needsAddress]);
   return (
     <>
       <div className="columns">
@@ -51,9 +51,9 @@ export function Receive({ wallet, apiKey }: WalletContext) {
               {current.label && <p className="muted">For: {current.label}</p>}
             </div>
           ) : (
-            !(list.error ?? first.error) && <Loading />
+            !(list.error ?? autoCreate.error) && <Loading />
           )}
-          <Failure error={first.error} />
+          <Failure error={autoCreate.error} />
         </section>
         <form className="card" onSubmit={submitTo(create.run)}>
           <h2>Another address</h2>
@@ -64,7 +64,7 @@ export function Receive({ wallet, apiKey }: WalletContext) {
           </label>
           <Failure error={create.error} />
           {/* The newest address is shown, so the user's must come after the one that this view creates. */}
-          <button type="submit" disabled={list.isLoading || first.isBusy || create.isBusy || !isConnected}>
+          <button type="submit" disabled={list.isLoading || autoCreate.isBusy || create.isBusy || !isConnected}>
             New address
           </button>
         </form>

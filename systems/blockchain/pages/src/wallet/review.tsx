@@ -21,7 +21,7 @@ interface ReviewProps extends WalletContext {
   readonly warning: string | undefined;
   readonly back: () => void;
   readonly sent: (txid: string) => void;
-  /** An earlier attempt was sent after all, and was another payment. */
+  /** Called if the Idempotency-Key belongs to an earlier, different payment that was sent after all. */
   readonly onKeyReused: () => void;
 }
 

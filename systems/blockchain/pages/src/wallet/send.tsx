@@ -18,7 +18,7 @@ import { Summary } from "./summary.tsx";
 import { submitTo } from "./use-action.ts";
 import { usePreview } from "./use-preview.ts";
 
-/** What is reviewed stays as it was shown, even if fees change with the next block. */
+/** The order and preview under review. They stay fixed even if fees change with the next block. */
 interface Reviewed {
   readonly order: Order;
   readonly preview: PaymentPreview;
@@ -29,10 +29,10 @@ export function Send({ wallet, apiKey, changed }: WalletContext) {
   const fees = useData<FeesView>(chain && "/api/v1/fees", { version: revision }).data;
   const [saved, setSaved] = useState(() => loadDraft(wallet.id));
   useEffect(() => saveDraft(saved), [saved]);
-  const { draft, once } = saved;
+  const { draft, once } = saved; // `once` is the payment's Idempotency-Key.
   const [reviewed, setReviewed] = useState<Reviewed>();
   const [txid, setTxid] = useState<string>();
-  // The review has an address of its own, so that the browser's "back" leads to the form.
+  // The review has its own URL, so that the browser's back button leads to the form.
   const form = viewAddress("/send", wallet.id);
   const isReview = parameterOf(useLocation(), "step") === "review";
   const review = (fresh: Reviewed): void => {

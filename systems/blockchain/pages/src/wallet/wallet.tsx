@@ -17,7 +17,7 @@ import { Send } from "./send.tsx";
 import { SignIn } from "./sign-in.tsx";
 import { Words } from "./words.tsx";
 
-const content: Readonly<Record<string, (context: WalletContext) => ReactNode>> = {
+const viewsByPath: Readonly<Record<string, (context: WalletContext) => ReactNode>> = {
   "": (context) => <History {...context} />,
   "/receive": (context) => <Receive {...context} />,
   "/send": (context) => <Send {...context} />,
@@ -41,7 +41,7 @@ const KeyForm = ({ refused }: { readonly refused?: unknown }) => (
   </SignIn>
 );
 
-/** The wallet that the address names, by its id or name; else the last one, else the first. */
+/** The wallet that the URL names by id or name. If it names none, the one used last, or else the first. */
 function chosenOf(all: readonly WalletView[], asked: string | undefined): WalletView | undefined {
   const find = (name: string | undefined) =>
     all.find(({ id }) => id === name) ?? all.find((each) => each.name === name);
@@ -69,13 +69,13 @@ function Wallets({ apiKey }: { readonly apiKey: string }) {
     if (id === undefined || isNew) return;
     rememberWallet(id);
     watch(id);
-    // Name the wallet in the address, whichever way the reader came.
+    // Put the wallet's id into the URL if the user came without one.
     if (asked === undefined) replaceAddress(viewAddress(path.slice("/wallet".length), id));
   }, [id, isNew, asked, path, watch]);
 
   if (error instanceof ApiError && (error.status === 401 || error.status === 403)) return <KeyForm refused={error} />;
   if (!data) return error ? <Failure error={error} /> : <Loading />;
-  const show = content[path.slice("/wallet".length)];
+  const show = viewsByPath[path.slice("/wallet".length)];
   return (
     <>
       <div className="actions">
@@ -98,15 +98,16 @@ function Wallets({ apiKey }: { readonly apiKey: string }) {
         </>
       ) : (
         <p role="alert">
-          {wallet ? "There is no such page." : missing(asked ?? "")} <Link href="/wallet">To the wallets</Link>
+          {wallet ? "There is no such page." : missingWalletText(asked ?? "")}{" "}
+          <Link href="/wallet">To the wallets</Link>
         </p>
       )}
     </>
   );
 }
 
-/** A wallet on another webserver than the usual one may only be away for a moment. */
-function missing(id: string): string {
+/** An id of the form `POD:NAME` may be missing only while that pod restarts. */
+function missingWalletText(id: string): string {
   const [pod, name] = id.split(":");
   return name === undefined
     ? `There is no wallet "${id}" here.`
@@ -115,7 +116,7 @@ function missing(id: string): string {
 
 function Picker({ wallets, chosen }: { readonly wallets: readonly WalletView[]; readonly chosen: string | undefined }) {
   if (wallets.length === 1 && chosen !== undefined) return <strong className="wallet-name">{wallets[0]?.name}</strong>;
-  const isTwice = ({ name }: WalletView): boolean => wallets.filter((each) => each.name === name).length > 1;
+  const hasDuplicateName = ({ name }: WalletView): boolean => wallets.filter((each) => each.name === name).length > 1;
   return (
     <label className="picker">
       Wallet
@@ -127,7 +128,7 @@ function Picker({ wallets, chosen }: { readonly wallets: readonly WalletView[]; 
         {chosen === undefined && <option value="">Choose…</option>}
         {wallets.map((wallet) => (
           <option key={wallet.id} value={wallet.id}>
-            {isTwice(wallet) ? wallet.id.replace(":", ": ") : wallet.name}
+            {hasDuplicateName(wallet) ? wallet.id.replace(":", ": ") : wallet.name}
           </option>
         ))}
       </select>

@@ -11,7 +11,7 @@ import { submitTo, useAction } from "./use-action.ts";
 
 export function Words({ wallet, apiKey, changed }: WalletContext) {
   const [words, setWords] = useState(() => newWords.get(wallet.id)?.split(" "));
-  const [isAsked, setAsked] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const load = useAction(async (typed: string) => {
     const { mnemonic } = await withPassphrase(typed, (passphrase) =>
       request<{ mnemonic: string }>(walletPath(wallet, "/words"), {
@@ -23,12 +23,12 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
     setWords(mnemonic.split(" "));
   });
   // Until its backup is confirmed, the mnemonic is loaded without a click.
-  const isDue = !wallet.words_confirmed && !wallet.encrypted && words === undefined;
+  const shouldAutoLoad = !wallet.words_confirmed && !wallet.encrypted && words === undefined;
   const { run } = load;
-  // biome-ignore lint/correctness/useExhaustiveDependencies: `run` is new each time, and asks once
+  // biome-ignore lint/correctness/useExhaustiveDependencies: `run` changes with each render and would refetch
   useEffect(() => {
-    if (isDue) run("");
-  }, [isDue]);
+    if (shouldAutoLoad) run("");
+  }, [shouldAutoLoad]);
   if (words === undefined)
     return (
       <form className="card" onSubmit={submitTo((form) => run(String(form.get("passphrase") ?? "")))}>
@@ -44,11 +44,11 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
         </button>
       </form>
     );
-  if (isAsked)
+  if (isConfirming)
     return (
-      <Check
+      <ConfirmWords
         words={words}
-        back={() => setAsked(false)}
+        back={() => setConfirming(false)}
         done={async () => {
           await request(walletPath(wallet, "/words/confirmed"), { method: "POST", key: apiKey });
           newWords.delete(wallet.id);
@@ -70,32 +70,32 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
           <li key={index}>{word}</li>
         ))}
       </ol>
-      <button type="button" onClick={() => setAsked(true)}>
+      <button type="button" onClick={() => setConfirming(true)}>
         I have written them down
       </button>
     </section>
   );
 }
 
-const ASKED = 3;
+const WORDS_TO_CONFIRM = 3;
 
-/** Places in a list of `count` words, in ascending order. */
+/** Picks the distinct positions of the words to confirm, in ascending order. */
 function randomIndexes(count: number): readonly number[] {
   const indexes = Array.from({ length: count }, (_, index) => index);
-  const chosen = Array.from({ length: ASKED }, () => {
+  const chosen = Array.from({ length: WORDS_TO_CONFIRM }, () => {
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
     return indexes.splice(random % indexes.length, 1)[0] as number;
   });
   return chosen.sort((a, b) => a - b);
 }
 
-interface CheckProps {
+interface ConfirmWordsProps {
   readonly words: readonly string[];
   readonly back: () => void;
   readonly done: () => Promise<void>;
 }
 
-function Check({ words, back, done }: CheckProps) {
+function ConfirmWords({ words, back, done }: ConfirmWordsProps) {
   const [indexes] = useState(() => randomIndexes(words.length));
   const { run, isBusy, error } = useAction(async (form: FormData) => {
     const wrong = indexes.filter(
@@ -124,7 +124,7 @@ function Check({ words, back, done }: CheckProps) {
             autoComplete="off"
             autoCapitalize="none"
             spellCheck={false}
-            // biome-ignore lint/a11y/noAutofocus: the reader has just asked for this form
+            // biome-ignore lint/a11y/noAutofocus: the user has just opened this form
             autoFocus={index === 0}
           />
         </label>

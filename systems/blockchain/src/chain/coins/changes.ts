@@ -30,9 +30,7 @@ export function* neededCoins(block: Block): Steps<string[]> {
   return needed;
 }
 
-/**
- * The coins that a transaction creates. Scripts are copied, since a view would keep the whole block's bytes in memory.
- */
+/** The coins that a transaction creates. Scripts are copied, since a view would keep the whole block in memory. */
 export function* coinsOf(tx: Transaction, height: number, isCoinbase: boolean): Generator<[string, Coin]> {
   const hash = txid(tx);
   for (const [index, output] of tx.outputs.entries()) {
@@ -78,9 +76,7 @@ export function* connectChanges(
   return { changes, spent };
 }
 
-/**
- * Does not use `coinsOf`, since a generator takes twice as long. The coins are new: `validateBlock` has checked BIP 30.
- */
+/** Avoids the generator `coinsOf`, which takes twice as long. The coins are new: `validateBlock` checked BIP 30. */
 function create(changes: CoinChanges, tx: Transaction, height: number, isCoinbase: boolean): void {
   const hash = txid(tx);
   for (let index = 0; index < tx.outputs.length; index++) {

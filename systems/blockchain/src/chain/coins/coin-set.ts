@@ -1,6 +1,6 @@
 /**
  * The unspent outputs at the tip: a LevelDB table with a cache of recently created or read coins. Every change is
- * written through to LevelDB, so a block is one batch, and the end of the process loses nothing.
+ * written through to the database in its block's batch, so the cache never holds the only copy of a coin.
  *
  * Readers must never see one tip with the coins of another. A batch is visible in LevelDB slightly before this process
  * learns that it was written. Until then, `#pendingChanges` answers readers with the coins as they were before the

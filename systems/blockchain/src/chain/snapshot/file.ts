@@ -1,7 +1,6 @@
 /**
- * The file of a UTXO snapshot, in the format of Bitcoin Core 27's `dumptxoutset`: the hash of the block (32 bytes), the
- * number of coins (8 bytes), and each coin after its transaction id (32 bytes) and index (4 bytes). Sorted by these
- * two.
+ * Reads and writes UTXO snapshots in the format of Bitcoin Core 27's `dumptxoutset`: the block's hash (32 bytes), the
+ * number of coins (8), then each coin after its txid (32) and index (4), sorted by outpoint.
  */
 import { createHash } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
@@ -59,7 +58,7 @@ export async function writeSnapshot(
   try {
     let coinCount = 0;
     const hasher = createHash("sha256");
-    // Unlike `write`, this never ends early without an error when the disk is nearly full.
+    // A placeholder for the head. `appendFile`, unlike `write`, never writes partially without an error.
     await file.appendFile(Buffer.alloc(HEAD_BYTES));
     // Start the scan only when it is sure to be consumed: until it ends, LevelDB can't free deleted entries.
     const { entry, batches } = await chain.scanCoins();

@@ -1,4 +1,7 @@
-/** Starts a new node from a UTXO snapshot (assumeutxo), and has the earlier blocks validated in the background. */
+/**
+ * Starts a new node from a UTXO snapshot (assumeutxo): loads the coins, and makes the snapshot's block, the "base", the
+ * tip. It then drives `BackgroundValidation` through the earlier blocks as they arrive.
+ */
 import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { limits } from "../../limits/limits.ts";
@@ -20,7 +23,7 @@ import { openSnapshot, type SnapshotFile } from "./file.ts";
 import { loadCoins, requireHash } from "./load-coins.ts";
 import { readSnapshotRecord, type SnapshotRecord, snapshotRow, undoLoad } from "./record.ts";
 
-/** About what a coin with a short script takes in all tables. */
+/** Roughly the disk space of one coin with a short script, its index rows included. */
 const STORED_COIN_BYTES = 256;
 
 export interface SnapshotDependencies {
@@ -38,7 +41,7 @@ export interface SnapshotDependencies {
   readonly logger: Logger;
   /** Runs work in the chain's serial queue of changes. */
   readonly change: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Tells others that the tip is the snapshot's block now. */
+  /** Notifies the tip's listeners that the tip jumped to the snapshot's block. */
   readonly moved: (tip: ChainEntry) => void;
   /** Moves the tip to the best block. Must be called inside `change`. */
   readonly activate: () => Promise<void>;
@@ -81,7 +84,7 @@ export class SnapshotLoader implements ChainSnapshot {
     return this.#listeners.add(listener);
   }
 
-  /** Call this once at the start. Continues where the node stopped. */
+  /** Call this once at startup. Resumes a background validation that a restart interrupted. */
   async open(): Promise<void> {
     const { tree, store } = this.#deps;
     const record = await readSnapshotRecord(store);
@@ -91,7 +94,6 @@ export class SnapshotLoader implements ChainSnapshot {
     this.resumeValidation();
   }
 
-  /** Checks the old blocks that are stored, in the background. */
   resumeValidation(): void {
     this.#mustRunAgain = this.#validating !== undefined;
     if (!this.#backgroundValidation || this.#validating || this.#stopping.signal.aborted) return;

@@ -31,7 +31,7 @@ import {
 
 export class ChainStore {
   readonly database: Database;
-  /** The history of an address may have many transactions of one block in a row. */
+  /** Caches the last block read: an address's history may have many transactions of one block in a row. */
   #lastRead: { readonly entry: Entry; readonly bytes: Buffer } | undefined;
 
   constructor(database: Database) {
@@ -75,7 +75,7 @@ export class ChainStore {
     if (!bytes || offset >= bytes.length) return undefined;
     const reader = new ByteReader(bytes.subarray(offset));
     try {
-      readTransaction(reader);
+      readTransaction(reader); // Only to find where it ends.
       return readTransaction(new ByteReader(Buffer.from(reader.since(0))));
     } catch (error) {
       throw damagedError(`a transaction at height ${entry.height} can't be read`, error);

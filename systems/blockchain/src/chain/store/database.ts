@@ -34,10 +34,7 @@ export interface Database {
   getSync(key: Buffer): Buffer | undefined;
   getMany(keys: readonly Buffer[]): Promise<readonly (Buffer | undefined)[]>;
   write(operations: readonly Operation[], options: WriteOptions): Promise<void>;
-  /**
-   * Reads the entries as they are at the moment of the call, whatever is written meanwhile. Yields them in large
-   * batches.
-   */
+  /** Yields the entries in large batches, from a snapshot that is taken at the call. */
   scan(range: Range): AsyncIterable<readonly (readonly [key: Buffer, value: Buffer])[]>;
   /** About how much of the disk the entries in this range take. Leaves out recent writes that are still in memory. */
   sizeOf(range: Pick<Range, "gte" | "lt">): Promise<number>;
@@ -140,10 +137,7 @@ async function writeBatch(
   await batch.write({ sync: durable });
 }
 
-/**
- * Only the inner function is a generator: the iterator, and with it the snapshot, must be created when `scan` is
- * called.
- */
+/** Not a generator itself, so that the iterator and its snapshot are created as soon as `scan` is called. */
 function scan(
   level: ClassicLevel<Buffer, Buffer>,
   range: Range,

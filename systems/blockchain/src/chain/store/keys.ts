@@ -12,10 +12,7 @@ import { sha256 } from "../../primitives/hash.ts";
 const table = (letter: string): Buffer => Buffer.from(letter, "latin1");
 
 export const TABLES = {
-  /**
-   * From height and hash to header, flags and number of transactions. Sorted by height, so that parents are read before
-   * their children.
-   */
+  /** From height and hash to header, flags and transaction count. Sorted by height, so parents are read first. */
   headers: table("h"),
   /** From hash to serialized block. */
   blocks: table("b"),
@@ -33,9 +30,7 @@ export const TABLES = {
   summaries: table("a"),
   /** From transaction id to a transaction of a pruned block, with the coins that it spent. Wallets need these. */
   kept: table("k"),
-  /**
-   * The coins of old blocks that are checked after a start from a snapshot: see `snapshot/background-validation.ts`.
-   */
+  /** The second UTXO set, which `snapshot/background-validation.ts` builds from the blocks before a snapshot. */
   checkedCoins: table("C"),
   /** Scripts with coins in the snapshot (keys only). Their history is still incomplete. */
   assumedScripts: table("S"),

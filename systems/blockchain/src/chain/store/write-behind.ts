@@ -20,7 +20,7 @@ import { mergedScan } from "./merged-scan.ts";
 /** Once this many bytes are buffered, the next write flushes them. */
 const MAX_BYTES = 4 * 2 ** 20;
 /** A write with more operations is a large batch by itself. Buffering it would block the event loop. */
-const MAX_WAITING_OPERATIONS = 20_000;
+const MAX_OPERATIONS_TO_BUFFER = 20_000;
 const MAX_WAIT_MS = 1_000;
 
 type Batch = ReadonlyMap<string, Operation>;
@@ -71,7 +71,8 @@ export class WriteBehind implements Database {
   }
 
   async write(operations: readonly Operation[], { durable, canWait = false }: WriteOptions): Promise<void> {
-    if (durable || !canWait || operations.length > MAX_WAITING_OPERATIONS) return this.#startWrite(operations, durable);
+    if (durable || !canWait || operations.length > MAX_OPERATIONS_TO_BUFFER)
+      return this.#startWrite(operations, durable);
     // Flush before buffering these operations: if the flush fails, they must not be written later.
     if (this.#bufferedBytes >= MAX_BYTES) await this.flush();
     for (const operation of operations) {

@@ -27,7 +27,7 @@ export class Entry implements ChainEntry {
   readonly key: string;
   readonly height: number;
   readonly version: number;
-  /** Signed, since V8 gives larger numbers an object of their own. */
+  /** Stored as a signed 32-bit integer, since V8 would allocate an object for a larger number. */
   readonly #time: number;
   readonly #bits: number;
   readonly work: bigint;
@@ -46,8 +46,7 @@ export class Entry implements ChainEntry {
     this.version = header.version;
     this.#time = header.time | 0;
     this.#bits = header.bits | 0;
-    // Reuse the parent's work where the target is the same, as it mostly is: dividing big integers is the slowest step
-    // here.
+    // Reuse the parent's work if the target is the same, as it mostly is: BigInt division is the slowest step here.
     const blockWork =
       parent?.parent && parent.bits === header.bits ? parent.work - parent.parent.work : workOf(header.bits);
     this.work = (parent?.work ?? 0n) + blockWork;

@@ -15,10 +15,7 @@ export class HeaderTree {
   readonly #entries = new Map<string, Entry>();
   /** Entries without children: the ends of all branches. */
   readonly #leaves = new Set<Entry>();
-  /**
-   * Entries whose whole branch is stored, without invalid blocks, and which are no worse than the tip. The next tip is
-   * one of them.
-   */
+  /** Possible next tips: their whole branch is stored, has no invalid block, and is no worse than the tip. */
   readonly #candidates = new Set<Entry>();
   /** Blocks that were stored before their parents, by parent. */
   readonly #blocksAwaitingParent = new Map<Entry, Entry[]>();
@@ -89,10 +86,7 @@ export class HeaderTree {
     if (!entry.isInvalid && entry.work > this.#best.work) this.#best = entry;
   }
 
-  /**
-   * Records that the entry's block is stored. This may complete its branch, and the branches of blocks that waited for
-   * it.
-   */
+  /** Records that the entry's block is stored, which may complete its branch and those of waiting descendants. */
   blockStored(entry: Entry, transactionCount: number): void {
     entry.hasBlock = true;
     entry.transactionCount = transactionCount;
@@ -105,10 +99,7 @@ export class HeaderTree {
       ]);
   }
 
-  /**
-   * Treats the entry as if its whole branch were stored, as after a start from a snapshot. Call `allStored` once that
-   * is true.
-   */
+  /** After a snapshot: treats the entry as if its whole branch were stored. Call `allStored` once it is. */
   assume(entry: Entry): void {
     this.#assumed = entry;
     if (entry.chainTransactionCount > 0) return;
@@ -146,7 +137,7 @@ export class HeaderTree {
   /** Sets the whole active branch at once. Used when loading. */
   setActive(tip: Entry): void {
     this.#active.length = 0;
-    // Filled from its end, the array would become a hash table.
+    // Push, then reverse: V8 would turn an array that is filled from its end into a hash table.
     for (let at: Entry | undefined = tip; at; at = at.parent) this.#active.push(at);
     this.#active.reverse();
     tip.arrival = 0;
@@ -181,10 +172,7 @@ export class HeaderTree {
     this.#propagateInvalid(entry, () => true);
   }
 
-  /**
-   * Undoes `fail` for the entry, its ancestors and its descendants. Returns those that were marked as invalid
-   * themselves.
-   */
+  /** Undoes `fail` for the entry, its ancestors and its descendants. Returns the entries that lost `isFailed`. */
   reconsider(entry: Entry): Entry[] {
     const revalidated = new Set<Entry>();
     for (let at: Entry | undefined = entry; at?.isInvalid; at = at.parent) if (at.isFailed) revalidated.add(at);

@@ -7,10 +7,7 @@
 import type { Fragment } from "./fragments.ts";
 import { has, type Properties } from "./properties.ts";
 
-/**
- * `items` is the number of stack items consumed (negative if more are pushed), and `peak` the most that are there at
- * once.
- */
+/** `items`: stack items consumed, negative if more are pushed. `peak`: the most that are on the stack at once. */
 interface StackUse {
   readonly items: number;
   readonly peak: number;

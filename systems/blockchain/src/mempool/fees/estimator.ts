@@ -42,7 +42,7 @@ interface TrackedTransaction {
   readonly rate: number;
 }
 
-/** The counts of one bucket. `within[n]` and `failed[n]` are for a target of n blocks. */
+/** `rates` is the sum of the confirmed fee rates. `within[n]` and `failed[n]` are for a target of n blocks. */
 interface Bucket {
   rates: number;
   confirmed: number;
@@ -88,10 +88,7 @@ export class FeeEstimator {
     this.#nonEmptyBuckets.add(tx.bucket);
   }
 
-  /**
-   * A block was connected. Blocks at or below the last height are ignored: after a reorganisation they were already
-   * counted.
-   */
+  /** Counts a connected block. Ignores heights that were already counted, as after a reorganisation. */
   block(height: number, confirmed: readonly string[]): void {
     if (height <= this.#height) return;
     this.#height = height;
@@ -167,10 +164,7 @@ export class FeeEstimator {
     increment(bucket.within, Math.max(1, height - tx.height), MAX_TARGET);
   }
 
-  /**
-   * For each bucket, the number of transactions in the pool that have waited for the target's number of blocks or
-   * longer.
-   */
+  /** For each bucket, how many transactions in the pool have waited for `target` blocks or longer. */
   #waiting(target: number): number[] {
     const counts = new Array<number>(BUCKETS.length).fill(0);
     for (const { height, bucket } of this.#tracked.values()) {

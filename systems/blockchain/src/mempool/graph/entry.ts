@@ -6,10 +6,7 @@ import { defaultPolicy } from "../default-policy.ts";
 import type { MempoolEntry } from "../types.ts";
 import { type MutablePackageTotals, totalOf, withAncestors, withDescendants } from "./relatives.ts";
 
-/**
- * The memory that an entry takes besides its transaction's bytes: objects, sets, places in maps and heaps. Measured and
- * rounded up.
- */
+/** An entry's memory besides its transaction's bytes: objects, sets, map and heap slots. Measured, rounded up. */
 const ENTRY_OVERHEAD_BYTES = 2_000;
 const INPUT_OVERHEAD_BYTES = 500;
 const OUTPUT_OVERHEAD_BYTES = 200;
@@ -80,7 +77,7 @@ export class PoolEntry implements MempoolEntry {
     this.isReorgSensitive =
       tx.lockTime !== 0 ||
       coins.some((coin) => coin.isCoinbase) ||
-      tx.inputs.some(({ sequence }) => sequence >>> 31 === 0);
+      tx.inputs.some(({ sequence }) => sequence >>> 31 === 0); // BIP 68: a relative lock applies.
   }
 
   get modifiedFee(): number {

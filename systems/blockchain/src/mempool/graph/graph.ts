@@ -25,8 +25,8 @@ export class PoolGraph {
   readonly #byWtxid = new Map<string, PoolEntry>();
   /** By the output that they spend. */
   readonly #spenders = new Map<string, PoolEntry>();
-  readonly #mining = new IndexedHeap<PoolEntry>(ancestorScore, (a, b) => a.key < b.key);
-  readonly #eviction = new IndexedHeap<PoolEntry>(
+  readonly #miningHeap = new IndexedHeap<PoolEntry>(ancestorScore, (a, b) => a.key < b.key);
+  readonly #evictionHeap = new IndexedHeap<PoolEntry>(
     (entry) => -descendantScore(entry),
     (a, b) => a.time > b.time,
   );
@@ -37,8 +37,8 @@ export class PoolGraph {
   #stillLinked: PoolEntry[] = [];
   /** Entries whose place in the heaps is out of date. */
   readonly #unranked: PoolEntry[] = [];
-  /** Entries that have left but are still in the maps. */
-  readonly #gone: PoolEntry[] = [];
+  /** Withdrawn or discarded entries that `cleanUp` has yet to delete from the maps. */
+  readonly #withdrawn: PoolEntry[] = [];
   size = 0;
   vbytes = 0;
   usageBytes = 0;
@@ -76,12 +76,12 @@ export class PoolGraph {
   /** The entry with the lowest descendant score: the next to be evicted. */
   get worst(): PoolEntry | undefined {
     runToEnd(this.rank());
-    return this.#eviction.first;
+    return this.#evictionHeap.first;
   }
 
   *byAncestorRate(): Generator<PoolEntry> {
     runToEnd(this.rank());
-    yield* this.#mining.inOrder();
+    yield* this.#miningHeap.inOrder();
   }
 
   /** All ancestors in the pool of a transaction with these inputs. Undefined if there are more than `limit`. */
@@ -109,8 +109,8 @@ export class PoolGraph {
     }
     this.#setVisible(entry, true);
     entry.recount();
-    this.#mining.add(entry);
-    this.#eviction.add(entry);
+    this.#miningHeap.add(entry);
+    this.#evictionHeap.add(entry);
     for (const other of withAncestors([entry])) if (other !== entry) this.#adjust(other, "descendants", entry, 1);
   }
 
@@ -126,7 +126,7 @@ export class PoolGraph {
   withdraw(entry: PoolEntry): void {
     this.#setVisible(entry, false);
     this.#unranked.push(entry);
-    this.#gone.push(entry);
+    this.#withdrawn.push(entry);
     if (entry.parents.size + entry.children.size > 0) this.#stillLinked.push(entry);
   }
 
@@ -170,7 +170,7 @@ export class PoolGraph {
   }
 
   discardStaged(): void {
-    for (const entry of this.#takeStaged()) this.#gone.push(entry);
+    for (const entry of this.#takeStaged()) this.#withdrawn.push(entry);
   }
 
   /** Brings the heaps up to date. Several callers may do so at once. */
@@ -181,8 +181,8 @@ export class PoolGraph {
   /** Does the deferred work: updates the heaps, and deletes withdrawn entries from the maps. */
   *cleanUp(): Steps<void> {
     yield* this.rank();
-    for (; this.#gone.length > 0; yield) {
-      const entry = this.#gone.pop() as PoolEntry;
+    for (; this.#withdrawn.length > 0; yield) {
+      const entry = this.#withdrawn.pop() as PoolEntry;
       this.#unindex(entry);
       this.#unlink(entry);
     }
@@ -254,14 +254,14 @@ export class PoolGraph {
   }
 
   #adjust(entry: PoolEntry, side: "ancestors" | "descendants", other: PoolEntry, sign: 1 | -1): void {
-    // It waits in `#unranked`, and will be counted from its links.
+    // A stale entry's totals will be recounted from its links anyway.
     if (entry.isStale) return;
     addTo(entry[side], other, sign);
     this.#rerank(entry);
   }
 
   #rerank(entry: PoolEntry): void {
-    for (const heap of [this.#mining, this.#eviction]) {
+    for (const heap of [this.#miningHeap, this.#evictionHeap]) {
       if (!entry.isVisible) heap.remove(entry);
       else if (heap.has(entry)) heap.update(entry);
       else heap.add(entry);

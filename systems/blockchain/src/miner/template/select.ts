@@ -1,7 +1,7 @@
 /**
- * Selects the transactions of a block, by Bitcoin Core's ancestor fee rates. It always takes the transaction with the
- * best fee rate together with the ancestors that the block still lacks, as long as there is room. Once ancestors are in
- * the block, the rate of their descendants rises. These are ranked separately, with what they still need.
+ * Selects the transactions of a block by ancestor fee rate, as Bitcoin Core does: it takes the best package while there
+ * is room. Two queues compete: packages that are "unmodified" come in the mempool's own order; those that are
+ * "modified", because some of their ancestors are in the block already, are ranked in a heap by what remains.
  */
 import { IndexedHeap } from "../../mempool/graph/heap.ts";
 import { feeAt } from "../../mempool/policy/fee-rate.ts";
@@ -12,7 +12,7 @@ import type { Steps } from "../../time-slices.ts";
 export interface BlockLimits {
   readonly weight: number;
   readonly sigopCost: number;
-  /** What pays less stays out. In satoshis per 1000 virtual bytes. */
+  /** Packages with a lower fee rate stay out. In satoshis per 1000 virtual bytes. */
   readonly minFeeRate: number;
   /** Whether transactions may have witnesses: not before segwit. Default: true. */
   readonly allowsWitness?: boolean;
@@ -53,6 +53,7 @@ export function* selectTransactions(
   const isCandidate = (entry: MempoolEntry): boolean => !inBlock.has(entry) && !failed.has(entry);
   let bestUnmodified = nextUnmodified();
   let consecutiveFailures = 0;
+  // Yields after each package, so that the caller can let the event loop run.
   for (; bestUnmodified || modifiedHeap.first; yield) {
     const chosen =
       modifiedHeap.first && (!bestUnmodified || isHigher(modifiedHeap.first, bestUnmodified))

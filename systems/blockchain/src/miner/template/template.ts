@@ -35,7 +35,7 @@ export interface TemplateDependencies {
   readonly minFeeRate: number | undefined;
 }
 
-/** If the pool loses selected transactions faster than it can be read, the last attempt does not yield. */
+/** After this many attempts that the pool or the tip outdated, the template is built without yielding. */
 const MAX_SLICED_ATTEMPTS = 3;
 
 /** Yields to the event loop, and begins again if the tip moves or a selected transaction leaves the pool meanwhile. */

@@ -113,7 +113,7 @@ export class HashWorkerPool {
   #end(resolve: (found: Block | undefined) => void, found: Block | undefined): void {
     if (!this.#search) return;
     this.#search = undefined;
-    // This stops the threads within a few milliseconds, even those that sleep.
+    // Threads stop within a few milliseconds once the shared job number changes. `notify` wakes sleeping ones.
     Atomics.add(this.#sharedState, SHARED.job, 1);
     Atomics.notify(this.#sharedState, SHARED.job);
     resolve(found);

@@ -30,10 +30,7 @@ function shortIds(header: BlockHeader, nonce: bigint): (wtxid: Buffer) => number
   return siphash48(sha256(Buffer.concat([encodeHeader(header), salt])));
 }
 
-/**
- * The coinbase is included in full, since no receiver can have it. Undefined if the block has no transactions or too
- * many.
- */
+/** Prefills the coinbase, which no receiver can have. Undefined if the block has no transactions or too many. */
 export function compactBlock({ header, transactions }: Block, nonce: bigint): CompactBlockBody | undefined {
   const [coinbase, ...others] = transactions;
   if (coinbase === undefined || transactions.length > MAX_TRANSACTIONS) return undefined;
@@ -74,16 +71,16 @@ export class Reconstruction {
     if (positions.byId.size < body.shortIds.length) return "ambiguous";
     const { transactions, byId } = positions;
     const idOf = shortIds(body.header, body.nonce);
-    const disputed = new Set<number>();
+    const collided = new Set<number>();
     let seen = 0;
     for (const { tx, wtxid: id } of byId.size > 0 ? pool : []) {
       if (++seen % HASHES_PER_STEP === 0) yield;
       const index = byId.get(idOf(id));
       if (index === undefined) continue;
-      if (transactions[index] !== undefined) disputed.add(index);
+      if (transactions[index] !== undefined) collided.add(index);
       transactions[index] = tx;
     }
-    for (const index of disputed) transactions[index] = undefined;
+    for (const index of collided) transactions[index] = undefined;
     return new Reconstruction(body.header, transactions);
   }
 
@@ -92,10 +89,7 @@ export class Reconstruction {
     return [...this.#transactions.keys()].filter((index) => this.#transactions[index] === undefined);
   }
 
-  /**
-   * The complete block. `rest` has the missing transactions in the order of `missing`; if their number is wrong, the
-   * result is undefined.
-   */
+  /** `rest` has the missing transactions in the order of `missing`. Undefined if their number is wrong. */
   complete(rest: readonly Transaction[] = []): Block | undefined {
     const { missing } = this;
     if (rest.length !== missing.length) return undefined;

@@ -8,10 +8,7 @@ import type { Peer } from "../peer.ts";
 import { preferCompact } from "./compact-serving.ts";
 import { hasTooLittleWork, minWorkOf, onUnconnecting, requestHeaders, shouldPunish } from "./headers.ts";
 
-/**
- * How many blocks of one peer may be checked while it sends more. At this number its connection is no longer read,
- * which limits memory.
- */
+/** Back-pressure: while this many blocks of a peer are being checked, its connection is not read. */
 const MAX_PROCESSING_PER_PEER = 8;
 /** A block with an unknown parent counts as this many unconnecting headers. */
 const UNCONNECTING_BLOCK_WEIGHT = 5;
@@ -70,7 +67,7 @@ function onResult(
     peer.learnBest(result.entry);
     if (result.isNew) onNewBlock(net, peer);
   } else if (!isRebuilt && shouldPunish(peer, result))
-    // The same holds for a block that may have been rebuilt wrongly.
+    // Not for a rebuilt block, which a collision of short ids may also have made wrong.
     net.punish(peer, `${result.fault === "mutated" ? "Block mutated" : "block"}: ${result.reason}, ${result.detail}`);
   else if (result.fault === "unknown" && !peer.isClosed) {
     // If we asked for the block, a flood of headers may have made us forget its header. The sender is not to blame.
@@ -91,9 +88,7 @@ function onNewBlock(net: NetState, peer: Peer): void {
   if (peer.isReady) preferCompact(net, peer);
 }
 
-/**
- * A block that was stored before it could be checked has turned out invalid. Its sender is to blame, if it is known.
- */
+/** Punishes the sender, if known, of a block that was stored unchecked and has now turned out invalid. */
 export function onStoredBlockInvalid(
   net: NetState,
   key: string,

@@ -71,10 +71,7 @@ export const onGetBlockTransactions: Handler<Bodies["getblocktxn"]> = async (net
   await peer.transport.drained();
 };
 
-/**
- * How many peers are asked to announce new blocks as compact blocks. They are those that recently were the first to
- * deliver one.
- */
+/** How many peers push compact blocks to us (high-bandwidth mode): the latest that delivered a block first. */
 const MAX_ANNOUNCING = 3;
 
 /**

@@ -152,7 +152,7 @@ export function sendPing(net: NetState, peer: Peer): void {
   peer.send({ command: "ping", nonce });
 }
 
-/** The answer also says that everything before the ping is done: programs wait for it after they sent blocks. */
+/** The pong waits until the peer's earlier blocks are checked: clients use a ping as a barrier. */
 export const onPing: Handler<NonceBody> = async (_net, peer, { nonce }) => {
   await peer.lastBlockCheck;
   peer.send({ command: "pong", nonce });

@@ -11,10 +11,7 @@ import { type Bodies, INVENTORY, type LocatorBody } from "../wire/types.ts";
 import { fetchAnnounced } from "./announced.ts";
 import { sendCompactBlock } from "./compact-serving.ts";
 
-/**
- * How many unconnected announcements in a row are accepted. An honest peer is asked for the headers in between, and its
- * answer connects.
- */
+/** The limit on announcements in a row with an unknown parent. An honest peer fills the gap when asked. */
 const MAX_UNCONNECTING_HEADERS = 50;
 
 /**
@@ -32,9 +29,7 @@ export function requestHeaders(net: NetState, peer: Peer, from = parentOrGenesis
 
 const parentOrGenesis = (entry: ChainEntry): ChainEntry => entry.parent ?? entry;
 
-/**
- * The entries of the active chain after the fork with the locator: at most `max`, and none after the requested stop.
- */
+/** Up to `max` entries of the active chain, from the fork with the locator to the requested stop. */
 function entriesAfterLocator(net: NetState, { locator, stop }: LocatorBody, max: number): ChainEntry[] {
   const { chain } = net;
   const entries: ChainEntry[] = [];
@@ -118,7 +113,7 @@ export function minWorkOf({ chain: { tip }, minimumWork }: NetState): bigint {
   return nearTip > minimumWork ? nearTip : minimumWork;
 }
 
-/** Whether the chain that ends with these headers has less work than that. */
+/** Whether the chain that ends with these headers has less total work than `min`. */
 export function hasTooLittleWork(
   { chain, minimumWork }: NetState,
   headers: readonly BlockHeader[],
@@ -128,10 +123,7 @@ export function hasTooLittleWork(
   return parent !== undefined && headers.reduce((sum, { bits }) => sum + workOf(bits), parent.work) < min;
 }
 
-/**
- * Returns the entry of the last header if all were accepted. Otherwise the peer may be punished, and its connection
- * closed.
- */
+/** Returns the last header's entry if all were accepted. Otherwise the peer may be punished and disconnected. */
 export async function processHeaders(
   net: NetState,
   peer: Peer,
@@ -163,17 +155,14 @@ export async function processHeaders(
   return result.last;
 }
 
-/**
- * Handles a header or block whose parent isn't known: asks for the headers in between. Disconnects a peer that keeps
- * sending such data.
- */
+/** For a header or block with an unknown parent: asks for the headers between, or disconnects after too many. */
 export function onUnconnecting(net: NetState, peer: Peer, weight = 1): void {
   peer.unconnectingHeaders += weight;
   if (peer.unconnectingHeaders < MAX_UNCONNECTING_HEADERS) requestHeaders(net, peer);
   else net.disconnect(peer, "it sends headers or blocks that connect to nothing");
 }
 
-/** How long a peer may take for such headers before it is asked again. Bitcoin Core waits as long. */
+/** How long to wait for the headers before a compact block until asking again, as in Bitcoin Core. */
 const HEADERS_TIMEOUT_MS = 120_000;
 
 /**
@@ -199,10 +188,7 @@ export function shouldPunish({ isInbound }: Peer, { fault, reason }: Rejection, 
   return fault === "invalid" || fault === "mutated";
 }
 
-/**
- * Announces a new tip. Peers that know its parent get a compact block or headers if they want them; others get only the
- * hash.
- */
+/** Announces a tip by compact block or headers if the peer wants them and they connect, or else by its hash. */
 export function announceTip(net: NetState, peer: Peer, tip: ChainEntry): void {
   // It may have announced the block itself before this node knew the header.
   if (peer.knownInventory.has(tip.key)) peer.learnBest(tip);
@@ -219,10 +205,7 @@ export function announceTip(net: NetState, peer: Peer, tip: ChainEntry): void {
 
 const MAX_ANNOUNCED = 8;
 
-/**
- * The headers up to the tip that the peer lacks. Undefined if there are too many, or if it is unclear where the peer's
- * chain ends.
- */
+/** The headers that the peer lacks up to the tip. Undefined if they are too many, or its own tip is unknown. */
 function unknownHeaders(net: NetState, peer: Peer, tip: ChainEntry): readonly ChainEntry[] | undefined {
   const headers: ChainEntry[] = [];
   for (let entry: ChainEntry | undefined = tip; entry && headers.length < MAX_ANNOUNCED; entry = entry.parent) {

@@ -101,7 +101,7 @@ async function sendFullBlock(
   return bytes !== undefined;
 }
 
-/** A transaction that was not announced to the peer yet is not sent: that would show when it came here. */
+/** Withholds a transaction that is not yet announced to the peer: sending it would reveal when it arrived. */
 function sendTransaction(net: NetState, peer: Peer, { type, hash }: InventoryItem): boolean {
   const entry = type === INVENTORY.witnessTransactionId ? net.mempool.getByWtxid(hash) : net.mempool.get(hash);
   const isAnnounced = entry !== undefined && !peer.outbox.has(hashKey(announcedAs(peer, entry)));

@@ -7,7 +7,7 @@ import type { Protocol } from "../wire/channel.ts";
 import { type AddressSource, addressKey, type KnownPeers } from "./known-peers.ts";
 import type { Transport, TransportFactory } from "./transport.ts";
 
-/** How long to wait before an address is checked again that is already connected or unwelcome. */
+/** How long to postpone an address that is already connected, banned or discouraged. */
 const RECHECK_MS = 3000;
 /**
  * How often to dial one extra peer while all outbound slots are taken. All current peers may be on the same side of a
@@ -27,7 +27,7 @@ export interface DialerOptions {
   readonly clock: NetClock;
   readonly logger: Logger;
   readonly maxOutbound: number;
-  /** Whether to dial addresses that other nodes named. */
+  /** Whether to dial addresses that were learned from peers (gossip). */
   readonly dialsStrangers: boolean;
   /** What peers are dialled with, unless another protocol was chosen manually. */
   readonly protocol: Protocol;

@@ -30,7 +30,7 @@ const MAX_FAILURES = 8;
 const FIRST_DELAY_MS = 500;
 const MAX_DELAY_MS = 30_000;
 
-/** What a node offers as long as nobody has said it. */
+/** The service bits assumed until a node's own are known. */
 const ASSUMED_SERVICES = SERVICES.network | SERVICES.witness;
 
 export const addressKey = (host: string, port: number): string => `${host}:${port}`;
@@ -82,7 +82,7 @@ export class KnownPeers {
     this.#entries.set(key, { host, port, source, services, protocol, ...record });
   }
 
-  /** Adds an address that nobody vouches for. Returns false if it is known already, or if there are too many. */
+  /** Adds an address as gossip. Returns false if it is known already, or if there are too many. */
   addNew(host: string, port: number, seenMs: number | undefined): boolean {
     if (this.has(host, port)) return false;
     this.add(host, port, "gossip");
@@ -94,10 +94,7 @@ export class KnownPeers {
     return this.#entries.delete(addressKey(host, port));
   }
 
-  /**
-   * Sets all addresses that discovery names now. Others that it named before are dropped. Those that stay keep their
-   * records.
-   */
+  /** Replaces the addresses from discovery. Those that stay keep their failure counts and backoff. */
   setNamed(addresses: readonly { readonly host: string; readonly port: number }[]): void {
     const named = new Set(addresses.map(({ host, port }) => addressKey(host, port)));
     for (const [key, { source }] of this.#entries) if (source === "named" && !named.has(key)) this.#entries.delete(key);

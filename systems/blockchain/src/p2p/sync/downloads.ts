@@ -90,10 +90,7 @@ export class BlockDownloads {
     return [...(this.#inFlightByPeer.get(peer)?.keys ?? [])];
   }
 
-  /**
-   * Returns which blocks to request from which peer, and counts them as requested. Each block goes to the source with
-   * the fewest requested blocks.
-   */
+  /** Assigns each wanted block to the source with the fewest blocks in flight, and marks it as requested. */
   plan(
     wanted: readonly WantedBlock[],
     sources: readonly BlockSource[],
@@ -113,10 +110,7 @@ export class BlockDownloads {
     return plan;
   }
 
-  /**
-   * The peer will deliver the block in another way than by `plan`. Returns false if the block was already requested
-   * from another peer.
-   */
+  /** Reserves a block that the peer delivers outside `plan`. Returns false if another peer was asked for it. */
   claim(key: string, peer: number, nowMs: number): boolean {
     if (!this.#peerByBlock.has(key)) this.#markInFlight(peer, key, nowMs);
     return this.#peerByBlock.get(key) === peer;

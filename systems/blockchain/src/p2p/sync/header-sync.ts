@@ -9,10 +9,7 @@
 export interface HeaderSyncTiming {
   /** The time allowed for one answer. */
   readonly answerMs: number;
-  /**
-   * After this time, a peer is asked again even if it announced nothing: a partition may have swallowed an
-   * announcement.
-   */
+  /** After this time a silent peer is asked again, since a partition may have swallowed an announcement. */
   readonly refreshMs: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Writes a WebAssembly module with one function. Supports only as much of the binary format as that needs (core
- * specification, chapter 5, with the vector instructions).
+ * Assembles the one-function WebAssembly modules that compute SHA-256 in four SIMD lanes. Supports only as much of the
+ * binary format as they need (core specification, chapter 5, with the vector instructions).
  */
 
 const I32 = 0x7f;

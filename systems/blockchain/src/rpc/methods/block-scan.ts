@@ -90,7 +90,7 @@ async function run(context: RpcContext, values: ScanParameters, scan: Scan, call
   return findBlocks(context, { index, ...range, isExact }, wanted, scan);
 }
 
-/** Each node runs one scan at a time, so its table of methods remembers the running one. */
+/** A function, so that each node gets its own `Scans`, which allows one scan at a time. */
 export function blockScanMethods(): readonly RpcMethod[] {
   const scans = new Scans();
   return [

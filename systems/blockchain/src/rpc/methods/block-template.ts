@@ -14,9 +14,7 @@ import type { Call } from "../method.ts";
 import { bitsText, targetText } from "../views/numbers.ts";
 import { waitForTip } from "./waiting.ts";
 
-/**
- * How long a call with a `longpollid` waits for a new tip. After that it returns a template with newer transactions.
- */
+/** How long a call with a `longpollid` waits for a new tip, before it returns newer transactions instead. */
 const LONG_POLL_MS = 60_000;
 
 type TemplateRequest = Readonly<Record<string, unknown>>;
@@ -54,7 +52,7 @@ const longPollId = ({ chain, mempool }: RpcContext): string => `${hashText(chain
 
 function templateView(context: RpcContext, template: BlockTemplate): object {
   const indexes = new Map(template.entries.map((entry, index) => [hashKey(entry.txid), index + 1]));
-  // By the inputs, since the mempool's links change while the answer is written.
+  // Find parents by the inputs, not by the mempool's links, which may change while the response is written.
   const parentsOf = ({ inputs }: Transaction): number[] => [
     ...new Set(inputs.flatMap(({ prevout }) => indexes.get(hashKey(prevout.hash)) ?? [])),
   ];

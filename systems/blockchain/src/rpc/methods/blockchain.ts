@@ -17,6 +17,8 @@ import { pruningInfo, pruningMethods } from "./pruning.ts";
 import { waitMethods } from "./waiting.ts";
 
 const CATEGORY = "Blockchain";
+/** The default window of `getchaintxstats`: 30 days at ten minutes a block. */
+const MONTH_BLOCKS = 4320;
 
 function entryAt({ chain }: RpcContext, height: number): ChainEntry {
   const entry = chain.at(height);
@@ -122,7 +124,7 @@ async function markBlock(
   blockhash: Buffer,
   how: "invalidate" | "reconsider" | "prefer",
 ): Promise<null> {
-  entryOf(context, blockhash);
+  entryOf(context, blockhash); // Throws Bitcoin Core's error for an unknown block.
   await context.chain[how](blockhash);
   return null;
 }
@@ -169,7 +171,7 @@ export const blockchainMethods: readonly RpcMethod[] = [
     (context, values) => {
       const { chain } = context;
       const last = values.blockhash ? entryOf(context, values.blockhash) : chain.tip;
-      const count = Math.min(values.nblocks ?? 4320, Math.max(0, last.height - 1));
+      const count = Math.min(values.nblocks ?? MONTH_BLOCKS, Math.max(0, last.height - 1));
       const first = chain.ancestor(last, last.height - count) ?? chain.genesis;
       const seconds = chain.medianTimePast(last) - chain.medianTimePast(first);
       const transactions = last.chainTransactionCount - first.chainTransactionCount;

@@ -17,10 +17,7 @@ import { param, type ValuesOf, withDefault } from "../method.ts";
 import { addressScript, isObject, satoshis } from "../values.ts";
 
 const FINAL_SEQUENCE = 0xffffffff;
-/**
- * BIP 125: the highest sequence number with which a transaction may be replaced. The next number only enables the lock
- * time.
- */
+/** The highest sequence number that signals replace-by-fee (BIP 125). The next only enables the lock time. */
 const MAX_REPLACEABLE_SEQUENCE = 0xfffffffd;
 const MAX_NONFINAL_SEQUENCE = 0xfffffffe;
 

@@ -23,7 +23,7 @@ import { decodeOr } from "./transactions.ts";
 const DEFAULT_TRIES = 1_000_000;
 const MAX_BLOCKS = 10_000;
 
-/** The script that blocks pay for a descriptor. `combo()` stands for several; it pays to P2WPKH, or else to P2PKH. */
+/** The coinbase's output script for a descriptor. */
 function scriptOfDescriptor({ chain }: RpcContext, text: string): Buffer {
   const [descriptor, another] = readDescriptors(text, chain.network);
   if (another) throw new RpcError("invalidParameter", "Multipath descriptor not accepted");
@@ -31,11 +31,12 @@ function scriptOfDescriptor({ chain }: RpcContext, text: string): Buffer {
     throw new RpcError("invalidParameter", "Ranged descriptor not accepted. Maybe pass through deriveaddresses first?");
   const { scripts } = descriptor.expand(0) ?? {};
   if (!scripts) throw new RpcError("invalidAddressOrKey", "Cannot derive script without private keys");
-  return (scripts[2] ?? scripts[1] ?? scripts[0]) as Buffer;
+  // Only `combo()` has several scripts: P2PK, P2PKH and, if its key is compressed, P2WPKH. Prefer the newest kind.
+  const [first, p2pkh, p2wpkh] = scripts;
+  return (p2wpkh ?? p2pkh ?? first) as Buffer;
 }
 
-/** Takes a descriptor or an address. */
-function scriptNamed(context: RpcContext, text: string): Buffer {
+function scriptOfDescriptorOrAddress(context: RpcContext, text: string): Buffer {
   try {
     return scriptOfDescriptor(context, text);
   } catch (error) {
@@ -61,8 +62,8 @@ async function generateBlock(
   transactions: readonly string[],
   submit: boolean,
 ): Promise<object> {
-  const script = scriptNamed(context, output);
-  const picked = await inSlices(mapNestedSteps(transactions, (text) => pick(context, text)));
+  const script = scriptOfDescriptorOrAddress(context, output);
+  const picked = await inSlices(mapNestedSteps(transactions, (text) => lookUpOrDecode(context, text)));
   const block = await context.miner.generateBlock(script, picked, { submit }).catch((cause: unknown) => {
     if (!(cause instanceof BlockRefused)) throw cause;
     throw new RpcError("verify", `TestBlockValidity failed: ${cause.reason}`, { cause });
@@ -74,7 +75,7 @@ async function generateBlock(
 }
 
 /** A transaction, given as its id in the mempool or in hexadecimal. */
-function* pick({ mempool }: RpcContext, text: string): Steps<Transaction> {
+function* lookUpOrDecode({ mempool }: RpcContext, text: string): Steps<Transaction> {
   const hash = hashFromText(text);
   if (hash === undefined) return yield* decodeOr(Buffer.from(text, "hex"), `Transaction decode failed for ${text}`);
   const entry = mempool.get(hash);
@@ -82,10 +83,7 @@ function* pick({ mempool }: RpcContext, text: string): Steps<Transaction> {
   return entry.tx;
 }
 
-/**
- * The network's hashes per second: the work of the last blocks divided by the time that they took. Leaves out genesis,
- * which is much older than the next block.
- */
+/** Hashes per second: the last blocks' work over their time span. Leaves out genesis, whose time is far older. */
 function networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, height: number): number {
   if (blocks < -1 || blocks === 0)
     throw new RpcError("invalidParameter", "Invalid nblocks. Must be a positive number or -1.");
@@ -120,10 +118,10 @@ async function submitBlock({ chain }: RpcContext, bytes: Buffer): Promise<string
   const isSegwit = parent !== undefined && isActiveAt(chain.network.softForks, "segwit", parent.height + 1);
   const result = await chain.addBlock(isSegwit ? withReservedValue(block) : block, { moreFollow: false });
   if (result.ok) return chain.isActive(result.entry) ? null : "inconclusive";
-  return bip22(result);
+  return bip22Reason(result);
 }
 
-const bip22 = ({ fault, reason }: Rejection): string => (fault === "unknown" ? "prev-blk-not-found" : reason);
+const bip22Reason = ({ fault, reason }: Rejection): string => (fault === "unknown" ? "prev-blk-not-found" : reason);
 
 function* readBlock(bytes: Buffer): Steps<Block> {
   try {

@@ -175,6 +175,7 @@ function setBan(
     return null;
   }
   if (network.isBanned(subnet)) throw new RpcError("nodeAlreadyAdded", "Error: IP/Subnet already banned");
+  // A relative time of 0 means the default duration.
   const durationMs = absolute ? time * 1000 - context.now() : time * 1000 || undefined;
   if (durationMs !== undefined && durationMs <= 0)
     throw new RpcError("invalidParameter", "Error: Absolute timestamp is in the past");
@@ -218,12 +219,12 @@ function addressCounts(network: Network): object {
 
 function fetchBlock({ chain, network }: RpcContext, hash: Buffer, peer: number): object {
   const entry = chain.entry(hash);
-  const wrong = !entry
+  const refusal = !entry
     ? "Block header missing"
     : entry.hasBlock
       ? "Block already downloaded"
       : network.fetchBlock(entry, peer);
-  if (wrong !== undefined) throw new RpcError("misc", wrong);
+  if (refusal !== undefined) throw new RpcError("misc", refusal);
   return {};
 }
 

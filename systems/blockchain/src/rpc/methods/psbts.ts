@@ -22,7 +22,7 @@ import { methodWithWalletErrors as walletRow } from "../wallet-errors.ts";
 import { outputAt } from "./raw-signing.ts";
 import { decodeDraft } from "./transactions.ts";
 
-/** A store of everything that descriptors stand for, with their private keys if wanted. */
+/** Expands the descriptors into a `KeyStore` of their scripts and public keys, and private keys if wanted. */
 async function storeOf(
   { chain }: RpcContext,
   descriptors: readonly unknown[],
@@ -43,7 +43,7 @@ async function storeOf(
     const hasUncompressed = expansion.keys.some(({ publicKey }) => publicKey.length === 65);
     for (const key of descriptor.privateKeys(index)) {
       store.addPrivateKey(key);
-      if (hasUncompressed) store.addPrivateKey(key, false);
+      if (hasUncompressed) store.addPrivateKey(key, false); // Also under its uncompressed public key.
     }
   });
   await inSlices(steps, signal);

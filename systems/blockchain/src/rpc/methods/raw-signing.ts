@@ -53,9 +53,7 @@ function* signWithKeys(
 
 type SpentBy = Parameters<typeof signTransaction>[1];
 
-/**
- * Finds what the transaction spends, and shows it as `sign` returns it. Puts the scripts of `previous` into the store.
- */
+/** Looks up the spent outputs, puts the scripts of `previous` into `store`, calls `sign` and renders its result. */
 export function* signedWith(
   context: RpcContext,
   tx: Transaction,

@@ -23,8 +23,8 @@ const CATEGORY = "Rawtransactions";
 export const decode = (bytes: Buffer): Steps<Transaction> => decodeOr(bytes, "TX decode failed");
 
 /**
- * Also reads a transaction without inputs, such as those that are yet to be funded. It looks like the beginning of one
- * with witnesses, so both forms are tried, unless the caller says which it is.
+ * Also decodes a transaction that has no inputs yet. Its zero count looks like the segwit marker, so both forms are
+ * tried unless `isWitness` says which it is.
  */
 export function* decodeDraft(bytes: Buffer, isWitness: boolean | undefined): Steps<Transaction> {
   if (isWitness !== false) {

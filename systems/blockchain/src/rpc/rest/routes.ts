@@ -1,4 +1,4 @@
-/** The routes of the REST interface. The first whose prefix fits answers. */
+/** The routes of Bitcoin Core's REST interface (`/rest/`). The first route whose prefix matches answers. */
 import type { Chain, ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
 import type { RequestClass } from "../../limits/request-classes.ts";
@@ -19,7 +19,7 @@ export interface RestDependencies {
   readonly chain: Chain;
   readonly mempool: Mempool;
   readonly filters: FilterIndex | undefined;
-  /** Calls a method of JSON-RPC, whose answer is the same. */
+  /** Calls a JSON-RPC method, for routes whose JSON is that method's result. */
   readonly call: (method: string, ...params: readonly unknown[]) => Promise<unknown>;
 }
 
@@ -52,7 +52,7 @@ export const ROUTES: readonly (readonly [prefix: string, requestClass: RequestCl
 ];
 
 async function transaction({ call }: RestDependencies, id: string): Promise<Content> {
-  hashIn(id);
+  hashIn(id); // Throws unless it is a hash.
   const hex = await call("getrawtransaction", id).catch(() => undefined);
   if (typeof hex !== "string") throw new RestRefusal(404, `${id} not found`);
   return { json: () => call("getrawtransaction", id, 1), bytes: () => Buffer.from(hex, "hex") };
@@ -140,7 +140,7 @@ const notIndexed = (): RestRefusal => new RestRefusal(404, "Filter not found.");
 async function filterHeaders(deps: RestDependencies, { path, query }: RestRequest): Promise<Content> {
   const [kind = "", ...rest] = path.split("/");
   const [count, hash] = countAndHash(rest.join("/"), query);
-  hashIn(hash);
+  hashIn(hash); // Throws unless it is a hash.
   const index = filtersOf(deps, kind);
   await index.caughtUp();
   const rows = await index.rows(blocksFrom(deps.chain, hash, count));

@@ -1,6 +1,4 @@
-/**
- * Reads one HTTP request and sends its response, within the limits on memory and concurrency for its kind of client.
- */
+/** Reads one HTTP request and sends its response, within the memory and concurrency limits of its clients. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { BufferBudget, BufferReservation } from "../../limits/buffer-budget.ts";
 import type { Semaphore } from "../../limits/semaphore.ts";
@@ -42,6 +40,7 @@ export async function exchange(
   // A pipelined response gets no `close` event of its own if the connection ends before its turn.
   socket.setMaxListeners(0).once("close", close);
   response.once("close", close);
+  // While the client is the one to send or read, the budget may disconnect it to free its memory for others.
   reservation.waitForClient(disconnect);
   const body = await readBody(request, clientLimits.maxBodyBytes, reservation);
   if (!Buffer.isBuffer(body)) {

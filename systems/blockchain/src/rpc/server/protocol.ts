@@ -43,10 +43,7 @@ function respond(text: string, caller: Caller): RpcAnswer | Promise<RpcAnswer> {
   return Array.isArray(request) ? runBatch(request, caller) : runCall(request, caller);
 }
 
-/**
- * Runs the calls one after the other. Clients that want parallel calls use several connections, whose number is
- * limited.
- */
+/** Runs the calls in order. For parallel calls, clients use several connections, whose number is limited. */
 async function runBatch(requests: readonly unknown[], caller: Caller): Promise<RpcAnswer> {
   if (requests.length > MAX_BATCH_CALLS)
     return failed(undefined, new RpcError("invalidRequest", `Batches have at most ${MAX_BATCH_CALLS} calls`));
@@ -77,16 +74,16 @@ async function runCall(value: unknown, { invoke, call, writer }: Caller): Promis
   if (typeof method !== "string") return failed(request, new RpcError("invalidRequest", "Method must be a string"));
   if (writer.refusal)
     return failed(request, new RpcError("outOfMemory", `The call was not carried out: ${writer.refusal}`));
-  const afterwards: (() => void)[] = [];
+  const writtenCallbacks: (() => void)[] = [];
   try {
     const result =
-      (await invoke(method, params ?? [], { ...call, whenWritten: (done) => afterwards.push(done) })) ?? null;
+      (await invoke(method, params ?? [], { ...call, whenWritten: (done) => writtenCallbacks.push(done) })) ?? null;
     if (request.isNotification) return { status: 204, body: [] };
     return { status: 200, body: await writer.write(bodyOf(request, { result })) };
   } catch (error) {
     return failed(request, error);
   } finally {
-    for (const done of afterwards) done();
+    for (const done of writtenCallbacks) done();
   }
 }
 

@@ -111,7 +111,7 @@ async function stopServer(server: Server, stopping: AbortController): Promise<vo
  * Only browsers are checked. Programs may use any name for this node, but a web page must not reach it under a name of
  * its own and guess passwords.
  */
-const fromBrowser = ({ headers }: IncomingMessage): boolean =>
+const isFromBrowser = ({ headers }: IncomingMessage): boolean =>
   headers.origin !== undefined || headers["sec-fetch-site"] !== undefined;
 
 async function serve(
@@ -122,7 +122,7 @@ async function serve(
 ): Promise<void> {
   const { url = "/", socket } = request;
   capacity.connections.heard(socket);
-  const refusal = fromBrowser(request) ? guard(request) : undefined;
+  const refusal = isFromBrowser(request) ? guard(request) : undefined;
   if (refusal) return void end(response, refusal.status, `${refusal.message}\n`);
   if (rest && url.startsWith(REST_PATH))
     return exchange(request, response, capacity.rest, (body, signal, reservation) =>
@@ -148,7 +148,7 @@ async function serve(
   });
 }
 
-/** The wallet's name from the path; empty for `/`. Undefined for any other path. */
+/** The name in `/wallet/NAME`, or "" for `/`. Undefined for any other path. */
 function walletOf(url: string): string | undefined {
   const [path] = url.split("?", 1);
   if (path === "/") return "";

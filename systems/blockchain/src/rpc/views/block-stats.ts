@@ -1,6 +1,4 @@
-/**
- * The figures of `getblockstats`: sizes, fees and coins of one block. Amounts are in satoshis, rates per virtual byte.
- */
+/** The figures of `getblockstats` for one block. Amounts are in satoshis, rates per virtual byte. */
 import type { Coin } from "../../chain/types.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hasWitness, isCoinbase, type TxOutput, totalSize, txWeight } from "../../primitives/transaction.ts";

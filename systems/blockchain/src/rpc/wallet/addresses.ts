@@ -75,7 +75,7 @@ export const addressMethods: readonly RpcMethod[] = [
     "sets an address's label",
     { address, label: param.string("its label") },
     async (wallet, values, { chain }) => {
-      scriptOfText(values.address, chain.network, "Invalid Bitcoin address");
+      scriptOfText(values.address, chain.network, "Invalid Bitcoin address"); // Only to validate it.
       await wallet.setLabel(values.address, labelOf(values.label));
       return null;
     },

@@ -42,7 +42,7 @@ function timestampOf(given: unknown, { chain }: RpcContext): number {
   );
 }
 
-/** An invalid request is an outcome, and does not keep the others from being imported. */
+/** Returns the error of an invalid request instead of throwing it, so that the others are still imported. */
 function requestOf(given: Readonly<Record<string, unknown>>, timestamp: number): DescriptorRequest | RpcError {
   try {
     const values = readOptions(given, requestOptions);

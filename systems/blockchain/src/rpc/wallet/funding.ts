@@ -50,13 +50,13 @@ const RENAMED_OPTIONS: Readonly<Record<string, string>> = {
   subtractFeeFromOutputs: "subtract_fee_from_outputs",
 };
 
-function currentOptions(given: Readonly<Record<string, unknown>>): GivenPlan {
+function readSendOptions(given: Readonly<Record<string, unknown>>): GivenPlan {
   for (const [old, name] of Object.entries(RENAMED_OPTIONS))
     if (given[old] !== undefined) throwInvalidParameter(`Use ${name} instead of ${old}`);
-  return withoutWeights(readOptions(given, planOptions));
+  return refusingInputWeights(readOptions(given, planOptions));
 }
 
-const withoutWeights = (given: GivenPlan): GivenPlan =>
+const refusingInputWeights = (given: GivenPlan): GivenPlan =>
   given.input_weights
     ? throwInvalidParameter("Input weights should be specified in inputs rather than in options.")
     : given;
@@ -113,7 +113,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     "pays, or returns a PSBT if other signers are needed",
     { outputs, ...feeParameters, options },
     async (wallet, values, context) => {
-      const chosen = currentOptions(values.options);
+      const chosen = readSendOptions(values.options);
       const given = { ...chosen, ...mergedFee(values, chosen) };
       const payments = paymentsOf(
         await inSlices(outputsOf(values.outputs, context.chain.network)),
@@ -137,7 +137,7 @@ export const fundingMethods: readonly RpcMethod[] = [
     (wallet, values, context) => {
       const { send_max, ...others } = values.options;
       const worthwhileOnly = optional(param.boolean("")).read(send_max, "send_max");
-      const chosen = currentOptions(others);
+      const chosen = readSendOptions(others);
       const given = { ...chosen, ...mergedFee(values, chosen), send_max: worthwhileOnly };
       return sendAll(wallet, values.recipients, given, context);
     },
@@ -189,7 +189,7 @@ export const fundingMethods: readonly RpcMethod[] = [
       bip32derivs: withDefault(param.boolean("tell where keys come from"), true),
     },
     async (wallet, values, context) => {
-      const given = { ...withoutWeights(readOptions(values.options, planOptions)), locktime: values.locktime };
+      const given = { ...refusingInputWeights(readOptions(values.options, planOptions)), locktime: values.locktime };
       const payments = paymentsOf(
         await inSlices(outputsOf(values.outputs, context.chain.network)),
         given.subtractFeeFromOutputs ?? given.subtract_fee_from_outputs,

@@ -72,7 +72,7 @@ function entryPart(wallet: Wallet, historyEntry: HistoryEntry) {
   };
 }
 
-/** Several entries of one transaction share most of what is shown of them. */
+/** Renders history entries. The fields that they share are computed once for each transaction. */
 export function* historyView(wallet: Wallet, entries: readonly HistoryEntry[], context: RpcContext): Steps<unknown> {
   const known = new Map<string, object>();
   for (const { txid } of entries) {

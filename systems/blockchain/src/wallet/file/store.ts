@@ -1,7 +1,4 @@
-/**
- * Stores the wallets' records in one file. It is read once and then replaced as a whole for every change, one change at
- * a time.
- */
+/** Stores all wallets' records in one file. It is read once, and replaced whole for each change, one at a time. */
 import { readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
@@ -70,7 +67,7 @@ export class WalletFile {
   }
 }
 
-/** Resolves symbolic links in the path's folders. Not one at its end: writing replaces that link. */
+/** Resolves symbolic links in the folders, but not in the file's name: writing would replace that link. */
 async function realPathOf(path: string): Promise<string> {
   const folder = await realpath(dirname(path)).catch(() => dirname(path));
   return join(folder, basename(path));

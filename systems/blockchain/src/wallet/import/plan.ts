@@ -27,7 +27,7 @@ export interface ImportContext {
   readonly network: WalletNetwork;
   /** How many addresses to watch after the last used one. */
   readonly lookAhead: number;
-  /** Whether the wallet has private keys. Then all its descriptors must have some. */
+  /** Whether the wallet has private keys. If so, each imported descriptor must have some too. */
   readonly hasSecret: boolean;
   readonly known: (text: string) => Branch | undefined;
   /** An imported descriptor with its private keys, while the wallet is unlocked. */

@@ -136,6 +136,7 @@ export class KeyPool {
     for (const { scripts } of indexedScripts.length > 0 ? this.#branches : [])
       for (const owned of scripts)
         if (!this.#byScript.has(scriptKey(owned.script))) this.#byScript.set(scriptKey(owned.script), owned);
+    // If each script has exactly one key, only those keys need a visit. Otherwise search the whole index.
     const singleKeys = branch.scripts.flatMap(({ publicKey }) =>
       publicKey ? xOnly(publicKey).toString("latin1") : [],
     );
@@ -166,7 +167,7 @@ export class KeyPool {
     return candidates.find(({ account }) => !account) ?? candidates[0];
   }
 
-  /** Has new addresses of this branch's type come from it, and no longer from another imported descriptor. */
+  /** Makes this branch the source of new addresses of its type, in place of any other imported descriptor. */
   activate(branch: Branch): void {
     for (const other of this.#branches)
       if (!other.account && other.isChange === branch.isChange && sameType(other, branch)) other.isActive = false;
@@ -294,7 +295,7 @@ export class KeyPool {
   }
 }
 
-/** What it takes to spend an output, except for private keys. Undefined if nobody knows it. */
+/** The scripts and public keys that are needed to spend an output. Undefined if its descriptor is not solvable. */
 export function solutionOf({ branch, index, script }: OwnedScript): Expansion | undefined {
   if (!branch.descriptor.isSolvable) return undefined;
   const expansion = expansionOf(branch, index);

@@ -39,8 +39,8 @@ export class Keychain {
   readonly #options: KeychainOptions;
   #keyRecord: Pick<WalletRecord, "fingerprint" | "accounts">;
   #secret: SealedSecret | PlainSecret | undefined;
-  #open: UnlockedSecrets | undefined;
-  #until = 0;
+  #unlocked: UnlockedSecrets | undefined;
+  #unlockedUntilMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
   private constructor(keyRecord: KeyRecord, options: KeychainOptions) {
@@ -57,10 +57,7 @@ export class Keychain {
     return keychain;
   }
 
-  /**
-   * Creates the record of a new or restored wallet. Overwrites `entropy` with zeros. Without entropy, the wallet has no
-   * mnemonic and no accounts.
-   */
+  /** Creates a wallet's record, and zeroes `entropy`. With empty entropy it has no mnemonic and no accounts. */
   static async create(
     secret: { readonly entropy: Buffer; readonly extension: string; readonly passphrase: string | undefined },
     options: KeychainOptions,
@@ -98,7 +95,7 @@ export class Keychain {
   /** In seconds since 1970; 0 while locked. Undefined if there is no passphrase. */
   get unlockedUntil(): number | undefined {
     if (!this.encrypted) return undefined;
-    return this.#isOpen() ? Math.floor(this.#until / 1000) : 0;
+    return this.#isOpen() ? Math.floor(this.#unlockedUntilMs / 1000) : 0;
   }
 
   async unlock(passphrase: string, seconds: number): Promise<void> {
@@ -106,7 +103,7 @@ export class Keychain {
     const { secret, key } = await unsealKey(this.#requireSealed(), passphrase, this.#associatedData());
     const forMs = Math.min(seconds, MAX_UNLOCK_SECONDS) * 1000;
     await this.#openWith(secret, key);
-    this.#until = this.#options.now() + forMs;
+    this.#unlockedUntilMs = this.#options.now() + forMs;
     this.#scheduleLock(forMs);
   }
 
@@ -114,7 +111,7 @@ export class Keychain {
   lock(): void {
     clearTimeout(this.#timer);
     if (!this.encrypted) return;
-    this.#until = 0;
+    this.#unlockedUntilMs = 0;
     this.#wipe();
   }
 
@@ -174,9 +171,9 @@ export class Keychain {
 
   adoptImported({ bytes, stored }: ImportedSecret): void {
     this.#secret = stored;
-    if (!this.#open) return void bytes.fill(0);
-    this.#open.secret.fill(0);
-    this.#open = { ...this.#open, secret: bytes };
+    if (!this.#unlocked) return void bytes.fill(0);
+    this.#unlocked.secret.fill(0);
+    this.#unlocked = { ...this.#unlocked, secret: bytes };
   }
 
   /** An imported descriptor with its private keys. Throws `locked`. */
@@ -230,17 +227,14 @@ export class Keychain {
 
   #requireUnlocked(): UnlockedSecrets {
     if (!this.#secret) throw new WalletError("no-private-keys", "Error: Private keys are disabled for this wallet");
-    if (!this.#open || !this.#isOpen())
+    if (!this.#unlocked || !this.#isOpen())
       throw new WalletError("locked", "Error: Please enter the wallet passphrase with walletpassphrase first.");
-    return this.#open;
+    return this.#unlocked;
   }
 
-  /**
-   * Compare with the clock and don't rely on the timer: if the process was suspended past the end, the wallet is locked
-   * when it resumes.
-   */
+  /** Checks the clock, since the lock timer is late if the process was suspended past its deadline. */
   #isOpen(): boolean {
-    return this.#open !== undefined && (!this.encrypted || this.#options.now() < this.#until);
+    return this.#unlocked !== undefined && (!this.encrypted || this.#options.now() < this.#unlockedUntilMs);
   }
 
   #requireSealed(): SealedSecret {
@@ -264,7 +258,7 @@ export class Keychain {
         "The wallet's secret does not belong to its public keys: the file was altered.",
       );
     this.#wipe();
-    this.#open = { secret, sealKey, accounts: derived?.accounts };
+    this.#unlocked = { secret, sealKey, accounts: derived?.accounts };
   }
 
   #matchesAccounts(accounts: UnlockedSecrets["accounts"]): boolean {
@@ -279,10 +273,10 @@ export class Keychain {
   }
 
   #wipe(): void {
-    this.#open?.secret.fill(0);
-    this.#open?.sealKey?.fill(0);
-    if (this.#open?.accounts) for (const purpose of purposes) this.#open.accounts[purpose].wipePrivateData();
-    this.#open = undefined;
+    this.#unlocked?.secret.fill(0);
+    this.#unlocked?.sealKey?.fill(0);
+    if (this.#unlocked?.accounts) for (const purpose of purposes) this.#unlocked.accounts[purpose].wipePrivateData();
+    this.#unlocked = undefined;
   }
 }
 

@@ -69,12 +69,12 @@ export interface BuiltTransaction {
 
 export const DEFAULT_VERSION = 2;
 
-/** With this sequence number, the transaction signals BIP 125. */
-const REPLACEABLE = 0xfffffffd;
-/** With this sequence number, the transaction is final for BIP 125, but its lock time still applies. */
-const NOT_REPLACEABLE = 0xfffffffe;
+/** Signals replace-by-fee (BIP 125). */
+const SEQUENCE_REPLACEABLE = 0xfffffffd;
+/** Doesn't signal replace-by-fee, but keeps the lock time in force. */
+const SEQUENCE_NOT_REPLACEABLE = 0xfffffffe;
 
-/** In satoshis per virtual byte. Change need not be spent before fees are this low, as Bitcoin Core assumes too. */
+/** In satoshis per virtual byte. As in Bitcoin Core, change is assumed to be spent later at this rate at most. */
 const LONG_TERM_FEE_RATE = 10;
 
 /** Throws `insufficient` or `bad-amount`. */
@@ -178,7 +178,7 @@ function* groupByAddress(coins: readonly SpendableCoin[]): Steps<{
   };
 }
 
-/** The weight of everything except the selected coins. Assumes the longest form of the counts. */
+/** The weight without the selected coins. Assumes 253 inputs, from where their count takes three bytes, not one. */
 function fixedWeight({ payments, mustSpend, changeScript }: BuildOptions, hasChange: boolean): number {
   const outputs = payments.reduce((sum, { script }) => sum + outputWeight(script), 0);
   const inputs = mustSpend.reduce((sum, { weight }) => sum + weight, 0);
@@ -233,7 +233,7 @@ function payFee(payments: readonly PaymentOutput[], fee: number): TxOutput[] {
 }
 
 function transactionOf(options: BuildOptions, coins: readonly SpendableCoin[], outputs: TxOutput[]): Transaction {
-  const fallback = options.replaceable ? REPLACEABLE : NOT_REPLACEABLE;
+  const fallback = options.replaceable ? SEQUENCE_REPLACEABLE : SEQUENCE_NOT_REPLACEABLE;
   const inputOf = ({ outpoint, sequence = fallback }: SpendableCoin): TxInput => ({
     prevout: outpoint,
     script: Buffer.alloc(0),

@@ -13,10 +13,7 @@ import { feeRateFor } from "./fee-rate.ts";
 import { defaultLockTime } from "./lock-time.ts";
 import { ancestorFee, checkedFee, MAX_FEE, type SpendView, spendableCoins, spendableOf } from "./spender.ts";
 
-/**
- * How much higher the fee rate of a replacement is by default. This is enough for nodes with a higher relay minimum
- * too.
- */
+/** The default increase of the fee rate, in sat/vB. It also satisfies nodes with a higher relay minimum. */
 const BUMP_STEP = 5;
 /** The number of bisection steps in `rateOf`. */
 const RATE_STEPS = 14;

@@ -1,7 +1,4 @@
-/**
- * Sends payments, raises their fees and abandons them. Payments run one at a time, since two at once would select the
- * same coins.
- */
+/** Sends, bumps and abandons payments. They are built one at a time, since two would select the same coins. */
 
 import { createSerialQueue } from "@coracle/base/async";
 import { BlockchainError, messageOf } from "../../errors.ts";
@@ -126,7 +123,7 @@ export class Payer {
     await this.#deps.save();
   }
 
-  /** Remembers the change address, and keeps the coins from later payments if that was asked. */
+  /** Locks the inputs if asked to, and saves the wallet so that these locks and the used change address last. */
   async #reserve(
     { coins, changeIndex }: BuiltTransaction,
     { lockCoins }: Pick<PlanOptions, "lockCoins">,
@@ -180,12 +177,11 @@ export class Payer {
     try {
       await config.pool.submit(transaction);
     } catch (error) {
-      // If this fails, the file still has the payment, and the next start may send it. So its error must not say that the
-      // payment was refused.
+      // If this save fails, the next start may still send the payment, so its error must not become `rejected`.
       if (this.#discardIfUnsent(wtx)) await save();
       throw rejected(error);
     }
-    lock(wtx.inputs, false);
+    lock(wtx.inputs, false); // Spent coins need no lock.
     return sent;
   }
 

@@ -48,9 +48,7 @@ interface EffectiveCoin<T> extends Candidate<T> {
   readonly effective: number;
 }
 
-/**
- * Undefined if the coins are not sufficient, or if so many would be needed that nodes would not relay the transaction.
- */
+/** Undefined if the coins are not sufficient, or if the needed ones weigh more than `maxWeight`. */
 export function* selectCoins<T>(
   candidates: readonly Candidate<T>[],
   goal: SelectionGoal,

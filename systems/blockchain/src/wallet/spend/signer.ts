@@ -1,4 +1,4 @@
-/** Completes and signs transactions with the wallet's data and keys. Others may have created them. */
+/** Signs with the wallet's keys: its own payments, others' raw transactions and PSBTs, and messages. */
 import { signMessage } from "../../address/signed-message.ts";
 import { KeyStore } from "../../descriptors/key-store.ts";
 import { hashKey } from "../../primitives/hash.ts";
@@ -55,9 +55,7 @@ export class WalletSigner {
     return psbt;
   }
 
-  /**
-   * Signs a payment of this wallet. Rejects with `no-private-keys` if it takes further signers, and with `locked`.
-   */
+  /** Signs a payment of this wallet. Rejects with `locked`, or `no-private-keys` if other signers are needed. */
   sign(built: BuiltTransaction): Promise<Transaction> {
     return inSlices(this.#sign(built));
   }
@@ -146,7 +144,7 @@ export class WalletSigner {
     return { psbt: formatPsbt(processed), complete: transaction !== undefined, transaction };
   }
 
-  /** Adds what it takes to spend one of our scripts, but no private keys. Returns the public keys. */
+  /** If the script is ours, adds its inner scripts and public keys to the store, and returns these keys. */
   #addSolvingData(store: KeyStore, script: Buffer): readonly Buffer[] {
     const owned = this.#deps.keyPool.ownerOf(script);
     const solution = owned && solutionOf(owned);
@@ -155,7 +153,7 @@ export class WalletSigner {
     return solution.keys.map(({ publicKey }) => publicKey);
   }
 
-  /** Calls `use` while the store has those of the private keys that are ours. Throws `locked`. */
+  /** Adds our private keys for `publicKeys` to the store, calls `use`, then zeroes them. Throws `locked`. */
   *#withPrivateKeys<T>(store: KeyStore, publicKeys: readonly Buffer[], use: () => Steps<T>): Steps<T> {
     const copies: Buffer[] = [];
     const source = this.#keySource;

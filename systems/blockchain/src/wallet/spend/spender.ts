@@ -62,10 +62,7 @@ export interface Plan extends CoinFilter {
   readonly lockTime?: number | undefined;
 }
 
-/**
- * Coins that may be selected: confirmed and mature ones, and our own change, except those that the user excluded or
- * that are not solvable.
- */
+/** Confirmed, mature coins and our own change, except locked and unsolvable coins. */
 export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): Steps<OwnCoin[]> {
   const { txStore, chainInfo, locked } = view;
   const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = DEFAULT_VERSION } = filter;
@@ -119,9 +116,7 @@ function* stagesOf({ config }: SpendView, coins: readonly OwnCoin[]): Steps<Stag
   return stages.filter((stage, at) => at === 0 || stage.length > stages[at - 1]!.length);
 }
 
-/**
- * Builds a payment, from confirmed coins if they are sufficient. Throws `insufficient`, `bad-amount` or `unfundable`.
- */
+/** Builds a payment, from confirmed coins if they suffice. Throws `insufficient`, `bad-amount` or `unfundable`. */
 export function* planTransaction(view: SpendView, plan: Plan): Steps<BuiltTransaction> {
   const chosen = new Set(plan.mustSpend.map(({ outpoint }) => outPointKey(outpoint)));
   const isFree = ({ outpoint }: OwnCoin): boolean => !chosen.has(outpoint);
@@ -145,7 +140,7 @@ const sumOf = (coins: readonly OwnCoin[]): number => coins.reduce((sum, { credit
 
 const isInsufficient = (error: unknown): boolean => error instanceof WalletError && error.code === "insufficient";
 
-/** Spends all coins of an address together if the wallet wants that, or if it costs little more. */
+/** Avoids partial spends ("APS") of an address's coins if configured, or if that costs at most `maxApsFee` more. */
 function* planFrom(view: SpendView, plan: Plan, stages: Stages): Steps<BuiltTransaction> {
   const { avoidPartialSpends, maxApsFee = 0 } = view.config;
   if (view.avoidReuse || avoidPartialSpends) return yield* buildInStages(view, plan, stages, true);

@@ -178,8 +178,7 @@ export class TxStore {
     const wtx = known ?? this.#add(transaction);
     const isNew = this.#unsent.delete(wtx) || !known;
     this.#changed();
-    // Set this even if the transaction is still in a block. The block may be about to be disconnected, and the mempool may
-    // learn of that first.
+    // Even if it is still in a block: the mempool may hear first that this block is being disconnected.
     wtx.inPool = true;
     wtx.abandoned = false;
     wtx.transaction = transaction;
@@ -213,10 +212,7 @@ export class TxStore {
     wtx.note = { ...wtx.note, ...note };
   }
 
-  /**
-   * Abandons a transaction and all its descendants. The caller must have checked that none of them is in a block or the
-   * mempool.
-   */
+  /** Abandons a transaction and its descendants. The caller checks that none is in a block or the mempool. */
   abandon(wtx: WalletTx): void {
     this.#changed();
     wtx.abandoned = true;
@@ -296,6 +292,7 @@ export class TxStore {
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
     const wtx = walletTxOf(transaction, this.#options.ownerOf, received);
     this.#wtxs.set(wtx.key, wtx);
+    // The pre-filter did not expect this transaction, so its results for the coming block no longer hold.
     if (!this.#screening?.foresees(wtx.key)) this.#screening = undefined;
     for (const { owner } of wtx.credits) this.#options.onPaid?.(owner);
     for (const credit of wtx.credits) this.#addCoin(wtx, credit);

@@ -1,7 +1,4 @@
-/**
- * A transaction that concerns a wallet. Contains only what the wallet needs later, since a miner's wallet has very
- * many.
- */
+/** A wallet's record of a transaction. It has only the fields needed later, since a miner's wallet has many. */
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, totalValue, txid, wtxid } from "../../primitives/transaction.ts";
 import type { OwnedScript } from "../keys/key-pool.ts";
@@ -57,10 +54,7 @@ export interface WalletTx {
   block: BlockPosition | undefined;
   inPool: boolean;
   abandoned: boolean;
-  /**
-   * The blocks in which another transaction spends one of its inputs: their heights by `hashKey`. Undefined if there
-   * are none, which is nearly always so.
-   */
+  /** The heights, by `hashKey`, of blocks that double-spend one of its inputs. Undefined if none, as is usual. */
   conflicts: Map<string, number> | undefined;
   note: TxNote;
 }

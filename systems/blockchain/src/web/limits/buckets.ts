@@ -19,9 +19,7 @@ export interface TakenTokens {
 }
 
 export interface Buckets {
-  /**
-   * Returns no promise while the buckets are local: creating one for each request would cost more than the work itself.
-   */
+  /** Synchronous while the buckets are local: a promise for each request would cost more than the work. */
   draw(charges: readonly BucketCharge[]): TakenTokens | Promise<TakenTokens>;
   readonly mode: LimitMode;
   /** Why local buckets are used although Redis is configured. Undefined if everything is as configured. */

@@ -24,7 +24,7 @@ import type { Bucket } from "./bucket.ts";
 import { type Limiter, type LimitSettings, type Strategy, strategies } from "./types.ts";
 
 const MAX_LIMITERS = 16;
-const MAX_PER_VALUE = 256;
+const MAX_LIST_ENTRIES = 256;
 const MAX_TOKENS = 1_000_000;
 const MAX_REFILL_SECONDS = 31 * 86_400;
 const MAX_WINDOW_SECONDS = 366 * 86_400;
@@ -106,7 +106,7 @@ class Reader {
     const table = this.table(value, name, ["strategy", "global_bucket", "buckets_per_value"]);
     const strategy = table.strategy as Strategy;
     if (!strategies.includes(strategy)) this.#refuse(`${name}: strategy is none of ${strategies.join(", ")}`);
-    const perValue = this.list(table.buckets_per_value, `${name}: buckets_per_value`, MAX_PER_VALUE).map((each) => {
+    const perValue = this.list(table.buckets_per_value, `${name}: buckets_per_value`, MAX_LIST_ENTRIES).map((each) => {
       const entry = this.table(each, name, ["value", "tokens_count", "add_tokens_every"]);
       if (typeof entry.value !== "string" || entry.value === "") this.#refuse(`${name}: a bucket without a value`);
       return [keyOf(strategy, entry.value as string), this.bucket(entry, name)] as const;
@@ -131,7 +131,7 @@ class Reader {
 
   whitelist(value: unknown): BlockList {
     const list = new BlockList();
-    for (const each of this.list(value, "ip_whitelist", MAX_PER_VALUE)) {
+    for (const each of this.list(value, "ip_whitelist", MAX_LIST_ENTRIES)) {
       const [address = "", bits, rest] = String(each).split("/");
       const version = isIP(address);
       // An empty prefix length must not count as 0, which would exempt everybody.

@@ -8,10 +8,7 @@ import type { AddressView, Page, PageRequest, TransactionView } from "../views.t
 import { changeOf, type PoolIndex } from "./pool-index.ts";
 import { TransactionViews } from "./transactions.ts";
 
-/**
- * The last item that can be requested. Lists are read from their beginning each time, so later pages would cost too
- * much.
- */
+/** The deepest item that can be requested: lists are read from their start, so later pages cost too much. */
 const MAX_ITEM = 10_000;
 const BATCH = 1000;
 

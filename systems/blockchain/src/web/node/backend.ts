@@ -1,4 +1,4 @@
-/** Connects the web server to a running node. */
+/** Implements `WebBackend`, which the webserver's routes call, with the parts of a running node. */
 import { isPruned } from "../../chain/prune/mode.ts";
 import type { Chain } from "../../chain/types.ts";
 import { difficultyOf } from "../../consensus/target.ts";
@@ -32,7 +32,7 @@ export interface NodeDependencies {
   readonly now: () => number;
 }
 
-/** `stop` ends the index of the mempool. It does not stop the parts themselves, which belong to the node. */
+/** `stop` only stops indexing the mempool. The chain, the miner and the other parts belong to the node. */
 export interface NodeBackend extends WebBackend {
   stop(): void;
 }
@@ -179,10 +179,7 @@ function miningView(chain: Chain, mempool: Mempool, miner: Miner): MiningView {
   };
 }
 
-/**
- * The work of the last blocks divided by the time that they took. Leaves out genesis, which is much older than the next
- * block.
- */
+/** The last blocks' work over their time span. Leaves out genesis, whose time is far older. */
 function networkHashRate(chain: Chain): number {
   const { tip } = chain;
   const first = chain.ancestor(tip, Math.max(1, tip.height - HASH_RATE_BLOCKS));

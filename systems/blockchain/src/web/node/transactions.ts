@@ -1,4 +1,4 @@
-/** Transactions as the API shows them. */
+/** Builds the REST API's JSON views of transactions. */
 import { addressOfScript } from "../../address/address.ts";
 import type { Chain, ChainEntry, Coin, FoundTransaction } from "../../chain/types.ts";
 import type { Network } from "../../consensus/params.ts";
@@ -11,7 +11,7 @@ import { inSlices, mapNestedSteps, mapSteps, type Steps } from "../../time-slice
 import type { InputView, TransactionView } from "../views.ts";
 
 /** The maximum number of inputs and outputs on a page. More than a block holds, so one transaction always fits. */
-const MAX_PAGE_PARTS = 120_000;
+const MAX_INPUTS_AND_OUTPUTS = 120_000;
 /** The same for the bytes of their outputs' scripts. */
 const MAX_PAGE_SCRIPT_BYTES = 8_000_000;
 
@@ -20,13 +20,10 @@ interface Inclusion {
   readonly confirmations: number;
 }
 
-/**
- * Makes the views of one answer, yielding to the event loop. Rejects with BlockchainError("bad-request") if they are
- * too large.
- */
+/** Builds the views of one response in time slices. Rejects with `bad-request` if their total is too large. */
 export class TransactionViews {
   readonly #chain: Chain;
-  #parts = 0;
+  #inputsAndOutputs = 0;
   #scriptBytes = 0;
 
   constructor(chain: Chain) {
@@ -58,13 +55,13 @@ export class TransactionViews {
 
   async #views(all: readonly ViewInput[]): Promise<TransactionView[]> {
     for (const { tx } of all) {
-      this.#parts += tx.inputs.length + tx.outputs.length;
+      this.#inputsAndOutputs += tx.inputs.length + tx.outputs.length;
       for (const { script } of tx.outputs) this.#scriptBytes += script.length;
     }
-    if (this.#parts > MAX_PAGE_PARTS || this.#scriptBytes > MAX_PAGE_SCRIPT_BYTES)
+    if (this.#inputsAndOutputs > MAX_INPUTS_AND_OUTPUTS || this.#scriptBytes > MAX_PAGE_SCRIPT_BYTES)
       throw new BlockchainError(
         "bad-request",
-        `a page has at most ${MAX_PAGE_PARTS} inputs and outputs, and ${MAX_PAGE_SCRIPT_BYTES} bytes of scripts: ask with a smaller limit`,
+        `a page has at most ${MAX_INPUTS_AND_OUTPUTS} inputs and outputs, and ${MAX_PAGE_SCRIPT_BYTES} bytes of scripts: ask with a smaller limit`,
       );
     return inSlices(mapNestedSteps(all, (input) => transactionView(this.#chain.network, input)));
   }

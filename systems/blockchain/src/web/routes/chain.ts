@@ -4,15 +4,15 @@ import * as schemas from "../schemas.ts";
 import type { PageRequest } from "../views.ts";
 import { type Route, route } from "./route.ts";
 
-const both = ["v1", "admin"] as const;
+const bothApis = ["v1", "admin"] as const;
 const hashOrHeight = schemas.object({ hash: { type: "string", pattern: "^([0-9a-fA-F]{64}|\\d{1,9})$" } });
 const byAddress = schemas.object({ address: schemas.address });
 const byTxid = schemas.object({ txid: schemas.hash });
-const read = { method: "GET", at: both, access: "open" } as const;
+const publicGet = { method: "GET", at: bothApis, access: "open" } as const;
 
 export const chainRoutes: readonly Route[] = [
   route({
-    ...read,
+    ...publicGet,
     path: "/blockchain",
     requestClass: "fixed",
     tag: "Chain",
@@ -21,7 +21,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend }) => backend.chain(),
   }),
   route<unknown, PageRequest & { readonly hash?: string }>({
-    ...read,
+    ...publicGet,
     path: "/blockchain/blocks",
     requestClass: "block",
     tag: "Chain",
@@ -35,7 +35,7 @@ export const chainRoutes: readonly Route[] = [
     },
   }),
   route({
-    ...read,
+    ...publicGet,
     path: "/blockchain/blocks/latest",
     requestClass: "block",
     tag: "Chain",
@@ -44,7 +44,7 @@ export const chainRoutes: readonly Route[] = [
     handle: async ({ backend }) => (await backend.blocks({ page: 1, limit: 1 })).items[0],
   }),
   route<{ hash: string }>({
-    ...read,
+    ...publicGet,
     path: "/blockchain/blocks/:hash",
     requestClass: "block",
     tag: "Chain",
@@ -54,7 +54,7 @@ export const chainRoutes: readonly Route[] = [
     handle: async ({ backend, params }) => (await backend.block(params.hash)) ?? missing("block", params.hash),
   }),
   route<{ hash: string }, PageRequest>({
-    ...read,
+    ...publicGet,
     path: "/blockchain/blocks/:hash/transactions",
     requestClass: "block",
     tag: "Chain",
@@ -66,7 +66,7 @@ export const chainRoutes: readonly Route[] = [
       (await backend.blockTransactions(params.hash, query)) ?? missing("block", params.hash),
   }),
   route<unknown, PageRequest>({
-    ...read,
+    ...publicGet,
     path: "/transactions",
     requestClass: "block",
     tag: "Transactions",
@@ -76,7 +76,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend, query }) => backend.transactions(query),
   }),
   route<unknown, PageRequest>({
-    ...read,
+    ...publicGet,
     path: "/transactions/mempool",
     requestClass: "block",
     tag: "Transactions",
@@ -86,7 +86,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend, query }) => backend.mempool(query),
   }),
   route<{ txid: string }>({
-    ...read,
+    ...publicGet,
     path: "/transactions/mempool/:txid",
     requestClass: "fixed",
     tag: "Transactions",
@@ -97,7 +97,7 @@ export const chainRoutes: readonly Route[] = [
       (await backend.mempoolTransaction(params.txid)) ?? missing("mempool transaction", params.txid),
   }),
   route<{ address: string }, PageRequest>({
-    ...read,
+    ...publicGet,
     path: "/transactions/address/:address",
     requestClass: "block",
     tag: "Transactions",
@@ -108,7 +108,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend, params, query }) => backend.addressTransactions(params.address, query),
   }),
   route<{ txid: string }>({
-    ...read,
+    ...publicGet,
     path: "/transactions/:txid",
     requestClass: "block",
     tag: "Transactions",
@@ -120,7 +120,7 @@ export const chainRoutes: readonly Route[] = [
   }),
   route<unknown, unknown, { hex: string }>({
     method: "POST",
-    at: both,
+    at: bothApis,
     // No key is needed: the transaction's signatures are its authorisation.
     access: "open",
     path: "/transactions/broadcast",
@@ -134,7 +134,7 @@ export const chainRoutes: readonly Route[] = [
     handle: async ({ backend, body }) => ({ txid: await backend.broadcast(body.hex) }),
   }),
   route<{ address: string }>({
-    ...read,
+    ...publicGet,
     path: "/wallet/:address",
     requestClass: "fixed",
     ownerRule: "address",
@@ -145,7 +145,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend, params }) => backend.address(params.address),
   }),
   route<{ address: string }>({
-    ...read,
+    ...publicGet,
     path: "/wallet/:address/balance",
     requestClass: "fixed",
     tag: "Addresses",
@@ -158,7 +158,7 @@ export const chainRoutes: readonly Route[] = [
     },
   }),
   route({
-    ...read,
+    ...publicGet,
     path: "/fees",
     requestClass: "fixed",
     tag: "Transactions",
@@ -167,7 +167,7 @@ export const chainRoutes: readonly Route[] = [
     handle: ({ backend }) => backend.fees(),
   }),
   route<unknown, { q: string }>({
-    ...read,
+    ...publicGet,
     path: "/search",
     requestClass: "block",
     tag: "Chain",

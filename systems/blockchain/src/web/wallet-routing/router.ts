@@ -1,4 +1,4 @@
-/** Forwards each request about a wallet to the webserver pod that stores that wallet. */
+/** Each wallet is stored in one webserver pod, its "owner". This forwards requests about a wallet to its owner. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { withTimeout } from "@coracle/base/async";
@@ -69,7 +69,7 @@ export function createWalletRouter(
           path,
           signal: AbortSignal.timeout(FAN_OUT_TIMEOUT_MS),
         });
-        // An unknown address is an answer. Anything else must not look as if the owner had no wallets.
+        // 400 means an invalid address. Any other failure must not look as if the pod had no wallets.
         if (!response.ok && response.status !== 400) throw unavailable(pod);
         const { data } = (await response.json()) as { readonly data: T | null };
         return data === null ? [] : [[pod, data] as const];
@@ -117,7 +117,7 @@ export function createWalletRouter(
         else await relay(response, reply);
         return true;
       } catch (error) {
-        // An address belongs to the public chain, of which this webserver knows as much.
+        // Answer locally instead: every webserver has the chain's data about an address.
         if (ownerRule === "address") return false;
         throw error;
       }
