@@ -45,10 +45,7 @@ const patchMediaTypes: Readonly<Record<PatchType, string>> = {
   apply: "application/apply-patch+yaml",
 };
 
-/**
- * Finds the cluster (KUBECONFIG, else the pod's service account, else ~/.kube/config) and makes a client. Does not send
- * anything yet.
- */
+/** Makes a client for KUBECONFIG, else the pod's service account, else ~/.kube/config. Sends nothing yet. */
 export async function connectKube(options: ConnectOptions = {}): Promise<KubeClient> {
   return createClient(await loadConnection(options), options);
 }
@@ -74,7 +71,7 @@ class RestClient implements KubeClient {
   }
 
   get<T extends KubeObject>(resource: Resource<T>, name: string, options: CallOptions = {}): Promise<T> {
-    return this.#json<T>({ method: "GET", path: this.#path(resource, options, name) }, options);
+    return this.#requestJson<T>({ method: "GET", path: this.#path(resource, options, name) }, options);
   }
 
   async *pages<T extends KubeObject>(resource: Resource<T>, options: ListOptions = {}): AsyncGenerator<KubeList<T>> {
@@ -91,7 +88,7 @@ class RestClient implements KubeClient {
   /** Restarts the list once if its continue token expires, because all pages must come from one snapshot. */
   async list<T extends KubeObject>(resource: Resource<T>, options: ListOptions = {}): Promise<KubeList<T>> {
     const endsAt = performance.now() + timeoutOf(options);
-    const listAll = () => this.#collect(resource, options, endsAt);
+    const listAll = () => this.#collectPages(resource, options, endsAt);
     return listAll().catch((error: unknown) => (isKubeError(error, "gone") ? listAll() : Promise.reject(error)));
   }
 
@@ -112,7 +109,7 @@ class RestClient implements KubeClient {
   ): Promise<T> {
     const { type = "merge", force } = options;
     const path = withQuery(this.#path(resource, options, name), { ...writeQuery(options), force });
-    return this.#json<T>({ method: "PATCH", path, ...jsonBody(patch, patchMediaTypes[type]) }, options);
+    return this.#requestJson<T>({ method: "PATCH", path, ...jsonBody(patch, patchMediaTypes[type]) }, options);
   }
 
   async delete<T extends KubeObject>(resource: Resource<T>, name: string, options: DeleteOptions = {}): Promise<void> {
@@ -124,14 +121,17 @@ class RestClient implements KubeClient {
       preconditions,
       propagationPolicy: propagation,
     };
-    await this.#json({ method: "DELETE", path: this.#path(resource, options, name), ...jsonBody(body) }, options);
+    await this.#requestJson(
+      { method: "DELETE", path: this.#path(resource, options, name), ...jsonBody(body) },
+      options,
+    );
   }
 
   raw<T = unknown>({ method, path, headers, body, ...options }: RawRequest): Promise<T> {
     const isBytes = typeof body === "string" || body instanceof Uint8Array;
     const content = body === undefined ? {} : isBytes ? { body } : jsonBody(body);
     const merged = { ...("headers" in content ? content.headers : {}), ...headers };
-    return this.#json<T>({ method, path, ...content, headers: merged }, options);
+    return this.#requestJson<T>({ method, path, ...content, headers: merged }, options);
   }
 
   async logs(pod: string, options: LogOptions = {}): Promise<AsyncIterable<Uint8Array>> {
@@ -174,7 +174,7 @@ class RestClient implements KubeClient {
     this.#transport.close();
   }
 
-  async #collect<T extends KubeObject>(
+  async #collectPages<T extends KubeObject>(
     resource: Resource<T>,
     options: ListOptions,
     endsAt: number,
@@ -198,7 +198,7 @@ class RestClient implements KubeClient {
   ): Promise<KubeList<T>> {
     const query = { limit: options.pageSize ?? 500, continue: token, ...selectors(options) };
     const path = withQuery(this.#path(resource, options), query);
-    const { items, metadata } = await this.#json<RawList<T>>({ method: "GET", path }, options);
+    const { items, metadata } = await this.#requestJson<RawList<T>>({ method: "GET", path }, options);
     return {
       items: items ?? [],
       resourceVersion: metadata?.resourceVersion ?? "",
@@ -207,7 +207,7 @@ class RestClient implements KubeClient {
   }
 
   #write<T>(method: "POST" | "PUT", path: string, object: T, options: WriteOptions): Promise<T> {
-    return this.#json<T>({ method, path: withQuery(path, writeQuery(options)), ...jsonBody(object) }, options);
+    return this.#requestJson<T>({ method, path: withQuery(path, writeQuery(options)), ...jsonBody(object) }, options);
   }
 
   /** An object's own namespace takes precedence over the client's, as with kubectl. */
@@ -224,8 +224,8 @@ class RestClient implements KubeClient {
     });
   }
 
-  /** The transport's deadline applies to each attempt. This adds one for the whole call. */
-  async #json<T>(request: Omit<WireRequest, "timeoutMs" | "signal">, options: CallOptions): Promise<T> {
+  /** Sends a request and parses the answer. Retries after a 429 with Retry-After, within one overall deadline. */
+  async #requestJson<T>(request: Omit<WireRequest, "timeoutMs" | "signal">, options: CallOptions): Promise<T> {
     const endsAt = performance.now() + timeoutOf(options);
     for (let attempt = 1; ; attempt++) {
       const timeoutMs = Math.max(1, endsAt - performance.now());

@@ -96,10 +96,7 @@ class HttpTransport implements Transport {
     throw errorFromStatus(describe(request), body, status, Number.isFinite(retryAfter) ? retryAfter : undefined);
   }
 
-  /**
-   * Sends a request. If the server has just closed a pooled connection, the request fails at once, and a read is simply
-   * sent again.
-   */
+  /** Sends a request. A GET is retried once on a new connection if the server had just closed the pooled one. */
   async #send(request: WireRequest, signal: AbortSignal): Promise<IncomingMessage> {
     const options = await this.#options(request);
     const first = await sendOnce(options, request.body, signal);
@@ -137,6 +134,7 @@ class HttpTransport implements Transport {
 interface SendResult {
   readonly message?: IncomingMessage;
   readonly error?: unknown;
+  /** Whether it failed because the server had closed the reused keep-alive connection. */
   readonly wasStale: boolean;
 }
 

@@ -132,10 +132,7 @@ export interface KubeClient {
   replace<T extends KubeObject>(resource: Resource<T>, object: T, options?: WriteOptions): Promise<T>;
   patch<T extends KubeObject>(resource: Resource<T>, name: string, patch: unknown, options?: PatchOptions): Promise<T>;
   delete<T extends KubeObject>(resource: Resource<T>, name: string, options?: DeleteOptions): Promise<void>;
-  /**
-   * Requests any path. Resolves with the parsed JSON; with undefined if the answer is empty, and with its text if it is
-   * not JSON.
-   */
+  /** Requests any path. Resolves with the parsed JSON, with the text if it is not JSON, or with undefined if empty. */
   raw<T = unknown>(request: RawRequest): Promise<T>;
   /** Streams the container's log. With `follow`, the deadline only covers the start of the answer. */
   logs(pod: string, options?: LogOptions): Promise<AsyncIterable<Uint8Array>>;

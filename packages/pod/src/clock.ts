@@ -10,9 +10,7 @@ export interface PodClock {
   now(): number;
   /** Milliseconds since 1970; may jump. */
   wallMs(): number;
-  /**
-   * Calls `callback` once, after `ms` at the earliest; returns the cancel function. Does not keep the process alive.
-   */
+  /** Calls `callback` once, after `ms` at the earliest; returns the cancel function. Doesn't keep the process alive. */
   after(ms: number, callback: () => void): () => void;
 }
 

@@ -21,10 +21,7 @@ export interface EnsureSecretOptions {
   readonly signal?: AbortSignal;
 }
 
-/**
- * A pod that loses the race to write finds the values when it reads again. If a write fails more often than this,
- * something else is wrong.
- */
+/** A pod that loses the race to write finds the values at its next read, so more conflicts mean another problem. */
 const MAX_ATTEMPTS = 10;
 
 /**

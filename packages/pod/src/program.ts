@@ -10,7 +10,7 @@ export interface Program {
   readonly name: string;
   /** The exit code for each error code. Any other error ends the program with 1. */
   readonly exitCodes: Readonly<Record<string, number>>;
-  /** A server goes on after the reader of its log has ended. */
+  /** Whether the program keeps running after `run` has resolved. */
   readonly isServer: boolean;
   /** Resolves with the exit code. A server resolves without one once it has started. */
   readonly run: () => Promise<number | undefined>;
@@ -20,6 +20,7 @@ export interface Program {
 export async function runProgram({ name, exitCodes, isServer, run }: Program): Promise<void> {
   // This comes first, because most programs write files next to keys.
   setPrivateUmask();
+  // If stdout is a pipe that gets closed (`| head`), a server keeps running and a command exits.
   if (isServer) outliveReader();
   else endWithReader();
   try {

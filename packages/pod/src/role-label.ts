@@ -24,9 +24,7 @@ export interface RoleLabelOptions {
   readonly among?: string | undefined;
   /** For several groups that `among` can't tell apart: whether a pod belongs to this one. */
   readonly isInGroup?: (pod: string) => boolean;
-  /**
-   * Another label value for a leader that should get no clients yet. Call `refresh` after `isIdle` may have changed.
-   */
+  /** Another label value for a leader that should get no clients yet. Call `refresh` when `isIdle` may have changed. */
   readonly idle?: { readonly word: string; isIdle(): boolean };
   readonly logger?: Logger;
 }
@@ -55,12 +53,13 @@ class RoleLabel {
   readonly #stopping = new AbortController();
   #unsubscribe: () => void = () => undefined;
   #isLeading = false;
+  /** null removes the label. */
   #desiredValue: string | null = null;
   /** The value that the API server last acknowledged; undefined if unknown. */
   #writtenValue: string | null | undefined;
   #isWriting = false;
-  #work: Promise<void> = Promise.resolve();
-  #interrupt = new AbortController();
+  #writing: Promise<void> = Promise.resolve();
+  #backoffAbort = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: RoleLabelOptions) {
@@ -92,7 +91,7 @@ class RoleLabel {
   #reconcile(): void {
     if (!this.#isLeading || this.#isWriting) return;
     this.#writtenValue = undefined;
-    this.#work = this.#writeUntilDone();
+    this.#writing = this.#writeUntilDone();
   }
 
   async stop(): Promise<void> {
@@ -101,15 +100,15 @@ class RoleLabel {
     clearInterval(this.#timer);
     const timer = setTimeout(() => this.#stopping.abort(), STOP_TIMEOUT_MS);
     this.#setDesired(null);
-    await this.#work;
+    await this.#writing;
     clearTimeout(timer);
     this.#stopping.abort();
   }
 
   #setDesired(value: string | null): void {
     this.#desiredValue = value;
-    this.#interrupt.abort();
-    if (!this.#isWriting) this.#work = this.#writeUntilDone();
+    this.#backoffAbort.abort();
+    if (!this.#isWriting) this.#writing = this.#writeUntilDone();
   }
 
   /** Retries with backoff until the label has the desired value. A new desired value cuts the backoff short. */
@@ -117,9 +116,9 @@ class RoleLabel {
     const backoff = new Backoff({ minMs: 100, maxMs: 5_000 });
     this.#isWriting = true;
     while (this.#writtenValue !== this.#desiredValue && !this.#stopping.signal.aborted) {
-      this.#interrupt = new AbortController();
+      this.#backoffAbort = new AbortController();
       const waitMs = await this.#attempt(backoff);
-      if (waitMs > 0) await pause(waitMs, AbortSignal.any([this.#interrupt.signal, this.#stopping.signal]));
+      if (waitMs > 0) await pause(waitMs, AbortSignal.any([this.#backoffAbort.signal, this.#stopping.signal]));
     }
     this.#isWriting = false;
   }

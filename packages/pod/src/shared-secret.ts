@@ -34,7 +34,7 @@ export interface SharedSecret {
   stop(): void;
 }
 
-/** How often to look while nothing is known, because the pod waits for it. */
+/** The polling interval while the state is `unknown`: short, because the pod waits for the secret. */
 const FIRST_POLL_MS = 250;
 
 /**

@@ -69,17 +69,17 @@ export interface FollowTlsOptions {
   readonly current: TlsCredentials | undefined;
   /** Called with files that have changed and fit together. It may throw to refuse them; they are then offered again. */
   readonly onRenewed: (renewed: TlsCredentials, valid: { readonly from: number; readonly to: number }) => void;
-  /** Called when the reason changes why the files are not used; with undefined once there is none. */
+  /** Called with the reason why the files can't be used, each time it changes; with undefined once they can. */
   readonly onProblem: (problem: string | undefined) => void;
   /** Default: 1000. */
   readonly intervalMs?: number | undefined;
 }
 
-/** Reads the files again and again, until the returned function is called. */
+/** Polls the files for renewals, until the returned function is called. */
 export function followTlsFiles(files: TlsFiles, options: FollowTlsOptions): () => void {
   let { current } = options;
   let problem: string | undefined;
-  const check = (): string | undefined => {
+  const reload = (): string | undefined => {
     try {
       const found = readTlsFiles(files);
       if (found.cert === current?.cert && found.key === current.key && found.ca === current.ca) return undefined;
@@ -92,11 +92,11 @@ export function followTlsFiles(files: TlsFiles, options: FollowTlsOptions): () =
   };
   let wasMissing = false;
   const timer = setInterval(() => {
-    // An optional Secret may stay absent for good, and a read that fails costs many times as much as this look.
+    // An optional Secret may stay absent for good, and a read that fails costs many times as much as `existsSync`.
     const isMissing = !existsSync(files.certFile);
     if (isMissing && wasMissing) return;
     wasMissing = isMissing;
-    const found = check();
+    const found = reload();
     if (found !== problem) options.onProblem(found);
     problem = found;
   }, options.intervalMs ?? 1000).unref();

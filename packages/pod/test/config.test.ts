@@ -121,6 +121,6 @@ test("a custom setting has its own parser, and the help shows its placeholder", 
   expect(describeConfig(link)).toContain("--url <url>");
 });
 
-test.each(["2", "constructor"])("%j is no boolean", (text) => {
+test.each(["2", "constructor"])("%j is refused as the value of a boolean setting", (text) => {
   expect(() => setting.boolean({ help: "more" }).parse(text)).toThrow("expected true or false");
 });

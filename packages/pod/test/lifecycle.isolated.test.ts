@@ -75,7 +75,7 @@ test("a phase that hangs on stop gets an abort signal, then the process exits wi
   expect([isHurried, process.codes]).toEqual([true, [1]]);
 });
 
-test("a second signal exits at once", async () => {
+test("a second signal makes a stopping pod exit at once", async () => {
   const { process, run } = setup([{ name: "a", stop: () => new Promise<void>(() => undefined) }], { graceMs: 60 });
   const pod = await run();
   process.emit("SIGTERM", "SIGTERM");
@@ -87,7 +87,7 @@ test("a second signal exits at once", async () => {
 test.each([
   ["rejects", () => Promise.reject(new RangeError("boom"))],
   ["ends on its own", () => Promise.resolve()],
-])("a task that %s stops the pod with 1", async (_, task) => {
+])("a task that %s stops the pod with exit code 1", async (_, task) => {
   const { process, run, messages } = setup([]);
   const pod = await run();
   pod.supervise("writer", task);
@@ -96,7 +96,7 @@ test.each([
   expect(messages()).toContain("a task failed, so the pod stops");
 });
 
-test("a task that ends because the pod stops is no failure", async () => {
+test("a task that ends because the pod stops does not count as failed", async () => {
   const { run, messages } = setup([]);
   const pod = await run();
   pod.supervise("writer", (signal) => new Promise((resolve) => signal.addEventListener("abort", () => resolve())));
@@ -113,7 +113,7 @@ test("a crash is logged and exits with 1", async () => {
   await pod.stop("test");
 });
 
-test("a start that takes too long fails", async () => {
+test("a pod fails to start if its phases miss the start deadline", async () => {
   const start = (_pod: unknown, signal: AbortSignal) =>
     new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
   const { run } = setup([{ name: "slow", start }], { startDeadlineMs: 20 });

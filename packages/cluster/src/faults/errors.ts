@@ -1,7 +1,4 @@
-/**
- * `no-target`: there is nothing that the fault could affect. `refused`: the API refused the fault; the message says
- * why.
- */
+/** `no-target`: the fault would affect nothing. `refused`: the API refused the fault; the message says why. */
 export type FaultErrorCode = "no-target" | "refused";
 
 /** The reason why a fault could not be injected. */

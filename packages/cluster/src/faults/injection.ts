@@ -27,10 +27,7 @@ export interface FaultInjection {
   readonly dns: DnsIntercept;
   /** The file from which a pod's Node.js processes read their faults. */
   fileFor(pod: Pod): string;
-  /**
-   * Begins to follow the fault objects, and removes those of an earlier run. Call this once, when the kubelet is
-   * running.
-   */
+  /** Begins to follow the fault objects, and removes those of an earlier run. Call it once, when the kubelet runs. */
   start(processes: ProcessControl): Promise<Faults>;
   /** Undoes and removes all faults. Idempotent. */
   stop(): Promise<void>;

@@ -20,22 +20,19 @@ const MAX_AFFECTED_IN_STATUS = 100;
 
 export class FaultInjector {
   readonly #environment: FaultEnvironment;
-  readonly #report: (error: unknown) => void;
-  /**
-   * Pending work for each fault, by uid. It is done one after the other, so that a fault can't be undone before it is
-   * injected.
-   */
+  readonly #reportError: (error: unknown) => void;
+  /** A queue of work for each fault, by uid, so that a fault can't be undone before it is injected. */
   readonly #workByFault = new Map<string, Promise<void>>();
   readonly #active = new Map<string, ActiveFault>();
-  readonly #timers = new Map<string, () => void>();
+  readonly #cancelTimerByFault = new Map<string, () => void>();
   /** Status updates whose write failed and will be retried, by uid. */
-  readonly #unwritten = new Map<string, FaultStatus>();
+  readonly #unwrittenStatuses = new Map<string, FaultStatus>();
   readonly #retries: Retries;
   #unsubscribe: (() => void) | undefined;
 
   constructor(environment: FaultEnvironment, report: (error: unknown) => void = console.error) {
     this.#environment = environment;
-    this.#report = report;
+    this.#reportError = report;
     this.#retries = new Retries(environment.clock);
   }
 
@@ -46,7 +43,7 @@ export class FaultInjector {
       if (fault.spec?.kind === "pause") this.#resumePausedPods(fault);
       await registry.delete(FAULT_RESOURCE, "", fault.metadata.name);
     }
-    this.#unsubscribe = registry.subscribe(FAULT_RESOURCE, (change) => this.#changed(change));
+    this.#unsubscribe = registry.subscribe(FAULT_RESOURCE, (change) => this.#onChange(change));
   }
 
   /** Resumes paused pods. If a cluster crashes, its pods continue to exist and would stay paused. */
@@ -63,7 +60,7 @@ export class FaultInjector {
   }
 
   unwrittenStatus(uid: string): FaultStatus | undefined {
-    return this.#unwritten.get(uid);
+    return this.#unwrittenStatuses.get(uid);
   }
 
   /** Undoes and removes all faults. */
@@ -77,7 +74,7 @@ export class FaultInjector {
     this.#unsubscribe?.();
   }
 
-  #changed({ type, object }: Change<Fault>): void {
+  #onChange({ type, object }: Change<Fault>): void {
     const { uid } = object.metadata;
     if (type === "ADDED") this.#queue(uid, () => this.#inject(object));
     if (type === "DELETED") this.#queue(uid, () => this.#undo(uid));
@@ -85,7 +82,7 @@ export class FaultInjector {
 
   #queue(uid: string, work: () => Promise<void>): void {
     const before = this.#workByFault.get(uid) ?? Promise.resolve();
-    const queued = before.then(work).catch((error) => this.#report(error));
+    const queued = before.then(work).catch((error) => this.#reportError(error));
     this.#workByFault.set(uid, queued);
     void queued.then(() => {
       if (this.#workByFault.get(uid) === queued) this.#workByFault.delete(uid);
@@ -102,13 +99,14 @@ export class FaultInjector {
       if (message !== undefined && !force) throw new FaultError("no-target", message);
       const injected = await findFaultRow(kind)?.inject(values, this.#environment, { name, uid });
       const affected = (injected?.affected ?? []).slice(0, MAX_AFFECTED_IN_STATUS);
+      // A fault without `undo`, such as a kill, is over at once.
       const phase = injected?.undo ? "Active" : "Over";
-      await this.#write(fault, { phase, affected, startTime, ...(message && { message }) });
+      await this.#writeStatus(fault, { phase, affected, startTime, ...(message && { message }) });
       if (injected?.undo) this.#keepActive(fault, injected, durationMs);
       else this.#deleteLater(fault);
     } catch (error) {
-      if (!(error instanceof FaultError)) this.#report(error);
-      await this.#write(fault, { phase: "Failed", message: messageOf(error), startTime });
+      if (!(error instanceof FaultError)) this.#reportError(error);
+      await this.#writeStatus(fault, { phase: "Failed", message: messageOf(error), startTime });
       this.#deleteLater(fault);
     }
   }
@@ -117,7 +115,7 @@ export class FaultInjector {
     const { uid } = fault.metadata;
     this.#active.set(uid, injected);
     if (durationMs === undefined) return;
-    this.#timers.set(
+    this.#cancelTimerByFault.set(
       uid,
       this.#environment.clock.after(durationMs, () => this.#queue(uid, () => this.#end(fault))),
     );
@@ -127,13 +125,13 @@ export class FaultInjector {
   async #end(fault: Stored<Fault>): Promise<void> {
     await this.#undo(fault.metadata.uid);
     const endTime = timestamp(this.#environment.clock.now());
-    await this.#write(fault, { phase: "Over", endTime });
+    await this.#writeStatus(fault, { phase: "Over", endTime });
     this.#deleteLater(fault);
   }
 
   async #undo(uid: string): Promise<void> {
-    this.#timers.get(uid)?.();
-    this.#timers.delete(uid);
+    this.#cancelTimerByFault.get(uid)?.();
+    this.#cancelTimerByFault.delete(uid);
     const injected = this.#active.get(uid);
     this.#active.delete(uid);
     await injected?.undo?.();
@@ -144,13 +142,13 @@ export class FaultInjector {
     const preconditions = { uid: metadata.uid };
     const forget = () =>
       void registry.delete(FAULT_RESOURCE, "", metadata.name, { preconditions }).catch(() => undefined);
-    this.#timers.set(metadata.uid, clock.after(RETENTION_MS, forget));
+    this.#cancelTimerByFault.set(metadata.uid, clock.after(RETENTION_MS, forget));
   }
 
   /** Never rejects: the fault is in effect, and must be undone later, whether or not its status could be written. */
-  async #write(fault: Stored<Fault>, update?: FaultStatus): Promise<void> {
+  async #writeStatus(fault: Stored<Fault>, update?: FaultStatus): Promise<void> {
     const { name, uid } = fault.metadata;
-    const unwritten = this.#unwritten.get(uid);
+    const unwritten = this.#unwrittenStatuses.get(uid);
     const status = update ? { ...unwritten, ...update } : unwritten;
     if (!status) return;
     const change = (draft: Fault): false | undefined => {
@@ -161,11 +159,11 @@ export class FaultInjector {
     const options = { subresource: "status", fieldManager: "fault-injector" } as const;
     try {
       await this.#environment.registry.modify(FAULT_RESOURCE, "", name, change, options);
-      this.#unwritten.delete(uid);
+      this.#unwrittenStatuses.delete(uid);
     } catch (error) {
-      if (!unwritten) this.#report(error);
-      this.#unwritten.set(uid, status);
-      this.#retries.schedule(uid, () => this.#queue(uid, () => this.#write(fault)));
+      if (!unwritten) this.#reportError(error);
+      this.#unwrittenStatuses.set(uid, status);
+      this.#retries.schedule(uid, () => this.#queue(uid, () => this.#writeStatus(fault)));
     }
   }
 }

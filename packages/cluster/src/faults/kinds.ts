@@ -1,7 +1,4 @@
-/**
- * Maps each kind of fault to the function that injects it. The API describes the kinds, in
- * `machinery/fault-spec/table.ts`.
- */
+/** Maps each kind of fault to the function that injects it. `machinery/fault-spec/table.ts` describes the kinds. */
 import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts";
 import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";

@@ -22,7 +22,7 @@ import {
 import type { FaultEnvironment } from "./types.ts";
 
 /** The settings of any kind that the checks look at. */
-interface Settings extends ClientTarget {
+interface FaultSettings extends ClientTarget {
   readonly kind: string;
   readonly from?: readonly string[] | undefined;
   readonly fromSelector?: string | undefined;
@@ -35,7 +35,7 @@ interface Settings extends ClientTarget {
 type CheckEnvironment = Pick<FaultEnvironment, "registry"> & {
   readonly processes: Pick<FaultEnvironment["processes"], "programsOf">;
 };
-type Check = (settings: Settings, environment: CheckEnvironment) => readonly string[];
+type Check = (settings: FaultSettings, environment: CheckEnvironment) => readonly string[];
 
 const MAX_REASONS = 3;
 
@@ -61,13 +61,13 @@ const checkSettingsHaveEffect: Check = ({ kind, offsetMs = 0, rate = 1, probabil
 ];
 
 /** The pods that the fault is aimed at, and those on the other side of a network fault. */
-const sidesOf = (settings: Settings): PodTarget[] =>
+const targetAndPeersOf = (settings: FaultSettings): PodTarget[] =>
   [settings, { namespace: settings.namespace, pods: settings.from, selector: settings.fromSelector }].filter(
     targetsPods,
   );
 
 const checkPodsExist: Check = (settings, { registry, processes }) => {
-  const sides = sidesOf(settings);
+  const sides = targetAndPeersOf(settings);
   const reasons = sides.flatMap((side) => {
     const pods = podsOf(registry, side);
     const missing = (side.pods ?? []).filter((name) => !pods.some(({ metadata }) => metadata.name === name));
@@ -106,9 +106,10 @@ function whyMissing(pod: Stored<Pod>, what: string, name: string | undefined, na
 /** Checks both sides of a network fault, since only a Node.js program connects from its pod's address. */
 const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
   if (!findFaultRow(settings.kind)?.needsNodeJs) return [];
-  const [first, ...others] = [...new Set(sidesOf(settings).flatMap((side) => podsOf(registry, side)))].flatMap(
+  const [first, ...others] = [...new Set(targetAndPeersOf(settings).flatMap((side) => podsOf(registry, side)))].flatMap(
     (pod) => {
       const programs = processes.programsOf(refOf(pod));
+      // The pod is not running, or its programs are unknown.
       if (typeof programs === "string") return [];
       const names = new Set(programs.filter(({ isNodeJs }) => !isNodeJs).map(({ name }) => name));
       if (names.size > 0) return [`${qualifiedNameOf(pod)} runs ${[...names].join(" and ")}`];

@@ -34,12 +34,9 @@ export const attachToEnded = (log: ContainerLog, signal: AbortSignal): ExecSessi
   exitCode: Promise.resolve(0),
 });
 
-/**
- * The container's stdin stays open after a client detaches, unless the container wants it to end with the first client
- * (`stdinOnce`).
- */
-function inputTo(target: Writable, endsWithUs: boolean): Writable {
+/** The container's stdin stays open after a client detaches, unless the container sets `stdinOnce`. */
+function inputTo(target: Writable, isStdinOnce: boolean): Writable {
   const input = new PassThrough();
-  input.pipe(target, { end: endsWithUs });
+  input.pipe(target, { end: isStdinOnce });
   return input;
 }

@@ -1,9 +1,7 @@
 /** The kubelet's errors about containers and volumes. */
 import { StatusError } from "../machinery/errors.ts";
 
-/**
- * Why a container can't be started. Kubernetes uses these words in `state.waiting.reason` or as the reason of an event.
- */
+/** Why a container can't be started, as Kubernetes words it in `state.waiting.reason` and in events. */
 export type ContainerErrorReason =
   | "CreateContainerConfigError"
   | "CreateContainerError"

@@ -1,4 +1,4 @@
-/** Reads files of this machine that may be missing or closed to this user, such as those of a process that has ended. */
+/** Reads files of this machine that may be missing or unreadable, such as those of a process that has ended. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 
 function attempt<T>(read: () => T): T | undefined {

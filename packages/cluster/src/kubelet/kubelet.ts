@@ -33,10 +33,7 @@ import { bareID, hasProc } from "./process/proc.ts";
 import type { ExecOptions, ExecSession, Kubelet, LogOptions, PodRef, ProcessControl, RunningProgram } from "./types.ts";
 import { UsageMeter } from "./usage.ts";
 
-/**
- * The kubelet with two additions: the isolation, which `coracle cluster status` shows, and the methods that faults
- * need.
- */
+/** The kubelet, plus its isolation (for `coracle cluster status`) and the methods that faults need. */
 export interface LocalKubelet extends Kubelet, ProcessControl {
   /** The chosen isolation. Throws ServiceUnavailable before `start`. */
   readonly isolation: IsolationLevel;
@@ -55,6 +52,7 @@ class PodRunner implements LocalKubelet {
   /** By the pod's uid, since a StatefulSet replaces a pod by another one of the same name. */
   readonly #workers = new Map<string, PodWorker>();
   readonly #unsubscribe: (() => void)[] = [];
+  /** Pods whose records an earlier run left on disk, by uid, until a worker takes them over. */
   readonly #saved = new Map<string, SavedPod>();
   /** The pods that were running on a node when it was stopped, by node. */
   readonly #podsOfStoppedNodes = new Map<string, ReadonlySet<string>>();
@@ -125,7 +123,7 @@ class PodRunner implements LocalKubelet {
     const isWanted = this.#options.registry.get("pods", namespace, name)?.metadata.uid === uid;
     if (isWanted) this.#saved.set(uid, saved);
     else await endSaved(saved);
-    // Do this before new pods get addresses.
+    // Reserve the address now, before a new pod can get it.
     if (isWanted) addresses.reserve(podIP);
     else addresses.release(podIP);
   }
@@ -202,10 +200,7 @@ class PodRunner implements LocalKubelet {
     for (const uid of uids) this.#workers.delete(uid);
   }
 
-  /**
-   * Does what a node's kubelet does after a power failure: pods that still exist start again, and all others are
-   * removed.
-   */
+  /** As after a power failure: the node's pods that still exist start again, and the others are removed. */
   async startNode(name: string): Promise<void> {
     const stoppedPodUids = this.#podsOfStoppedNodes.get(name);
     const host = this.#host;

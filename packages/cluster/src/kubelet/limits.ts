@@ -77,6 +77,7 @@ function createMemoryCheck(): (workers: readonly PodWorker[]) => void {
     for (const { pod, runtime } of workers) {
       const all = [...runtime.containers.values()];
       const excessive = overLimit(pod, all, (running) => usedBytesOf(running, shouldRelist));
+      // Measure again with a fresh list of processes before killing anything.
       if (excessive.length > 0)
         for (const running of overLimit(pod, all, (each) => usedBytesOf(each, true))) running.killForMemory();
     }

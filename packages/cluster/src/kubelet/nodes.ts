@@ -29,11 +29,11 @@ export async function startNodes(options: NodeOptions, timing: KubeletTiming): P
   const { clock, nodes } = options;
   let cancel: (() => void) | undefined;
   let isStopped = false;
-  const silent = new Set<string>();
+  const stoppedNodes = new Set<string>();
   const registerNode = (name: string) => register(options, name, options.plan.node(nodes.indexOf(name)));
   await Promise.all(nodes.map(registerNode));
   const renew = async (): Promise<void> => {
-    const responsive = nodes.filter((name) => !silent.has(name));
+    const responsive = nodes.filter((name) => !stoppedNodes.has(name));
     await Promise.all(responsive.map((name) => renewLease(options, name).catch(() => undefined)));
     if (!isStopped) cancel = clock.after(timing.nodeLeaseMs, renew);
   };
@@ -43,9 +43,9 @@ export async function startNodes(options: NodeOptions, timing: KubeletTiming): P
       void syncExtendedResources(options.registry, object);
   });
   return {
-    stopHeartbeat: (name) => void silent.add(name),
+    stopHeartbeat: (name) => void stoppedNodes.add(name),
     async resumeHeartbeat(name) {
-      silent.delete(name);
+      stoppedNodes.delete(name);
       await registerNode(name);
       await renewLease(options, name);
     },
@@ -116,6 +116,7 @@ async function register({ registry, clock, recordEvent }: NodeOptions, name: str
 function recordStartEvents(recordEvent: NodeOptions["recordEvent"], name: string): void {
   const nodeReference = { kind: "Node", name, uid: name };
   recordEvent(nodeReference, "Normal", "Starting", "Starting kubelet.", "kubelet");
+  // All conditions but the last, Ready, whose event follows.
   for (const [, , reason] of conditionRows.slice(0, -1)) {
     const condition = reason.replace("Kubelet", "Node");
     recordEvent(nodeReference, "Normal", condition, `Node ${name} status is now: ${condition}`, "kubelet");
@@ -167,9 +168,7 @@ function nodeStatus(name: string, address: string, before: readonly NodeConditio
 /** The trimmed content of a host file. Empty if it does not exist, as on macOS. */
 const hostFile = (path: string): string => tryReadFile(path)?.trim() ?? "";
 
-/**
- * One machine can run several nodes, so the UUID of each is derived from the machine's identity and the node's name.
- */
+/** Derived from the machine's identity and the node's name, since one machine can run several nodes. */
 function uuidOf(node: string): string {
   const identity = hostFile("/etc/machine-id") || hostname();
   const hex = createHash("sha256").update(`${identity}/${node}`).digest("hex");

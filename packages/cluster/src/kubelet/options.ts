@@ -44,10 +44,7 @@ export interface KubeletTiming {
   readonly nodeLeaseMs: number;
   /** How often to check whether an adopted process is still running. */
   readonly adoptedPollMs: number;
-  /**
-   * If a container's program has not started after this time (because a mount hangs, for example), the container is
-   * ended.
-   */
+  /** A container is ended if its program has not started after this time, for example because a mount hangs. */
   readonly startLimitMs: number;
   /** How often the memory of containers with a limit is measured. */
   readonly memoryCheckMs: number;

@@ -1,7 +1,4 @@
-/**
- * The kubelet's interface for the rest of the cluster: the pod subresources behind `kubectl logs, exec, attach,
- * port-forward`.
- */
+/** The kubelet's interface for the rest of the cluster: logs, exec, attach, port-forward, usage, and faults. */
 import type { Duplex, Readable, Writable } from "node:stream";
 import type { ContainerUsage } from "../controllers/metrics-source.ts";
 

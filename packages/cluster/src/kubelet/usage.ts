@@ -12,10 +12,7 @@ interface Sample {
   readonly cpuNanoCores: number;
 }
 
-/**
- * If less time has passed since the last measurement, the last rate is returned again: clock ticks are too coarse for
- * shorter times.
- */
+/** Within this time after a measurement, its rate is returned again: clock ticks are too coarse for less. */
 const MIN_SPAN_MS = 1_000;
 
 export class UsageMeter {

@@ -2,9 +2,7 @@
 import type { AddressPlan, AddressRange } from "../machinery/address-plan.ts";
 import { NetworkError } from "./errors.ts";
 
-/**
- * The last octet is never 0 or 255: programs that validate addresses take those for network and broadcast addresses.
- */
+/** The last octet is never 0 or 255, which some programs refuse as network and broadcast addresses. */
 const HOSTS_PER_BLOCK = 254;
 
 /** The host addresses from `127.<net>.<first>.0/24` to `127.<net>.<last>.0/24`. */

@@ -20,7 +20,7 @@ export interface NetworkClaim {
   readonly net: number;
   /** 53 if this process may bind it, otherwise 5353. */
   readonly dnsPort: number;
-  /** The socket that holds the claim. The claim lasts while any process has this socket open. It does not listen if the machine lacks the address. */
+  /** The claim lasts while any process has this socket open. It does not listen if the machine lacks the address. */
   readonly lock: Server;
   /** Releases the network. Idempotent. */
   release(): Promise<void>;
@@ -42,6 +42,7 @@ const claimed = new Set<number>();
 export async function claimNetwork(options: ClaimOptions = {}): Promise<NetworkClaim> {
   const first = options.preferred ?? DEFAULT_NETWORK;
   for (let offset = 0; offset < NETWORKS; offset++) {
+    // Counts up from `first`, and wraps from 254 to 1.
     const net = 1 + ((first - 1 + offset) % NETWORKS);
     const claim = await tryClaim(net, options.isSingleAddress ?? false);
     if (claim) return claim;

@@ -23,10 +23,7 @@ export class NetworkError extends Error {
   }
 }
 
-/**
- * An error in the form in which Node.js reports system errors, for programs that check its `code`. Its `name` remains
- * `Error`.
- */
+/** Looks like a system error of Node.js, for programs that check its `code`. Its `name` remains `Error`. */
 export class SystemError extends Error {
   readonly code: string;
   readonly errno: number;

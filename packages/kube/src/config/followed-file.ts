@@ -9,10 +9,7 @@ export interface FollowedFile {
   refresh(): void;
 }
 
-/**
- * How long a text is used before the file is read again. The kubelet replaces tokens and certificates long before the
- * old ones expire.
- */
+/** Often enough, since the kubelet replaces tokens and certificates long before the old ones expire. */
 const REREAD_AFTER_MS = 10_000;
 
 /**

@@ -17,10 +17,7 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 export const isInCluster = (env: Env): boolean => Boolean(env.KUBERNETES_SERVICE_HOST && env.KUBERNETES_SERVICE_PORT);
 
-/**
- * The connection of a pod: the address comes from the environment; token, CA and namespace come from the mounted
- * folder.
- */
+/** A pod's connection: the address from the environment; the token, CA and namespace from the mounted folder. */
 export async function inCluster(env: Env = process.env, dir = SERVICE_ACCOUNT_DIR): Promise<KubeConnection> {
   if (!isInCluster(env)) {
     throw new KubeError("config", "not in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set");

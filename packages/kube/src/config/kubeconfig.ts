@@ -29,14 +29,14 @@ export async function fromKubeconfig(paths: readonly string[], contextName?: str
   const name = contextName ?? merged.currentContext;
   if (!name) throw new KubeError("config", `${paths.join(", ")}: no current-context; name a context`);
   const context = pick(merged.contexts, "context", name);
-  const cluster = pick(merged.clusters, "cluster", text(context.fields, "cluster") ?? "");
-  const userName = text(context.fields, "user");
+  const cluster = pick(merged.clusters, "cluster", stringField(context.fields, "cluster") ?? "");
+  const userName = stringField(context.fields, "user");
   const user = userName ? pick(merged.users, "user", userName) : { fields: {}, dir: cluster.dir };
-  return connection(name, cluster, user, text(context.fields, "namespace") ?? "default");
+  return connection(name, cluster, user, stringField(context.fields, "namespace") ?? "default");
 }
 
 async function connection(context: string, cluster: Entry, user: Entry, namespace: string): Promise<KubeConnection> {
-  const server = text(cluster.fields, "server");
+  const server = stringField(cluster.fields, "server");
   if (!server) throw new KubeError("config", `context ${context}: its cluster names no server`);
   refuseUnsupported(context, cluster.fields, user.fields);
   return { server, namespace, tls: await tlsSettings(cluster, user), credentials: credentialsOf(user) };
@@ -65,7 +65,7 @@ async function tlsSettings(cluster: Entry, user: Entry): Promise<TlsSettings> {
     pem(user, "client-certificate"),
     pem(user, "client-key"),
   ]);
-  const serverName = text(cluster.fields, "tls-server-name");
+  const serverName = stringField(cluster.fields, "tls-server-name");
   return {
     ...(ca !== undefined && { ca }),
     ...(cert !== undefined && { cert }),
@@ -77,20 +77,20 @@ async function tlsSettings(cluster: Entry, user: Entry): Promise<TlsSettings> {
 
 /** Reads a PEM: `<field>-data` holds it in base64, `<field>` is a path. */
 async function pem({ fields, dir }: Entry, field: string): Promise<string | undefined> {
-  const data = text(fields, `${field}-data`);
+  const data = stringField(fields, `${field}-data`);
   if (data) return Buffer.from(data, "base64").toString("utf8");
-  const path = text(fields, field);
+  const path = stringField(fields, field);
   return path === undefined ? undefined : read(resolve(dir, path));
 }
 
 function credentialsOf({ fields, dir }: Entry): Credentials {
-  const tokenFile = text(fields, "tokenFile");
+  const tokenFile = stringField(fields, "tokenFile");
   if (tokenFile) return tokenFileCredentials(resolve(dir, tokenFile));
-  const token = text(fields, "token");
+  const token = stringField(fields, "token");
   if (token) return fixedCredentials(`Bearer ${token}`);
-  const username = text(fields, "username");
+  const username = stringField(fields, "username");
   if (!username) return fixedCredentials(undefined);
-  const pair = `${username}:${text(fields, "password") ?? ""}`;
+  const pair = `${username}:${stringField(fields, "password") ?? ""}`;
   return fixedCredentials(`Basic ${Buffer.from(pair).toString("base64")}`);
 }
 
@@ -116,7 +116,7 @@ async function mergeFiles(paths: readonly string[]): Promise<MergedKubeconfig> {
 }
 
 function mergeInto(merged: MergedKubeconfig, document: Fields, dir: string): void {
-  merged.currentContext ||= text(document, "current-context");
+  merged.currentContext ||= stringField(document, "current-context");
   const sections = [
     [merged.clusters, "clusters", "cluster"],
     [merged.users, "users", "user"],
@@ -124,7 +124,7 @@ function mergeInto(merged: MergedKubeconfig, document: Fields, dir: string): voi
   ] as const;
   for (const [into, list, inner] of sections) {
     for (const item of Array.isArray(document[list]) ? document[list] : []) {
-      const name = isFields(item) ? text(item, "name") : undefined;
+      const name = isFields(item) ? stringField(item, "name") : undefined;
       if (name !== undefined && !into.has(name)) into.set(name, { fields: fieldsOf(item[inner]), dir });
     }
   }
@@ -155,5 +155,5 @@ function pick(entries: ReadonlyMap<string, Entry>, kind: string, name: string): 
 
 const isFields = (value: unknown): value is Fields => typeof value === "object" && value !== null;
 const fieldsOf = (value: unknown): Fields => (isFields(value) ? value : {});
-const text = (fields: Fields, key: string): string | undefined =>
+const stringField = (fields: Fields, key: string): string | undefined =>
   typeof fields[key] === "string" ? fields[key] : undefined;

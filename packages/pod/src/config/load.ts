@@ -13,6 +13,7 @@ interface SourcedValue {
   readonly from: string;
 }
 
+/** The settings that one source (flags, environment or file) has, by key. */
 type Layer = ReadonlyMap<string, SourcedValue>;
 
 /**
@@ -40,8 +41,7 @@ function resolveSetting(key: string, setting: Setting<unknown>, layers: readonly
     return setting.default;
   }
   try {
-    // Remove blanks at the ends: an editor or a ConfigMap left them there by accident. In a password, they may be part
-    // of the value.
+    // Trim blanks that an editor or a ConfigMap left by accident, except in a secret, where they may be meant.
     return setting.parse(setting.secret ? found.text : found.text.trim());
   } catch (error) {
     problems.push(`${found.from}: ${messageOf(error)}`);
@@ -50,20 +50,22 @@ function resolveSetting(key: string, setting: Setting<unknown>, layers: readonly
 }
 
 function flagLayer(spec: ConfigSpec, argv: readonly string[], problems: string[]): Layer {
-  const keyOf = new Map(
+  const keyByFlag = new Map(
     Object.keys(spec)
       .filter((key) => !spec[key]?.secret)
       .map((key) => [flagName(key), key]),
   );
-  if (!keyOf.has("--config")) keyOf.set("--config", "config");
+  if (!keyByFlag.has("--config")) keyByFlag.set("--config", "config");
   const layer = new Map<string, SourcedValue>();
   for (let index = 0; index < argv.length; index++) {
-    const [flag = "", inline] = splitOnce(argv[index] ?? "", "=");
-    const negated = flag.startsWith("--no-") ? keyOf.get(`--${flag.slice(5)}`) : undefined;
-    const key = keyOf.get(flag) ?? (negated !== undefined && spec[negated]?.type === "boolean" ? negated : undefined);
-    if (key === undefined) problems.push(unknown("flag", flag, keyOf.keys()));
-    else if (inline !== undefined) layer.set(key, { text: inline, from: flag });
-    else if (spec[key]?.type === "boolean") layer.set(key, { text: String(key !== negated), from: flag });
+    const [flag = "", inlineValue] = splitOnce(argv[index] ?? "", "=");
+    const negatedKey = flag.startsWith("--no-") ? keyByFlag.get(`--${flag.slice(5)}`) : undefined;
+    const key =
+      keyByFlag.get(flag) ??
+      (negatedKey !== undefined && spec[negatedKey]?.type === "boolean" ? negatedKey : undefined);
+    if (key === undefined) problems.push(unknownMessage("flag", flag, keyByFlag.keys()));
+    else if (inlineValue !== undefined) layer.set(key, { text: inlineValue, from: flag });
+    else if (spec[key]?.type === "boolean") layer.set(key, { text: String(key !== negatedKey), from: flag });
     else if (argv[index + 1] === undefined) problems.push(`${flag}: a value is missing`);
     else layer.set(key, { text: argv[++index] ?? "", from: flag });
   }
@@ -98,7 +100,7 @@ function fileLayer(spec: ConfigSpec, path: string, problems: string[]): Layer {
   const layer = new Map<string, SourcedValue>();
   for (const [key, value] of Object.entries(readDocument(path, problems))) {
     const setting = spec[key];
-    if (!setting) problems.push(`${path}: ${unknown("key", key, Object.keys(spec))}`);
+    if (!setting) problems.push(`${path}: ${unknownMessage("key", key, Object.keys(spec))}`);
     else if (setting.secret)
       problems.push(`${path}: ${key} is a secret; set ${setting.env ?? envName(key)}_FILE instead`);
     else layer.set(key, { text: Array.isArray(value) ? value.join(",") : String(value), from: `${path}: ${key}` });
@@ -117,7 +119,7 @@ function readDocument(path: string, problems: string[]): object {
   return {};
 }
 
-function unknown(what: string, word: string, known: Iterable<string>): string {
+function unknownMessage(what: string, word: string, known: Iterable<string>): string {
   const guess = nearest(word, known);
   return `unknown ${what} ${word}${guess === undefined ? "" : `; did you mean ${guess}?`}`;
 }

@@ -2,7 +2,7 @@
 import { PodError } from "../errors.ts";
 import type { Setting } from "./types.ts";
 
-interface Common {
+interface CommonOptions {
   readonly help: string;
   readonly env?: string;
   readonly placeholder?: string;
@@ -12,22 +12,22 @@ interface Common {
  * A setting with a default always has a value. If a `required` one is missing, the program does not start. Any other
  * may be undefined.
  */
-type WithDefault<T> = Common & { readonly default: T };
-type Required_ = Common & { readonly required: true };
+type WithDefault<T> = CommonOptions & { readonly default: T };
+type Mandatory = CommonOptions & { readonly required: true };
 
 interface SettingBuilder<T, Extra = unknown> {
   (options: WithDefault<T> & Extra): Setting<T>;
-  (options: Required_ & Extra): Setting<T>;
-  (options: Common & Extra): Setting<T | undefined>;
+  (options: Mandatory & Extra): Setting<T>;
+  (options: CommonOptions & Extra): Setting<T | undefined>;
 }
 
-interface AnySettingOptions<T> extends Common {
+interface AnySettingOptions<T> extends CommonOptions {
   readonly default?: T;
   readonly required?: true;
 }
 
-/** Makes the builder for one kind of setting from its parser. */
-function kind<T, Extra = unknown>(type: (extra: Extra) => string, parse: (text: string, extra: Extra) => T) {
+/** Makes the builder for one kind of setting. `type` names it in the help; `Extra` are its own options, like `min`. */
+function builderFor<T, Extra = unknown>(type: (extra: Extra) => string, parse: (text: string, extra: Extra) => T) {
   const build = (options: AnySettingOptions<T> & Extra): Setting<T | undefined> => ({
     type: type(options),
     help: options.help,
@@ -46,38 +46,38 @@ interface Range {
   readonly max?: number;
 }
 
-const expected = (what: string, text: string): never => {
+const throwExpected = (what: string, text: string): never => {
   throw new PodError("config", `expected ${what}, got "${text}"`);
 };
 
 function number(text: string, { min = -Number.MAX_VALUE, max = Number.MAX_VALUE }: Range, what: string): number {
   const value = text.trim() === "" ? Number.NaN : Number(text);
-  if (!Number.isFinite(value)) return expected(what, text);
-  return value < min || value > max ? expected(`${what} from ${min} to ${max}`, text) : value;
+  if (!Number.isFinite(value)) return throwExpected(what, text);
+  return value < min || value > max ? throwExpected(`${what} from ${min} to ${max}`, text) : value;
 }
 
 const integer = (text: string, range: Range): number => {
   const value = number(text, range, "a whole number");
-  return Number.isSafeInteger(value) ? value : expected("a whole number", text);
+  return Number.isSafeInteger(value) ? value : throwExpected("a whole number", text);
 };
 
 function boolean(text: string): boolean {
   if (/^(true|yes|on|1)$/i.test(text)) return true;
-  return /^(false|no|off|0)$/i.test(text) ? false : expected("true or false", text);
+  return /^(false|no|off|0)$/i.test(text) ? false : throwExpected("true or false", text);
 }
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
 /** Parses "250ms", "10s", "5m" or "1h". A bare number is refused, because its unit would be a guess. */
-function durationMs(text: string, { isTimer = false }: Timed): number {
+function durationMs(text: string, { isTimer = false }: DurationOptions): number {
   const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text.trim()) ?? [];
   const factor = unitsMs[unit ?? ""];
-  if (factor === undefined) return expected("a duration such as 250ms, 10s or 5m", text);
+  if (factor === undefined) return throwExpected("a duration such as 250ms, 10s or 5m", text);
   const value = Number(digits) * factor;
-  return isTimer && value > MAX_TIMER_MS ? expected("a duration of at most 596h", text) : value;
+  return isTimer && value > MAX_TIMER_MS ? throwExpected("a duration of at most 596h", text) : value;
 }
 
-interface Timed {
+interface DurationOptions {
   /** The duration is the delay of a timer. */
   readonly isTimer?: boolean;
 }
@@ -90,12 +90,12 @@ interface Choices<T extends string> {
 }
 
 function oneOf<const T extends string>(options: WithDefault<NoInfer<T>> & Choices<T>): Setting<T>;
-function oneOf<const T extends string>(options: Required_ & Choices<T>): Setting<T>;
+function oneOf<const T extends string>(options: Mandatory & Choices<T>): Setting<T>;
 function oneOf<const T extends string>(options: AnySettingOptions<T> & Choices<T>): Setting<T | undefined> {
   const list = options.values.join(" | ");
   const parse = (text: string): T =>
-    options.values.find((value) => value.toLowerCase() === text.toLowerCase()) ?? expected(list, text);
-  return kind<T>(() => list, parse)(options);
+    options.values.find((value) => value.toLowerCase() === text.toLowerCase()) ?? throwExpected(list, text);
+  return builderFor<T>(() => list, parse)(options);
 }
 
 interface Parser<T> {
@@ -104,9 +104,9 @@ interface Parser<T> {
 }
 
 function custom<T>(options: WithDefault<NoInfer<T>> & Parser<T>): Setting<T>;
-function custom<T>(options: Common & Parser<T>): Setting<T | undefined>;
+function custom<T>(options: CommonOptions & Parser<T>): Setting<T | undefined>;
 function custom<T>(options: AnySettingOptions<T> & Parser<T>): Setting<T | undefined> {
-  return kind<T>(
+  return builderFor<T>(
     () => "text",
     (text) => options.parse(text),
   )(options);
@@ -117,18 +117,18 @@ function custom<T>(options: AnySettingOptions<T> & Parser<T>): Setting<T | undef
  * can't be a flag, which would show it in the process list.
  */
 export const setting = {
-  string: kind<string>(
+  string: builderFor<string>(
     () => "text",
     (text) => text,
   ),
-  integer: kind<number, Range>(() => "integer", integer),
-  number: kind<number, Range>(
+  integer: builderFor<number, Range>(() => "integer", integer),
+  number: builderFor<number, Range>(
     () => "number",
     (text, range) => number(text, range, "a number"),
   ),
-  boolean: kind<boolean>(() => "boolean", boolean),
-  durationMs: kind<number, Timed>(() => "duration", durationMs),
-  list: kind<readonly string[]>(
+  boolean: builderFor<boolean>(() => "boolean", boolean),
+  durationMs: builderFor<number, DurationOptions>(() => "duration", durationMs),
+  list: builderFor<readonly string[]>(
     () => "a,b,...",
     (text) =>
       text
@@ -138,8 +138,8 @@ export const setting = {
   ),
   oneOf,
   custom,
-  secret: (options: Common & { readonly required?: true }): Setting<string | undefined> => ({
-    ...kind<string>(
+  secret: (options: CommonOptions & { readonly required?: true }): Setting<string | undefined> => ({
+    ...builderFor<string>(
       () => "secret",
       (text) => text,
     )(options),

@@ -28,10 +28,7 @@ export interface DnsOptions {
   readonly clusterDomain: string;
 }
 
-/**
- * Kubernetes' default TTL is 5 s in some clusters and 30 s in others. Asking more often than once a second gains
- * nothing.
- */
+/** Polling follows the records' TTL (5 s in some clusters, 30 s in others), within these bounds. */
 const MIN_POLL_MS = 1_000;
 const MAX_POLL_MS = 30_000;
 /** Longest pause between attempts until the first answer. */
@@ -52,7 +49,7 @@ export const nodeResolver: SrvResolver = {
 /**
  * Finds peers by a headless Service's SRV records. They list only ready pods, unless the Service publishes not-ready
  * addresses. Hosts stay names, to be resolved for every connection. Until the first answer, `siblings` finds a peer: on
- * a fresh install, if a pod asks before the records exist, DNS denies them to everyone for half a minute.
+ * a fresh install, if a pod asks before the records exist, DNS caches "no such name" for everyone for 30 s.
  */
 export function dnsSource(
   options: DnsOptions,
@@ -62,20 +59,20 @@ export function dnsSource(
 ): PeerSource {
   const zone = zoneOf(options);
   const question = `_${options.portName}._tcp.${zone}`;
-  let isAnswered = false;
-  const askAll = async (): Promise<Answer> => {
+  let hasHadAnswer = false;
+  const findPeers = async (): Promise<Answer> => {
     try {
       const answer = await query(question, zone, resolver);
-      isAnswered = true;
+      hasHadAnswer = true;
       return answer;
     } catch (error) {
-      const peers = isAnswered ? [] : await siblings();
+      const peers = hasHadAnswer ? [] : await siblings();
       if (peers.length === 0) throw error;
       return { peers, nextInMs: MAX_FIRST_RETRY_MS };
     }
   };
-  const maxRetryDelayMs = (): number => (isAnswered ? MAX_RETRY_MS : MAX_FIRST_RETRY_MS);
-  return { kind: "dns", run: (report, signal) => poll(askAll, clock, report, signal, maxRetryDelayMs) };
+  const maxRetryDelayMs = (): number => (hasHadAnswer ? MAX_RETRY_MS : MAX_FIRST_RETRY_MS);
+  return { kind: "dns", run: (report, signal) => poll(findPeers, clock, report, signal, maxRetryDelayMs) };
 }
 
 /** The domain of a Service. */
@@ -85,8 +82,7 @@ export const zoneOf = ({ service, namespace, clusterDomain }: Omit<DnsOptions, "
 async function query(question: string, zone: string, resolver: SrvResolver): Promise<Answer> {
   const ttl = resolver.ttlSeconds(zone).catch(() => DEFAULT_TTL_SECONDS);
   const records = await resolver.resolveSrv(question);
-  // This pod is a member itself. So an empty answer can only come from a cache, or from a service that does not exist
-  // yet.
+  // This pod is a member itself, so an empty answer comes from a cache, or the Service does not exist yet.
   if (records.length === 0) throw new PodError("source", `${question} has no records`);
   return { peers: records.map(peerOf), nextInMs: Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (await ttl) * 1000)) };
 }

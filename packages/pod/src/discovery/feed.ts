@@ -83,11 +83,11 @@ export class PeerFeed implements Discovery {
 
   /** A slow reader may miss intermediate sets, but always gets the latest. */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Peer[]> {
-    let seen = 0;
+    let yieldedVersion = 0;
     for (;;) {
-      if (this.#version === seen) await this.#nextChange();
+      if (this.#version === yieldedVersion) await this.#nextChange();
       if (this.#stopping.signal.aborted) return;
-      seen = this.#version;
+      yieldedVersion = this.#version;
       yield this.#peers;
     }
   }
@@ -107,7 +107,7 @@ export class PeerFeed implements Discovery {
     this.#answeredAt = this.#clock.now();
     if (this.#isFailing) this.#logger.info("discovery works again");
     this.#isFailing = false;
-    const ordered = inOrder(peers);
+    const ordered = sortedById(peers);
     const text = JSON.stringify(ordered);
     if (text === this.#peersJson) return;
     this.#peersJson = text;
@@ -129,12 +129,12 @@ export class PeerFeed implements Discovery {
   }
 }
 
-function inOrder(peers: readonly Peer[]): readonly Peer[] {
+function sortedById(peers: readonly Peer[]): readonly Peer[] {
   const byId = new Map(peers.slice(0, MAX_PEERS).map((peer) => [peer.id, peer]));
   return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1)).map(canonical);
 }
 
-/** Always writes the same keys in the same order, so that equal sets have equal texts. */
+/** Always writes the same keys in the same order, so that equal sets of peers have equal JSON. */
 function canonical({ id, host, port, ready, terminating, labels, annotations }: Peer): Peer {
   return {
     id,
@@ -142,17 +142,14 @@ function canonical({ id, host, port, ready, terminating, labels, annotations }: 
     port,
     ...(ready !== undefined && { ready }),
     ...(terminating !== undefined && { terminating }),
-    ...(labels && { labels: byKey(labels) }),
-    ...(annotations && { annotations: byKey(annotations) }),
+    ...(labels && { labels: sortedByKey(labels) }),
+    ...(annotations && { annotations: sortedByKey(annotations) }),
   };
 }
 
-const byKey = (texts: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+const sortedByKey = (texts: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
   Object.fromEntries(Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/**
- * Which peer is at which address. Only changes of this are logged, because readiness and labels change all the time
- * while a system starts.
- */
+/** Ids and addresses only. Other changes are not logged: readiness and labels change all the time at a start. */
 const addressesKey = (peers: readonly Peer[]): string =>
   peers.map(({ id, host, port }) => `${id} ${host} ${port}`).join();

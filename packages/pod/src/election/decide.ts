@@ -1,6 +1,5 @@
 /**
- * Decides what an election does next, from what was observed, what is held, and the time. No clock, no request, no
- * randomness.
+ * Decides an election's next action from the observed Lease, this process's term, and the time. Pure.
  *
  * Times are monotonic milliseconds of the observer. Nobody compares its own clock with a time that someone else wrote:
  * a holder counts as alive for its recorded duration after the observer *saw* it renew.
@@ -31,6 +30,7 @@ export interface Observation {
   readonly isRolledBack?: boolean;
 }
 
+/** Everything that `decide` needs to know, except for the time. */
 export interface View {
   readonly me: CandidateIdentity;
   readonly timing: ElectionTiming;
@@ -73,8 +73,7 @@ export function observe(
   if (previous?.lease && heartbeatOf(previous.lease) === heartbeatOf(lease)) return { ...previous, lease, record };
   const lastsMs = record.holder === undefined ? 0 : recordedDurationMs(lease, fallbackDurationMs);
   const isRolledBack = previous !== undefined && isOlder(record, previous.record);
-  // The copy does not show who holds the Lease now. So the last holder's claim stays valid until it expires, as after a
-  // deletion.
+  // A restored or recreated Lease does not show who leads now, so the last holder's claim stands until it expires.
   const heldUntil = isRolledBack || previous?.lease === undefined ? (previous?.expiresAt ?? now) : now;
   return { lease, record, seenAt: now, expiresAt: Math.max(now + lastsMs, heldUntil), isRolledBack };
 }
@@ -110,12 +109,10 @@ function decideAsCandidate(view: View, now: number): Action {
   const successor = record.holder === undefined ? record.annotations[HAND_TO_ANNOTATION] : undefined;
   if (successor !== me.name && now < holdOffUntil)
     return { kind: "wait", until: holdOffUntil, reason: "handed it over" };
-  // The Lease is in our name, but we have no term: the answer to a write was lost, or the term ran out. No other
-  // process has this incarnation, and this one holds no term, so there is nobody to wait for. The new acquisition is a
-  // compare-and-swap with a new epoch.
-  // A pod with the same name but another uid must wait: on a lost node, the container of the old pod may still run
-  // beside the new one.
+  // The Lease is in our name, but we have no term: an answer was lost, or the term ran out. No other process has this
+  // incarnation, so there is nobody to wait for. Taking it again is a compare-and-swap with a new epoch.
   if (isHeldBy(record, me)) return { kind: "take" };
+  // Same pod uid only. A new pod of the same name must wait: on a lost node, the old one may still be running.
   if (isHeldByPredecessor(record, me)) return { kind: predecessor === "succeed" ? "take" : "release" };
   if (now < expiresAt && !mayTakeEarly)
     return { kind: "wait", until: expiresAt, reason: `held by ${record.holder ?? "a deleted Lease's holder"}` };

@@ -1,6 +1,6 @@
 /**
- * The driver of an election: one loop that reads the Lease, asks `decide`, and does what it says, one request at a
- * time.
+ * Leader election on a Kubernetes Lease: one loop reads the Lease, asks `decide` what to do, and does it, one request
+ * at a time. A term is one uninterrupted hold of the Lease; its epoch is a fencing token that grows with each term.
  *
  * Three rules make it safe whatever the network does:
  * 1. A term begins only with the acknowledged answer to a compare-and-swap, and its validity counts from before that
@@ -47,18 +47,12 @@ export function createElectionWith(options: ElectionOptions, decision: Decide): 
   return new LeaseElection(options, decision);
 }
 
-/**
- * After a conflict, a holder retries at once up to this many times in a row. With more conflicts, someone else keeps
- * writing the object, so it pauses.
- */
+/** A holder retries at once after this many conflicts in a row, then pauses: another client keeps writing. */
 const PROMPT_RETRIES = 5;
 const MAX_RELEASE_MS = 5_000;
-/** Shortest pause after an abstention, because each costs a read of the Lease. */
+/** Shortest pause after the `candidacy` callback has declined the Lease, because each attempt costs a read. */
 const MIN_ABSTENTION_MS = 50;
-/**
- * After a handover, the old holder does not take the Lease for this many retry periods. That is longer than others wait
- * for the named successor.
- */
+/** Retry periods for which the old holder stays out after a handover: longer than others wait for the successor. */
 const HOLD_OFF_PERIODS = 2;
 
 interface Release {
@@ -81,7 +75,9 @@ class LeaseElection implements Election {
   /** Aborts requests under way when the election stops. */
   readonly #stopping = new AbortController();
   #term: LiveTerm | undefined;
+  /** No term may begin here before this time; see `Election.yieldFor`. */
   #yieldUntil = Number.NEGATIVE_INFINITY;
+  /** After stepping down, this process leaves the Lease to others until this time, unless it is handed back. */
   #holdOffUntil = Number.NEGATIVE_INFINITY;
   #conflicts = 0;
   #releases: Release[] = [];
@@ -171,8 +167,8 @@ class LeaseElection implements Election {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
       const pauseMs = await this.#step().then(
-        (ms) => this.#succeeded(ms),
-        (error: unknown) => this.#failed(error),
+        (ms) => this.#pauseAfterSuccess(ms),
+        (error: unknown) => this.#pauseAfterFailure(error),
       );
       if (!signal.aborted) await this.#sleeper.sleep(pauseMs);
     }
@@ -186,7 +182,7 @@ class LeaseElection implements Election {
     return this.#perform(this.#decide(this.#view(), this.#clock.now()));
   }
 
-  /** Whether another pod has taken the Lease since. Then there is no more need to leave it to others. */
+  /** Once another pod has taken the Lease, the hold-off after stepping down has served its purpose. */
   get #isHeldByAnother(): boolean {
     const holder = this.observed?.holder;
     return holder !== undefined && holder !== this.#options.identity.name;
@@ -221,31 +217,25 @@ class LeaseElection implements Election {
       annotations: candidacy.annotations ?? {},
     });
     const sentAt = this.#clock.now();
-    if (!(await this.#lease.write("take the Lease", taken, this.#stopping.signal))) return this.#conflicted();
-    return this.#begin(epoch, sentAt + this.#timing.renewDeadlineMs);
+    if (!(await this.#lease.write("take the Lease", taken, this.#stopping.signal))) return this.#afterConflict();
+    return this.#beginTerm(epoch, sentAt + this.#timing.renewDeadlineMs);
   }
 
-  /**
-   * Begins a term, unless the answer came too late, or this process promised to hold back while the request was under
-   * way. It then releases the Lease.
-   */
-  #begin(epoch: number, validUntil: number): number {
+  /** Begins a term. Releases the Lease instead if the answer came too late, or after a `yieldFor` or `stop`. */
+  #beginTerm(epoch: number, validUntil: number): number {
     this.#conflicts = 0;
     const now = this.#clock.now();
     if (now >= validUntil || now < this.#yieldUntil || this.#stopping.signal.aborted) {
       this.#releases.push({ handTo: undefined, done: () => undefined });
       return 0;
     }
-    this.#term = new LiveTerm(epoch, validUntil, this.#clock, (reason) => this.#ended(epoch, reason));
+    this.#term = new LiveTerm(epoch, validUntil, this.#clock, (reason) => this.#onTermEnded(epoch, reason));
     this.#logger.info("became leader", { lease: this.#options.access.name, epoch });
     this.#notify();
     return this.#holderPause();
   }
 
-  /**
-   * Releases the Lease instead of taking it, so that a pod that is already up can lead. This process has only just
-   * started.
-   */
+  /** Releases the Lease that this pod held before its restart, so that a pod that is already up can lead. */
   async #releasePredecessor(): Promise<number> {
     this.#logger.info("releasing the Lease that an earlier process of this pod held", { epoch: this.observed?.epoch });
     await this.#lease.release(undefined, this.#stopping.signal);
@@ -260,7 +250,7 @@ class LeaseElection implements Election {
     const { change, written } = this.#annotations.apply(base.metadata?.annotations ?? {});
     const sentAt = this.#clock.now();
     const lease = renewed(base, this.#clock.wallMs(), change);
-    if (!(await this.#lease.write("renew the Lease", lease, this.#stopping.signal))) return this.#conflicted();
+    if (!(await this.#lease.write("renew the Lease", lease, this.#stopping.signal))) return this.#afterConflict();
     this.#conflicts = 0;
     term.extend(sentAt + this.#timing.renewDeadlineMs);
     if (!term.isValid()) return 0;
@@ -269,18 +259,15 @@ class LeaseElection implements Election {
   }
 
   /** Reads the Lease at once, so that a process that still holds it can retry at once. */
-  async #conflicted(): Promise<number> {
+  async #afterConflict(): Promise<number> {
     await this.#lease.read(this.#stopping.signal);
     this.#conflicts++;
     if (this.#term && this.#conflicts <= PROMPT_RETRIES) return 0;
     return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
-  /**
-   * The API is unavailable or slow. A holder goes on until its term ends by the clock, and a candidate keeps asking.
-   * Logged once per outage.
-   */
-  #failed(error: unknown): number {
+  /** The API is down or slow: a holder leads until its term expires, a candidate retries. Logs once per outage. */
+  #pauseAfterFailure(error: unknown): number {
     if (!this.#stopping.signal.aborted && !this.#isUnavailable) {
       this.#isUnavailable = true;
       const remainingMs = this.#term && Math.round(this.#term.remainingMs());
@@ -290,7 +277,7 @@ class LeaseElection implements Election {
     return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
-  #succeeded(pauseMs: number): number {
+  #pauseAfterSuccess(pauseMs: number): number {
     if (this.#isUnavailable) this.#logger.info("the Lease can be reached again");
     this.#isUnavailable = false;
     this.#fastFailover.succeeded();
@@ -315,7 +302,7 @@ class LeaseElection implements Election {
     return Math.max(MIN_ABSTENTION_MS, Math.min(retryMs, this.#candidatePause()));
   }
 
-  #ended(epoch: number, reason: string): void {
+  #onTermEnded(epoch: number, reason: string): void {
     this.#term = undefined;
     this.#logger.info("no longer leader", { lease: this.#options.access.name, epoch, reason });
     this.#annotations.rejectAll(new ElectionError("not-leader", `epoch ${epoch} is over: ${reason}`));
@@ -393,6 +380,7 @@ class LeaseElection implements Election {
     return this.#timing.retryPeriodMs * (1 + this.#random());
   }
 
+  /** The time until the next renewal: one retry period, with 20 % of jitter. */
   #holderPause(): number {
     return this.#timing.retryPeriodMs * (0.8 + 0.4 * this.#random());
   }

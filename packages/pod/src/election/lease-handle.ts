@@ -1,7 +1,4 @@
-/**
- * One process's access to the Lease object. Caches the last reading, puts a timeout on each request, and tracks whether
- * a write's outcome is unknown.
- */
+/** The election's access to the Lease: caches the last read, times out requests, and tracks uncertain writes. */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PodClock } from "../clock.ts";
 import { ElectionError, messageOf } from "../errors.ts";
@@ -71,7 +68,7 @@ export class LeaseHandle {
     return this.#isUncertain;
   }
 
-  /** Calls `onChange` when the Lease changes, and for each sign of life of its holder, as far as it can be watched. */
+  /** Calls `onChange` whenever the Lease changes or is renewed. Does nothing if the store can't be watched. */
   async watchChanges(stop: AbortSignal, onChange: () => void): Promise<void> {
     const readings = this.#options.access.watch?.(stop);
     if (!readings) return;
@@ -82,7 +79,7 @@ export class LeaseHandle {
     }
   }
 
-  /** Whether this reading differs from the last one in its content or in the holder's sign of life. */
+  /** Whether `lease` differs from the cached one, if only by a renewal. */
   #hasChanged(lease: Lease | undefined): boolean {
     const known = this.#observation?.lease;
     if (known === undefined || lease === undefined) return known !== lease;
@@ -111,10 +108,7 @@ export class LeaseHandle {
     return reinstated(lease, own);
   }
 
-  /**
-   * Creates the Lease if none was seen, and replaces it otherwise. Returns false on a conflict; throws if the outcome
-   * is unknown.
-   */
+  /** Creates the Lease if none was seen, else replaces it. False on a conflict; throws if the outcome is unknown. */
   async write(what: string, lease: Lease, stop: AbortSignal): Promise<boolean> {
     const { access, clock } = this.#options;
     const sentAt = clock.now();
@@ -123,6 +117,7 @@ export class LeaseHandle {
     const answer = await this.#call(what, stop, (signal) =>
       isNew ? access.create(lease, signal) : access.replace(lease, signal),
     );
+    // `#isUncertain` stays set: the cached Lease is outdated, and must be read again.
     if (answer === "conflict") return false;
     this.#isUncertain = false;
     this.#lastWritten = answer;
@@ -148,7 +143,7 @@ export class LeaseHandle {
     }
   }
 
-  /** For a process that stops. It waits no longer than this. */
+  /** Releases the Lease at shutdown, and gives up after `ms`. Never rejects. */
   async releaseWithin(ms: number): Promise<void> {
     const limit = new AbortController();
     const late = new ElectionError("deadline", `no release within ${ms} ms`);

@@ -1,7 +1,4 @@
-/**
- * The Lease object: how it is read, and the three forms in which it is written. Each field is used as in client-go's
- * LeaseLock.
- */
+/** Reads the Lease object, and builds its acquired, renewed and released forms, as client-go's LeaseLock does. */
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import { microTime, parseMicroTime } from "./micro-time.ts";
 import type { LeaseRecord } from "./types.ts";
@@ -50,10 +47,7 @@ function uidOf(incarnation: string): string | undefined {
 export const recordedDurationMs = (lease: Lease, fallbackMs: number): number =>
   lease.spec?.leaseDurationSeconds ? lease.spec.leaseDurationSeconds * 1000 : fallbackMs;
 
-/**
- * Changes whenever the holder writes, and only then. If someone else annotates a dead holder's Lease, that must not
- * keep the holder alive.
- */
+/** Changes with each write of the holder, and only then: others' annotations must not keep a dead holder alive. */
 export const heartbeatOf = ({ spec }: Lease): string =>
   [spec?.holderIdentity, spec?.leaseTransitions, spec?.renewTime, spec?.leaseDurationSeconds].join("|");
 
@@ -125,10 +119,7 @@ export function released(base: Lease, wallMs: number, handTo: string | undefined
   };
 }
 
-/**
- * Whether this is a state of the Lease from before `known`. Writes only raise epoch and renew time, so someone must
- * have put back a copy.
- */
+/** Whether `record` predates `known`. Writes only raise epoch and renew time, so a backup must have been restored. */
 export const isOlder = (record: LeaseRecord, known: LeaseRecord): boolean =>
   record.epoch < known.epoch || (record.epoch === known.epoch && (record.renewal ?? 0) < (known.renewal ?? 0));
 
@@ -147,13 +138,13 @@ export function withChange(
   return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null));
 }
 
-/** Whether two readings mean the same to those who follow the Lease. A mere renewal is no difference. */
+/** Whether holder, epoch and annotations are equal. A mere renewal is no difference. */
 export function isSameRecord(a: LeaseRecord | undefined, b: LeaseRecord | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
-  return a.holder === b.holder && a.epoch === b.epoch && isSameTexts(a.annotations, b.annotations);
+  return a.holder === b.holder && a.epoch === b.epoch && isSameAnnotations(a.annotations, b.annotations);
 }
 
-function isSameTexts(a: LeaseRecord["annotations"], b: LeaseRecord["annotations"]): boolean {
+function isSameAnnotations(a: LeaseRecord["annotations"], b: LeaseRecord["annotations"]): boolean {
   const keys = Object.keys(a);
   return keys.length === Object.keys(b).length && keys.every((key) => a[key] === b[key]);
 }

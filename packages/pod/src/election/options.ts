@@ -12,10 +12,7 @@ export interface LeaseAccess {
   read(signal: AbortSignal): Promise<Lease | undefined>;
   /** Resolves with "conflict" if someone else created it first. */
   create(lease: Lease, signal: AbortSignal): Promise<Lease | "conflict">;
-  /**
-   * Replaces the whole object. Resolves with "conflict" if `lease.metadata.resourceVersion` is outdated or the Lease is
-   * gone.
-   */
+  /** Replaces the whole object. Resolves with "conflict" if its `resourceVersion` is outdated or the Lease is gone. */
   replace(lease: Lease, signal: AbortSignal): Promise<Lease | "conflict">;
   /** Reports that the Lease changed, so that a released one is taken at once. Without this, the election polls. */
   watch?(signal: AbortSignal): AsyncIterable<Lease | undefined>;
@@ -25,10 +22,7 @@ export interface ElectionOptions {
   readonly access: LeaseAccess;
   /** `name` becomes `holderIdentity`; `incarnation` distinguishes processes of one pod name. See `podIdentity`. */
   readonly identity: { readonly name: string; readonly incarnation: string };
-  /**
-   * See `electionTiming`. These rules are checked: renew deadline x 1.25 <= duration, retry period x 2 <= renew
-   * deadline.
-   */
+  /** See `electionTiming`. Checked: renew deadline x 1.25 <= duration, and retry period x 2 <= renew deadline. */
   readonly timing?: Partial<ElectionTiming>;
   /**
    * What to do if the Lease is held by a dead process of this very pod. `release` it, so that a pod that is already up

@@ -55,7 +55,7 @@ export class LiveTerm implements Term {
     this.#onEnd(reason);
   }
 
-  /** Sets a timer only when the last one has fired, and not for each renewal. */
+  /** Sets the expiry timer. Renewals don't reset it: if the term is still valid when it fires, it is set again. */
   #arm(): void {
     this.#cancelTimer = this.#clock.after(Math.max(1, this.remainingMs()), () => {
       if (this.isValid()) this.#arm();

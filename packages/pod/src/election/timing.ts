@@ -10,10 +10,7 @@ export const electionTiming = (leaseDurationMs = 15_000): ElectionTiming => ({
   retryPeriodMs: (leaseDurationMs * 2) / 15,
 });
 
-/**
- * Reads the timing from `LEASE_TTL_SECONDS`. Throws ElectionError `config` unless that is a whole number from 1 to
- * 3600.
- */
+/** Reads `LEASE_TTL_SECONDS`. Throws ElectionError `config` unless it is a whole number from 1 to 3600. */
 export function electionTimingFromEnv(env: Readonly<Record<string, string | undefined>> = process.env): ElectionTiming {
   const seconds = Number(env.LEASE_TTL_SECONDS || 15);
   if (Number.isInteger(seconds) && seconds >= 1 && seconds <= 3600) return electionTiming(seconds * 1000);

@@ -70,20 +70,14 @@ export interface Election {
   annotate(
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
   ): Promise<LeaseRecord>;
-  /**
-   * Promises that no term begins here for `ms` from now. Used for failsafe, when a replica confirms its leader while
-   * the API is away.
-   */
+  /** Promises that no term begins here for `ms`. For failsafe: a replica confirms its leader while the API is down. */
   yieldFor(ms: number): void;
   /**
    * Looks at the Lease now, and from then on takes it from its holder before it ends if `rules` allow that. `candidacy`
    * is still asked, too. Terms then overlap, so use this only with other fencing, such as a replicated log has.
    */
   takeEarly(rules: EarlyRules): void;
-  /**
-   * Calls `listener` with the current state, and then in order with every change of `observed` and `term`, until
-   * `stop`.
-   */
+  /** Calls `listener` with the current state, then with each change of `observed` or `term` in order, until `stop`. */
   subscribe(listener: ElectionListener): () => void;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Metrics of the event loop's delay, under the names that prom-client gives them. prom-client's own include the
- * sampling interval; these subtract it.
- */
+/** Metrics of the event loop's delay. They replace prom-client's own, which wrongly include the sampling interval. */
 import perfHooks from "node:perf_hooks";
 import type { Gauge, Registry } from "prom-client";
 
@@ -11,7 +8,7 @@ import type { Gauge, Registry } from "prom-client";
  */
 const SAMPLE_MS = 500;
 
-/** For `collectDefaultMetrics`, whose own samples are not used: it takes one a day. */
+/** The sampling interval for prom-client's own monitor, which can't be turned off: one day. */
 export const UNUSED_SAMPLE_MS = 86_400_000;
 
 type Delays = ReturnType<typeof perfHooks.monitorEventLoopDelay>;

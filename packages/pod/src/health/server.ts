@@ -25,10 +25,7 @@ export async function serveHealth(options: HealthOptions = {}): Promise<HealthSe
   return endpoint;
 }
 
-/**
- * Like `serveHealth`, but without a listener, for a system that serves everything on one port: see
- * `HealthServer.handle`.
- */
+/** Like `serveHealth`, but without a listener, for a system with a single port: see `HealthServer.handle`. */
 export const createHealth = (options: Pick<HealthOptions, "defaultMetrics" | "env"> = {}): Promise<HealthServer> =>
   createEndpoint(options);
 
@@ -48,22 +45,23 @@ async function createEndpoint(options: Pick<HealthOptions, "defaultMetrics" | "e
 
 class HealthEndpoint implements HealthServer {
   readonly metrics: Registry;
-  readonly #live = new Checks();
-  readonly #ready = new Checks();
+  readonly #livenessChecks = new Checks();
+  readonly #readinessChecks = new Checks();
   readonly #server: Server;
   readonly #routes: Record<string, () => Promise<Answer>> = {
-    "/healthz/live": () => this.#report(this.#live),
-    "/healthz/ready": () => this.#report(this.#ready),
+    "/healthz/live": () => this.#report(this.#livenessChecks),
+    "/healthz/ready": () => this.#report(this.#readinessChecks),
     "/metrics": async () => ({ status: 200, type: this.metrics.contentType, body: await this.metrics.metrics() }),
   };
+  /** Refuses requests from web pages, such as by DNS rebinding. */
   readonly #guard: RequestGuard;
-  #hold: string | undefined;
+  #unreadyReason: string | undefined;
   #stopped: Promise<void> | undefined;
 
   constructor(metrics: Registry, env: HealthOptions["env"]) {
     this.metrics = metrics;
     this.#guard = requestGuard({ env });
-    this.#ready.add("lifecycle", () => this.#hold);
+    this.#readinessChecks.add("lifecycle", () => this.#unreadyReason);
     this.#server = createServer(
       { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS },
       (request, response) => {
@@ -100,15 +98,15 @@ class HealthEndpoint implements HealthServer {
   }
 
   ready(name: string, check: HealthCheck): () => void {
-    return this.#ready.add(name, check);
+    return this.#readinessChecks.add(name, check);
   }
 
   live(name: string, check: HealthCheck): () => void {
-    return this.#live.add(name, check);
+    return this.#livenessChecks.add(name, check);
   }
 
   hold(reason: string | undefined): void {
-    this.#hold = reason;
+    this.#unreadyReason = reason;
   }
 
   tell(path: string, facts: () => object): void {

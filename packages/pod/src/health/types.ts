@@ -31,10 +31,7 @@ export interface HealthServer {
   tell(path: string, facts: () => object): void;
   /** Answers a request that arrived at another listener, which shares its port with the health checks. */
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  /**
-   * Makes the pod unready whatever the checks say; undefined ends that. The lifecycle uses it while the pod starts and
-   * stops.
-   */
+  /** Keeps the pod unready whatever the checks say, until called with undefined. For starting and stopping. */
   hold(reason: string | undefined): void;
   stop(): Promise<void>;
 }

@@ -13,10 +13,7 @@ import { defined } from "../defined.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./types.ts";
 
-/**
- * Resolves once all phases have started. If one fails, stops those that had started and rejects; the process then exits
- * with 1.
- */
+/** Resolves once all phases have started. If one fails, stops the earlier ones, rejects, and exits with 1. */
 export async function runPod(options: RunPodOptions): Promise<PodRuntime> {
   const pod = new Pod(options);
   await pod.start();
@@ -32,7 +29,7 @@ const ABORT_AT_FRACTION = 0.9;
 class Pod implements PodRuntime {
   readonly #options: Required<Omit<RunPodOptions, "health">> & Pick<RunPodOptions, "health">;
   readonly #stopping = new AbortController();
-  readonly #started: Phase[] = [];
+  readonly #startedPhases: Phase[] = [];
   #starting: Promise<void> = Promise.resolve();
   #stopped: Promise<number> | undefined;
   #isStarted = false;
@@ -53,7 +50,7 @@ class Pod implements PodRuntime {
 
   async start(): Promise<void> {
     this.#options.health?.hold("starting");
-    this.#listen("on");
+    this.#toggleProcessHandlers("on");
     try {
       this.#starting = this.#startPhases();
       await withDeadline("start", this.#options.startDeadlineMs, this.#starting);
@@ -89,8 +86,8 @@ class Pod implements PodRuntime {
       this.signal.throwIfAborted();
       const startedAt = performance.now();
       await phase.start?.(this, this.signal);
-      this.#started.push(phase);
-      this.#options.logger.debug("phase started", { phase: phase.name, ms: since(startedAt) });
+      this.#startedPhases.push(phase);
+      this.#options.logger.debug("phase started", { phase: phase.name, ms: msSince(startedAt) });
     }
   }
 
@@ -109,7 +106,7 @@ class Pod implements PodRuntime {
       () => true,
     );
     if (isForced) logger.error("the pod did not stop within its grace period, and exits now", { graceMs });
-    else logger.info("stopped", { reason, ms: since(startedAt) });
+    else logger.info("stopped", { reason, ms: msSince(startedAt) });
     return this.#exit(isForced ? 1 : exitCode);
   }
 
@@ -123,7 +120,7 @@ class Pod implements PodRuntime {
       await pause(drainMs, deadline.signal);
       // A phase that is still starting must finish before it can be stopped.
       await this.#starting.catch(() => undefined);
-      for (const phase of this.#started.splice(0).reverse()) await this.#stopPhase(phase, deadline.signal);
+      for (const phase of this.#startedPhases.splice(0).reverse()) await this.#stopPhase(phase, deadline.signal);
     } finally {
       clearTimeout(timer);
     }
@@ -133,24 +130,24 @@ class Pod implements PodRuntime {
     const startedAt = performance.now();
     try {
       await phase.stop?.(deadline);
-      this.#options.logger.debug("phase stopped", { phase: phase.name, ms: since(startedAt) });
+      this.#options.logger.debug("phase stopped", { phase: phase.name, ms: msSince(startedAt) });
     } catch (error) {
       this.#options.logger.error("a phase failed to stop; going on", { phase: phase.name, error });
     }
   }
 
   #exit(code: number): number {
-    this.#listen("off");
+    this.#toggleProcessHandlers("off");
     this.#options.process.exit(code);
     return code;
   }
 
-  #listen(verb: "on" | "off"): void {
+  #toggleProcessHandlers(verb: "on" | "off"): void {
     for (const name of signals) this.#options.process[verb](name, this.#onSignal);
     for (const name of crashes) this.#options.process[verb](name, this.#onCrash);
   }
 
-  /** The first signal stops the pod in order, the second at once. */
+  /** The first signal stops the pod in order. The second exits at once with 130, the usual code after Ctrl-C. */
   readonly #onSignal = (name: unknown): void => {
     if (!this.signal.aborted) return void this.stop(String(name));
     this.#options.logger.warn("second signal: exiting at once", { signal: String(name) });
@@ -164,4 +161,4 @@ class Pod implements PodRuntime {
   };
 }
 
-const since = (startedAt: number): number => Math.round(performance.now() - startedAt);
+const msSince = (startedAt: number): number => Math.round(performance.now() - startedAt);

@@ -2,9 +2,7 @@
 import type { HealthServer } from "../health/types.ts";
 import type { Logger } from "../logging/types.ts";
 
-/**
- * One layer of the program. Phases start in order and stop in reverse. `stop` must end everything that `start` began.
- */
+/** One layer of the program. Phases start in order and stop in reverse. `stop` must end all that `start` began. */
 export interface Phase {
   readonly name: string;
   /** Resolves when the phase is ready to serve. `signal` aborts if the pod is stopped meanwhile. */
@@ -35,9 +33,7 @@ export interface RunPodOptions {
    * hands over only after this, so keep it short.
    */
   readonly drainMs?: number;
-  /**
-   * Time from the signal to a forced exit. Must be less than the pod's terminationGracePeriodSeconds. Default 25 000.
-   */
+  /** Time from the signal to a forced exit; must be below terminationGracePeriodSeconds. Default 25 000. */
   readonly graceMs?: number;
   /** All phases must have started within this time. Default 300 000. */
   readonly startDeadlineMs?: number;

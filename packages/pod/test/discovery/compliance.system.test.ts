@@ -20,7 +20,7 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
       return condition();
     }, what);
 
-  test("yields complete sets, ordered by id, the current one first", async () => {
+  test("yields the current set of peers and then each new one, complete and ordered by id", async () => {
     const sets = rig.discovery[Symbol.asyncIterator]();
     await pass("the first set", () => current() !== "");
     const first = (await sets.next()).value as readonly Peer[];
@@ -31,7 +31,7 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
     expect((await late.next()).value).toBe(rig.discovery.peers());
   });
 
-  test("never yields the same set twice", async () => {
+  test("does not yield a set of peers that equals the last one", async () => {
     const seen: string[] = [];
     const reader = (async () => {
       for await (const peers of rig.discovery) seen.push(ids(peers));
@@ -60,7 +60,7 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
     await pass("the new set", () => current() === "pod-0,pod-3");
   });
 
-  test("tells subscribers until they cancel", async () => {
+  test("notifies subscribers of changed peers until they unsubscribe", async () => {
     await pass("the first set", () => current() !== "");
     let told = 0;
     const cancel = rig.discovery.subscribe(() => {
@@ -76,7 +76,7 @@ describe.each(Object.entries(rigs))("discovery by %s", (_, open) => {
     expect(told).toBe(before);
   });
 
-  test("ends every iteration when it stops", async () => {
+  test("ends all loops over its sets of peers when it is stopped", async () => {
     const readers = [1, 2].map(async () => {
       let count = 0;
       for await (const _ of rig.discovery) count++;

@@ -144,7 +144,7 @@ describe("observing the Lease", () => {
     expect(observe(first, lease, 5000, 15_000)).toMatchObject({ seenAt: 5000, expiresAt: 45_000 });
   });
 
-  test("an annotation by another client does not extend it", () => {
+  test("an annotation by another client does not extend the holder's Lease", () => {
     const touched = { ...takenBy(other), metadata: { annotations: { hello: "world" }, resourceVersion: "9" } };
     const next = observe(first, touched, 5000, 15_000);
     expect(next).toMatchObject({ seenAt: 1000, expiresAt: 16_000 });
@@ -184,11 +184,11 @@ describe("the Lease as written", () => {
     expect(taken.metadata).toEqual({ name: "lease", annotations: { [INCARNATION_ANNOTATION]: "first" } });
   });
 
-  test("moves its renew time even when the wall clock goes back", () => {
+  test("advances its renew time even when the wall clock goes back", () => {
     expect(renewed(taken, wallMs - 3_600_000).spec?.renewTime).toBe("2023-11-14T22:13:20.000001Z");
   });
 
-  test("keeps what others put into the object", () => {
+  test("keeps the fields that other clients have set", () => {
     const base = { ...taken, metadata: { ...taken.metadata, labels: { a: "b" }, resourceVersion: "5" } };
     expect(renewed(base, wallMs, { x: "1" }).metadata).toMatchObject({
       labels: { a: "b" },

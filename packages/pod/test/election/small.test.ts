@@ -8,7 +8,7 @@ import type { ElectionTiming } from "../../src/election/types.ts";
 import { manualClock } from "../manual-clock.ts";
 
 describe("MicroTime", () => {
-  test("has exactly six digits and reads back", () => {
+  test("is formatted with six fractional digits, and parses to the same value", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 4e15 }), (micros) => {
         expect(microTime(micros)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
@@ -25,7 +25,7 @@ describe("MicroTime", () => {
   ])("reads %s", (text, micros) => expect(parseMicroTime(text)).toBe(micros));
 });
 
-describe("timing", () => {
+describe("an election's timing", () => {
   test("comes from LEASE_TTL_SECONDS in client-go's proportions", () => {
     expect(electionTimingFromEnv({})).toEqual({
       leaseDurationMs: 15_000,
@@ -46,7 +46,7 @@ describe("timing", () => {
 });
 
 describe("a term", () => {
-  test("ends by its timer at the deadline, once", () => {
+  test("is ended exactly once by its timer, at the renew deadline", () => {
     const clock = manualClock();
     const reasons: string[] = [];
     const term = new LiveTerm(4, 100, clock, (reason) => reasons.push(reason));

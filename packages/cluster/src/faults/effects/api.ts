@@ -1,4 +1,4 @@
-/** Faults of the API server. Each can be limited to the calls of some clients. */
+/** Faults of the API server, limited to chosen clients. Each is a rule that resolves with whether a call goes on. */
 
 import { serviceAccountUsername } from "../../apiserver/auth/user.ts";
 import type { ApiCall } from "../../apiserver/context.ts";
@@ -20,9 +20,9 @@ export interface ClientTarget extends PodTarget, TriggerLimits {
 
 export function hang(target: ClientTarget, environment: FaultEnvironment): ActiveFault {
   const cleared = new AbortController();
-  const over = new Promise<void>((resolve) => cleared.signal.addEventListener("abort", () => resolve()));
+  const whenCleared = new Promise<void>((resolve) => cleared.signal.addEventListener("abort", () => resolve()));
   const injected = addRule(target, environment, async ({ response }) => {
-    await Promise.race([clientDisconnected(response), over]);
+    await Promise.race([clientDisconnected(response), whenCleared]);
     dropConnection(response);
     return false;
   });
@@ -66,7 +66,7 @@ export function delayCalls(
   environment: FaultEnvironment,
 ): ActiveFault {
   return addRule(target, environment, async ({ response }) => {
-    await Promise.race([after(environment, target.delayMs), clientDisconnected(response)]);
+    await Promise.race([sleep(environment, target.delayMs), clientDisconnected(response)]);
     return !response.destroyed;
   });
 }
@@ -93,18 +93,18 @@ export function dropWatches(
   return injected;
 }
 
-const after = ({ clock }: FaultEnvironment, ms: number): Promise<void> =>
+const sleep = ({ clock }: FaultEnvironment, ms: number): Promise<void> =>
   new Promise((resolve) => void clock.after(ms, resolve));
 
 function addRule(
   target: ClientTarget,
   { api, registry }: FaultEnvironment,
   apply: ApiFaultRule["apply"],
-  also: ApiFaultRule["matches"] = () => true,
+  extraCondition: ApiFaultRule["matches"] = () => true,
 ): ActiveFault & { undo(): void } {
   const isClient = clientFilter(target, registry);
   const shouldTrigger = createTrigger(target);
-  const undo = api.add({ matches: (call) => isClient(call) && also(call) && shouldTrigger(), apply });
+  const undo = api.add({ matches: (call) => isClient(call) && extraCondition(call) && shouldTrigger(), apply });
   return { affected: [], undo };
 }
 

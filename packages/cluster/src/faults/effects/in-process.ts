@@ -59,15 +59,15 @@ function foldersOf(pod: Stored<Pod>, volume: string, processes: ProcessControl):
   const paths = containers
     .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(({ name }) => name === volume))
     .map(({ mountPath }) => mountPath.replace(/\/$/, ""));
-  // A volume can also be reached through the folder above it.
-  const behind = processes
+  // The volume may also lie inside another mount, and is then reached through that mount's host folder.
+  const hostFolders = processes
     .mountsOf(refOf(pod))
     .flatMap(({ mountPath, hostPath }) =>
       paths
         .filter((path) => `${path}/`.startsWith(`${mountPath}/`))
         .map((path) => hostPath + path.slice(mountPath.length)),
     );
-  return [...new Set([...paths, ...behind])];
+  return [...new Set([...paths, ...hostFolders])];
 }
 
 interface NetworkTarget extends PodTarget {
@@ -95,7 +95,7 @@ function injectInto(
   { live, registry }: FaultEnvironment,
   faults: (pod: Stored<Pod>) => PodFaults,
 ): ActiveFault {
-  const isHit = podFilter(target);
-  const undo = live.add((pod) => (isHit(pod) ? faults(pod) : undefined));
+  const isTarget = podFilter(target);
+  const undo = live.add((pod) => (isTarget(pod) ? faults(pod) : undefined));
   return { affected: podsOf(registry, target).map(qualifiedNameOf), undo };
 }

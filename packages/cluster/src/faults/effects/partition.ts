@@ -33,27 +33,28 @@ export async function partition(
   const { registry } = environment;
   const pods = podsOf(registry, target);
   if (pods.length === 0) throw new FaultError("no-target", "There are no such pods. See: kubectl get pods -A");
-  const labelled = await podSelector(target, pods, registry, fault);
+  const selection = await podSelector(target, pods, registry, fault);
+  // The pods to cut the target off from. If none are named, it is cut off from everything.
   const others: PodTarget = { namespace: target.namespace, pods: target.from, selector: target.fromSelector };
   const name = `fault-${fault.name}`;
   const write = () =>
-    writePolicy(registry, policyOf(name, target, labelled.selector, allowedPeers(others, target, environment), fault));
+    writePolicy(registry, policyOf(name, target, selection.selector, allowedPeers(others, target, environment), fault));
   await write().catch(async (error: unknown) => {
-    await labelled.removeLabels();
+    await selection.removeLabels();
     throw error;
   });
-  const unfollow = follow(registry, others, write);
+  const unfollow = followAddresses(registry, others, write);
   return {
     affected: pods.map(qualifiedNameOf),
     async undo() {
       unfollow();
       await registry.delete(POLICIES, namespaceOf(target), name).catch(() => undefined);
-      await labelled.removeLabels();
+      await selection.removeLabels();
     },
   };
 }
 
-interface LabelledPods {
+interface PodSelection {
   readonly selector: LabelSelector;
   removeLabels(): Promise<void>;
 }
@@ -67,7 +68,7 @@ async function podSelector(
   pods: readonly Stored<Pod>[],
   registry: Registry,
   { name }: FaultRef,
-): Promise<LabelledPods> {
+): Promise<PodSelection> {
   const removeLabels = async () => {};
   if (selector !== undefined) {
     const matchExpressions = parseSelector(selector).map((each) => ({ ...each, values: [...each.values] }));
@@ -141,7 +142,7 @@ async function writePolicy(registry: Registry, policy: NetworkPolicy): Promise<v
 }
 
 /** Updates the policy when the excluded pods get new addresses, for example after a restart. */
-function follow(registry: Registry, others: PodTarget, write: () => Promise<void>): () => void {
+function followAddresses(registry: Registry, others: PodTarget, write: () => Promise<void>): () => void {
   if (!targetsPods(others)) return () => {};
   const isOther = podFilter(others);
   return registry.subscribe("pods", ({ object, previous }) => {

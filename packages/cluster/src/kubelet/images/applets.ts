@@ -1,7 +1,4 @@
-/**
- * Links to busybox's tools in a folder. They serve images that contain such tools, and commands such as `nslookup` and
- * `nc` in exec.
- */
+/** Makes a folder of links to busybox's tools (applets), for images that contain them and for commands in exec. */
 import { execFile } from "node:child_process";
 import { mkdir, readlink, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";

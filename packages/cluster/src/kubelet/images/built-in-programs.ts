@@ -11,10 +11,7 @@ import { REAL_CURL } from "../programs/types.ts";
 import { quote } from "../shell-quote.ts";
 import { findProgram } from "./find-program.ts";
 
-/**
- * The programs of ../programs that every image gets as commands. The servers among them stand in for the images of the
- * same name.
- */
+/** Programs of ../programs that every container gets. The servers among them stand in for images of that name. */
 const nodePrograms = [
   "agnhost",
   "coracle-port",

@@ -31,10 +31,10 @@ function launchOf(spec: ContainerSpec, args: readonly string[], cwd: string): La
  * If the working directory exists neither in a volume nor on the host, it is created in the container's own folder,
  * which also stands for `/`.
  */
-function workingDirOf(spec: ContainerSpec, own: string): string {
+function workingDirOf(spec: ContainerSpec, containerRoot: string): string {
   const { workingDir } = spec;
   const mapped = mapPaths(workingDir, mappingsOf(spec));
-  return workingDir !== "/" && (mapped !== workingDir || existsSync(mapped)) ? mapped : join(own, workingDir);
+  return workingDir !== "/" && (mapped !== workingDir || existsSync(mapped)) ? mapped : join(containerRoot, workingDir);
 }
 
 type PathMapping = Pick<Mount, "mountPath" | "hostPath">;
@@ -51,9 +51,7 @@ const mappingsOf = ({ mounts, hostDirs }: ContainerSpec): PathMapping[] => [
 const mapAll = (texts: readonly string[], mappings: readonly PathMapping[]): string[] =>
   texts.map((text) => mapPaths(text, mappings));
 
-/**
- * PATH and some others are not changed. For PATH this is safe, since volumes are never mounted over the host's folders.
- */
+/** Maps the paths in all variables but `keepAsIs`. PATH needs none: volumes never cover the host's folders. */
 function mapEnv(spec: ContainerSpec): Record<string, string> {
   const mappings = mappingsOf(spec);
   const entries = Object.entries(spec.env);

@@ -23,10 +23,7 @@ export interface RootOptions {
   /** The folder on which the tmpfs is mounted. */
   readonly stage: string;
   readonly entries: readonly Entry[];
-  /**
-   * Whether overlays must store their metadata in `user.` attributes, because the mounting user is not root on the
-   * host.
-   */
+  /** If so, overlays must keep their metadata in `user.` attributes: the mounting user is not the host's root. */
   readonly inUserNamespace: boolean;
   readonly hasPidNamespace: boolean;
 }
@@ -101,10 +98,7 @@ class RootBuilder {
   readonly #fstabLines: string[] = [];
   readonly #folders = new Set<string>();
   readonly #files: string[] = [];
-  /**
-   * The container paths that are covered by a mount. The value is the host folder behind it, or empty if that must not
-   * be changed.
-   */
+  /** The host folder behind each mount, by its path in the container. Empty for read-only mounts. */
   readonly #hostPathByMount = new Map<string, string>();
 
   constructor(options: RootOptions, isReadOnly: boolean) {

@@ -8,8 +8,9 @@
  * empty line. Only then does the program start, so none runs that the next cluster could not find. Descriptor 4 receives
  * the exit code as a decimal number.
  *
- * If the shim gets a TERM signal, it sends TERM to the whole process group once; so the
- * kubelet signals only the shim. The exit code is the program's, or 128+n if signal n ended it.
+ * The kubelet sends TERM only to the shim, which passes it on once to the whole process group. While `pid` is empty,
+ * the program has not started, and the shim exits with 143 instead; with a TTY, `pid=0` only marks it as started. The
+ * exit code is the program's, or 128+n if signal n ended it.
  *
  * A signal interrupts `wait`, which can happen only once with TERM. The second `wait` then returns the program's exit
  * code, or 127 if the first one already returned it.
@@ -96,8 +97,5 @@ ${LEAD_FOREGROUND}
 exec "$@" 3>&-
 `;
 
-/**
- * Arguments for `sh` that run `command` in a running container. If the program does not exist, the error is written to
- * descriptor 3.
- */
+/** Arguments for `sh` that run `command` in a running container. A missing program is reported on descriptor 3. */
 export const enterArgs = (command: readonly string[]): readonly string[] => ["-c", ENTER_SCRIPT, "sh", ...command];

@@ -1,7 +1,4 @@
-/**
- * How a container's program runs on the host. There are two implementations of one interface. Neither is a security
- * boundary.
- */
+/** How a container's program runs on the host: namespaces.ts or plain.ts. Neither is a security boundary. */
 import type { IsolationLevel } from "../options.ts";
 
 /** A file or folder of the host that the container sees at `mountPath`. */
@@ -31,10 +28,7 @@ export interface ContainerSpec {
   readonly workingDir: string;
   /** Sorted so that a mount comes after the one that contains it. */
   readonly mounts: readonly Mount[];
-  /**
-   * Host folders that keep their path in the container. If the private root would hide them, they are mounted
-   * read-only.
-   */
+  /** Host folders that keep their path in the container. Mounted read-only if the private root would hide them. */
   readonly hostDirs: readonly string[];
   readonly isRootReadOnly: boolean;
   readonly hasTty: boolean;
@@ -68,9 +62,6 @@ export interface Isolation {
    * started for the container.
    */
   enter(spec: ContainerSpec, pid: number, command: readonly string[]): Promise<Launch>;
-  /**
-   * The location on the host of a path in the container, for files that the kubelet itself reads. Undefined if it is
-   * unknown.
-   */
+  /** Where a container's path is on the host, for files that the kubelet itself reads. Undefined if unknown. */
   hostPath(spec: ContainerSpec, path: string): string | undefined;
 }

@@ -96,14 +96,13 @@ export class ContainerLog {
     return sizeOf(this.path);
   }
 
+  /** When the line that ends at byte `end` was written. Lines carry no times, so the file's size is sampled. */
   timeAt(end: number, isRotated: boolean): number {
     const times = isRotated ? this.#oldTimes : this.#times;
     return times?.at(end, this.#clock.now()) ?? this.#clock.now();
   }
 
-  /**
-   * A counter. Read it before reading the file, and pass it to `changed`, so that output during the read is not missed.
-   */
+  /** A counter. Read it before the file and pass it to `changed`, so that output during the read is not missed. */
   get changes(): number {
     return this.#changes;
   }

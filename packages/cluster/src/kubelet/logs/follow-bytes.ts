@@ -13,13 +13,13 @@ export async function* followBytes(log: ContainerLog, offset: number, signal: Ab
   let rotations = log.rotations;
   try {
     while (!signal.aborted) {
-      const { isClosed: isLast, changes } = log;
+      const { isClosed: wasClosed, changes } = log;
       if (rotations !== log.rotations) at = 0;
       rotations = log.rotations;
       const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, at);
       at += bytesRead;
       if (bytesRead > 0) yield buffer.subarray(0, bytesRead);
-      else if (isLast) return;
+      else if (wasClosed) return;
       else await log.changed(signal, changes);
     }
   } finally {

@@ -17,10 +17,7 @@ export class LogTimes {
     return this.#samples.at(-1)?.[0] ?? 0;
   }
 
-  /**
-   * At the limit, every second record is dropped. This makes the times of older lines less precise, not those of the
-   * newest.
-   */
+  /** At the limit, every second record is dropped, so the times of older lines become less precise. */
   record(size: number, at: number): void {
     if (size <= this.size) return;
     if (this.#samples.length >= this.#limit) this.#samples = this.#samples.filter((_, index) => index % 2 === 1);

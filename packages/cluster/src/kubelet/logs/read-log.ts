@@ -45,9 +45,9 @@ async function* selectedLines(
   yield* options.tailLines === undefined ? existing : tail(existing, options.tailLines);
   if (!options.follow) return;
   while (!signal.aborted) {
-    const { isClosed: isLast, changes } = log;
-    yield* cursor.existing(isLast);
-    if (isLast) return;
+    const { isClosed: wasClosed, changes } = log;
+    yield* cursor.existing(wasClosed);
+    if (wasClosed) return;
     if (cursor.isCaughtUp) await log.changed(signal, changes);
   }
 }
@@ -66,6 +66,7 @@ const NEWLINE = 0x0a;
 class Cursor {
   readonly #log: ContainerLog;
   #rotation: number;
+  /** Whether to read on in the rotated file first. It is a copy of the former log, so `#offset` holds there too. */
   #readsRotatedFile: boolean;
   #offset = 0;
   #partialLine: Buffer = Buffer.alloc(0);

@@ -1,7 +1,4 @@
-/**
- * The table of pod conditions, such as Ready. Each entry defines when a condition is true, and how Kubernetes explains
- * it if it is not.
- */
+/** Computes a pod's conditions, such as Ready, with the reasons and messages of Kubernetes. Pure. */
 import type { Pod, PodCondition } from "kubernetes-types/core/v1.js";
 import { timestamp } from "../../machinery/time.ts";
 import { containersOf } from "../containers.ts";

@@ -77,6 +77,7 @@ export async function containerSpec(container: Container, context: SpecContext):
     hasTty: container.tty ?? false,
   };
   const user = wantedUser(pod, container, program);
+  // The isolation either can't change users, maps them in a user namespace, or switches them as root.
   const { users } = host.isolation;
   if (user === undefined || users === "ignored") return spec;
   if (users === "mapped") return { ...spec, user };
@@ -96,10 +97,7 @@ function resolveFor({ image = "", imagePullPolicy }: Container, host: KubeletHos
   }
 }
 
-/**
- * Combines the NODE_OPTIONS of the preload and the container. For all other variables, the container's value takes
- * precedence.
- */
+/** Joins the NODE_OPTIONS of the preload and the container. For other variables, the container's value wins. */
 function withPreload(
   env: Readonly<Record<string, string>>,
   preload: Readonly<Record<string, string>>,

@@ -1,4 +1,4 @@
-/** Decides what to do next for a pod, based on its spec, its state and the time. */
+/** Decides the kubelet's next actions for a pod from its spec, its state and the time. Pure. */
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
 import { type ContainerKind, containersOf } from "../containers.ts";
 import { isActive, probeKinds } from "./probes.ts";
@@ -123,6 +123,7 @@ function advance(pod: Pod, state: PodState, plan: ActionPlan): void {
   plan.doAt(deadline, { type: "fail", reason: "DeadlineExceeded", message });
   if (state.sandbox === "none") plan.doAt(state.prepareRetryAt ?? 0, { type: "prepare" });
   if (state.sandbox !== "ready") return;
+  // Init containers and sidecars come first, and each holds up the later containers until it is initialized.
   let isBlocked = false;
   for (const { kind, container } of containersOf(pod)) {
     const current = state.containers[container.name];

@@ -7,9 +7,7 @@ const MAX_HOSTNAME = 63;
 export const hostnameOf = ({ spec, metadata }: Pod): string =>
   (spec?.hostname ?? metadata?.name ?? "pod").slice(0, MAX_HOSTNAME).replace(/[.-]+$/, "");
 
-/**
- * Maps `localhost` to the pod's own address. Pods share the host's network here, so 127.0.0.1 would be shared by all.
- */
+/** Maps `localhost` to the pod's own address, since 127.0.0.1 is shared by all pods on the host. */
 export function hostsFile(pod: Pod, podIP: string, { domain }: AddressPlan): string {
   const hostname = hostnameOf(pod);
   const { subdomain, hostAliases = [] } = pod.spec ?? {};

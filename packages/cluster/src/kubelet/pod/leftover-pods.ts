@@ -1,7 +1,4 @@
-/**
- * Pods whose cluster was killed. Their processes continue until the next cluster adopts them, or until they are ended
- * here.
- */
+/** Ends the processes of pods whose cluster was killed. They would otherwise run until a new cluster adopts them. */
 import { isAlive, signalGroup } from "../process/identity.ts";
 import { killAllProcesses } from "../process/kill-all.ts";
 import { bareID, processesOf } from "../process/proc.ts";
@@ -18,10 +15,7 @@ export async function killSavedPod({ runs }: SavedPod): Promise<void> {
   );
 }
 
-/**
- * Ends the processes of all pods in the folder, which no kubelet may be using. Returns how many pods had running
- * processes.
- */
+/** Ends all pods in the folder, which no kubelet may be using. Returns how many of them had running processes. */
 export async function endPodsIn(podsFolder: string): Promise<number> {
   const running = readSavedPods(podsFolder).saved.filter(({ runs }) => runs.some(isRunning));
   await Promise.all(running.map(killSavedPod));

@@ -27,10 +27,7 @@ import { withServiceAccount } from "./service-account.ts";
 
 const RUNTIME_NAME = "coracle";
 
-/**
- * The container was created, but its program could not start. As with runc, this counts as a run that ended with code
- * 128.
- */
+/** The container's program could not start. As with runc, this counts as a run that ended with code 128. */
 export class StartError extends ContainerError {
   readonly containerID: string;
 
@@ -60,10 +57,7 @@ export class PodRuntime {
     return this.#podIP ?? "";
   }
 
-  /**
-   * Sets up the pod's address, its files in /etc, and its volumes. Throws FailedMount. Returns when the volumes must be
-   * refreshed.
-   */
+  /** Sets up the address, /etc files and volumes. Returns the time to refresh the volumes. Throws FailedMount. */
   async prepare(pod: Pod, startedAt: number, wantedIP: string | undefined): Promise<number> {
     const { addresses, options } = this.#host;
     this.#podIP ??= pod.spec?.hostNetwork ? this.#host.hostIP(pod) : addresses.take(wantedIP);
@@ -78,7 +72,7 @@ export class PodRuntime {
     return await this.refreshVolumes(pod);
   }
 
-  /** Updates the volumes whose content comes from the API. */
+  /** Updates the volumes whose content comes from the API. Returns the time at which to do so again. */
   async refreshVolumes(pod: Pod): Promise<number> {
     const { options } = this.#host;
     const addresses = { podIP: this.podIP, hostIP: this.#host.hostIP(pod) };
@@ -93,7 +87,7 @@ export class PodRuntime {
     return refreshAt;
   }
 
-  /** Starts a container and its postStart hook. `attempt` is 1 for the first run. Throws ContainerError. */
+  /** Starts a container's process. `attempt` is 1 for the first run. Throws ContainerError. */
   async start(pod: Pod, name: string, attempt: number): Promise<RunningContainer> {
     const { isolation, options, timing } = this.#host;
     await this.#leftovers;
@@ -116,7 +110,7 @@ export class PodRuntime {
     if (spec.command.length === 0) throw new ContainerError("CreateContainerError", "no command specified");
     const containerID = `${RUNTIME_NAME}://${id}`;
     const record = { container: name, containerID, attempt, startedAt: options.clock.now(), spec };
-    // Write the record before the process exists. If the cluster is killed in between, the next one knows of this run.
+    // Record the run before it has a process (pid 0), so that it is known even if the cluster is killed right now.
     await writeRecord(folder.record, { ...record, identity: { pid: 0, startTicks: "" } });
     const launchWithoutPty = await isolation.launch(spec, folder.path);
     const launch = spec.hasTty ? ptyLaunch(launchWithoutPty) : launchWithoutPty;

@@ -1,4 +1,4 @@
-/** Runs one pod: feeds its lifecycle events into its state machine, and performs the actions of `decide`. */
+/** Runs one pod: feeds events into its state machine (lifecycle.ts), and has `PodRuntime` do what `decide` asks. */
 
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@coracle/base";
@@ -39,7 +39,7 @@ export class PodWorker {
   #refreshing: Promise<void> = Promise.resolve();
   /** Whether a source of the volumes, such as a ConfigMap, has changed since their setup began. */
   #areVolumesStale = false;
-  #isGone = false;
+  #isObjectGone = false;
   #isStopping = false;
 
   constructor(host: KubeletHost, pod: Pod, onGone: () => void) {
@@ -70,11 +70,12 @@ export class PodWorker {
     for (const running of this.runtime.containers.values()) this.#watchExit(running);
   }
 
+  /** Starts to run the pod. Call `restore` or `refuse` first, if at all. */
   begin(): void {
     this.update(this.#pod);
   }
 
-  /** Must be called when the object has changed. */
+  /** Must be called when the Pod object has changed. */
   update(pod: Pod): void {
     const isRelabelled = !isDeepStrictEqual(downwardApiFields(this.#pod), downwardApiFields(pod));
     this.#pod = pod;
@@ -85,9 +86,9 @@ export class PodWorker {
     this.#step();
   }
 
-  /** Must be called when the object is gone because somebody removed it by force. */
+  /** Must be called when the Pod object is gone because somebody deleted it by force. */
   objectRemoved(): void {
-    this.#isGone = true;
+    this.#isObjectGone = true;
     this.#markDeleted(FORCED_GRACE_MS);
     this.#step();
   }
@@ -119,7 +120,7 @@ export class PodWorker {
 
   /** Ends all processes, but leaves the object as it is. */
   stop(graceMs: number): Promise<void> {
-    return this.#end((running) => {
+    return this.#endContainers((running) => {
       running.killAfter(graceMs);
       running.terminate();
     });
@@ -127,10 +128,10 @@ export class PodWorker {
 
   /** Kills all processes at once, like a power failure. */
   killAll(): Promise<void> {
-    return this.#end((running) => running.kill());
+    return this.#endContainers((running) => running.kill());
   }
 
-  async #end(end: (running: RunningContainer) => void): Promise<void> {
+  async #endContainers(end: (running: RunningContainer) => void): Promise<void> {
     this.#isStopping = true;
     this.#cancelWake?.();
     this.#cancelRefresh?.();
@@ -140,6 +141,7 @@ export class PodWorker {
     await this.runtime.abandon();
   }
 
+  /** Updates the state and records Kubernetes Events. Unlike `#dispatch`, takes no further steps. */
   #apply(event: LifecycleEvent): void {
     const { clock } = this.#host.options;
     const context = { pod: this.#pod, now: clock.now(), timing: this.#host.timing };
@@ -159,6 +161,7 @@ export class PodWorker {
     this.#step();
   }
 
+  /** Performs the actions that are due, sets a timer for the next one, and reports the status. */
   #step(): void {
     if (this.#isStopping) return;
     this.#cancelWake?.();
@@ -299,7 +302,7 @@ export class PodWorker {
     this.#cancelRefresh?.();
     await Promise.all([...this.#inFlight, this.#status.close()]);
     await this.runtime.release();
-    if (!this.#isGone) await this.#removeObject();
+    if (!this.#isObjectGone) await this.#removeObject();
     this.#onGone();
   }
 

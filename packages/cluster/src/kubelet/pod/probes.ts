@@ -53,6 +53,7 @@ export function afterProbe(
     passed,
     successes,
     failures,
+    // No quick retries once a result has counted.
     quickRetries: Number.POSITIVE_INFINITY,
   };
 }

@@ -1,7 +1,4 @@
-/**
- * Restores the state of a pod from an earlier run of the cluster, from the records on disk and the processes that are
- * still running. Pure.
- */
+/** Restores a pod's state after a restart of the cluster, from its records and its surviving processes. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { containerStatusNamed, containersOf } from "../containers.ts";
 import type { BackoffTiming } from "./backoff.ts";
@@ -34,7 +31,11 @@ export function restoreState(
     const run = runs.find(({ record }) => record.container === container.name);
     const before = containers[container.name];
     if (run === undefined || before === undefined) continue;
-    containers[container.name] = { ...before, ...restoredRun(run, timing, now), ...lastOf(pod, container.name) };
+    containers[container.name] = {
+      ...before,
+      ...restoredRun(run, timing, now),
+      ...lastTerminationOf(pod, container.name),
+    };
     if (run.ended === undefined) {
       containers[container.name] = {
         ...(containers[container.name] as ContainerState),
@@ -44,7 +45,7 @@ export function restoreState(
   }
   const state: PodState = { ...fresh, podIP: saved.podIP, containers };
   const isAlive = runs.some(({ ended }) => ended === undefined);
-  return isAlive || isComplete(pod, state) ? state : withoutSandbox(state);
+  return isAlive || isComplete(pod, state) ? state : withInitContainersReset(state);
 }
 
 const restoredRun = ({ record, ended }: FoundRun, timing: BackoffTiming, now: number): Partial<ContainerState> => {
@@ -73,7 +74,7 @@ const terminationOf = (
   containerID,
 });
 
-function lastOf(pod: Pod, name: string): Pick<ContainerState, "last"> {
+function lastTerminationOf(pod: Pod, name: string): Pick<ContainerState, "last"> {
   const last = containerStatusNamed(pod, name)?.lastState?.terminated;
   if (!last) return {};
   const { exitCode, reason = "", message, startedAt = "", finishedAt = "", containerID = "" } = last;
@@ -81,7 +82,7 @@ function lastOf(pod: Pod, name: string): Pick<ContainerState, "last"> {
   return { last: { exitCode, reason, ...(message && { message }), ...times, containerID } };
 }
 
-const withoutSandbox = (state: PodState): PodState => ({
+const withInitContainersReset = (state: PodState): PodState => ({
   ...state,
   containers: Object.fromEntries(
     Object.entries(state.containers).map(([name, each]) => [

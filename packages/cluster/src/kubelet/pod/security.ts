@@ -57,6 +57,7 @@ export function asUser(spec: ContainerSpec, user: ProcessUser, clusterDir: strin
     isReadOnly: true,
     isFile: false,
   }));
+  // `mapPaths` replaces `mountPath` by `hostPath`. Here it must go the other way, so swap the two.
   const pathMappings = relocatedMounts.map((mount) => ({
     ...mount,
     mountPath: mount.hostPath,

@@ -29,10 +29,7 @@ export interface Termination {
 export interface ProbeState {
   readonly nextAt: number;
   readonly inFlight: boolean;
-  /**
-   * Whether the probe currently counts as successful, according to its thresholds. Liveness starts as true, the others
-   * as false.
-   */
+  /** Whether the probe counts as successful by its thresholds. Liveness starts as true, the others as false. */
   readonly passed: boolean;
   readonly successes: number;
   readonly failures: number;
@@ -48,6 +45,7 @@ export interface ContainerState {
   readonly waiting?: { readonly reason: string; readonly message?: string };
   readonly containerID?: string;
   readonly startedAt?: number;
+  /** How the latest run ended, until the next one starts. It then moves to `last`. */
   readonly ended?: Termination;
   readonly last?: Termination;
   /** Undefined until the container first ends. */

@@ -1,4 +1,4 @@
-/** Runs a single probe. */
+/** Runs one startup, liveness or readiness probe of a container: exec, HTTP, TCP or gRPC. */
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { request as secureRequest } from "node:https";
@@ -77,10 +77,7 @@ function portNumber(port: number | string, container: Container): number {
   return named ?? Number(port);
 }
 
-/**
- * As in Kubernetes, a status from 200 to 399 is a success, and redirects are not followed. Also used for lifecycle
- * hooks.
- */
+/** As in Kubernetes, 200 to 399 is a success, and redirects are not followed. Also used for lifecycle hooks. */
 export function probeHttp(
   action: HTTPGetAction,
   { host, container }: Pick<ProbeTarget, "host" | "container">,

@@ -26,9 +26,7 @@ export interface ContainerProcess {
   readonly exit: Promise<Exit>;
   /** Aborts when the first process has ended. */
   readonly ended: AbortSignal;
-  /**
-   * Only for containers with `stdin`. Absent after an adoption, since the pipe was lost with the cluster that held it.
-   */
+  /** Only for containers with `stdin`. Absent after an adoption: the pipe was lost with the cluster that held it. */
   readonly stdin?: Writable;
   /** Asks the program to end, with TERM. */
   terminate(hasTty?: boolean): void;
@@ -52,7 +50,7 @@ export type StartResult =
   | { readonly ok: true; readonly process: ContainerProcess }
   | { readonly ok: false; readonly message: string };
 
-/** Starts the process and waits for the shim's handshake. */
+/** Starts the shim, a script around the program (../isolation/shim.ts), and waits for its `ok` on descriptor 3. */
 export async function spawnContainer(launch: Launch, options: SpawnOptions): Promise<StartResult> {
   const log = openSync(options.log, "a", 0o640);
   const exitRecord = openSync(options.exitRecord, "w", 0o640);
@@ -87,6 +85,7 @@ async function handshake(child: ChildProcess, options: SpawnOptions): Promise<St
     await started.exit;
     throw error;
   } finally {
+    // This empty line lets the shim start the program.
     channel.write("\n", () => channel.destroy());
   }
   return { ok: true, process: { ...started, ...(child.stdin && { stdin: child.stdin }) } };
@@ -100,8 +99,7 @@ function readHandshake(stream: Readable, child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     let text = "";
     stream.setEncoding("utf8");
-    // Don't wait for the end of the stream: unshare(1) keeps its copy of the descriptor open as long as the container
-    // runs.
+    // Don't wait for the stream to end: unshare(1) keeps the descriptor open as long as the container runs.
     stream.on("data", (chunk: string) => {
       text = (text + chunk).slice(-MAX_HANDSHAKE_BYTES);
       if (isHandshakeOk(text)) resolve(text);
@@ -154,7 +152,7 @@ function containerProcess(
 ): ContainerProcess {
   // If there is a PID namespace, the kernel ends all its processes together with the first one. Otherwise, search for
   // processes that outlive the shim or left its group.
-  // unshare(1) waits for the shim as its child.
+  // In a PID namespace, our process is unshare(1), and the shim is its child.
   const shimStat = programNameOf(identity.pid) === "unshare" ? treeOf(identity.pid)[1] : undefined;
   const namespacedShim = shimStat && identityOf(shimStat.pid);
   const kill = (): void => signalGroup(identity, "SIGKILL");

@@ -13,9 +13,7 @@ export interface SpawnedExec extends ExecSession {
   readonly pid: number | undefined;
 }
 
-/**
- * Starts the process with its streams. If the signal aborts or stdout is destroyed, the whole process group is killed.
- */
+/** Starts the process with its streams. If the signal aborts or stdout is destroyed, its process group is killed. */
 export function spawnExec(launch: Launch, wants: { stdin: boolean; tty: boolean }, signal: AbortSignal): SpawnedExec {
   const { file, args, env, cwd } = wants.tty ? ptyLaunch(launch) : launch;
   const child = spawn(file, args, {

@@ -1,10 +1,7 @@
 /** Pauses and resumes all processes of a container. */
 import { hasProc, processesOf, signal, treeOf } from "./proc.ts";
 
-/**
- * Processes can fork while they are being paused, so they are searched again until no new ones are found, but at most
- * this many times.
- */
+/** Processes can fork while being paused, so the search for new ones is repeated, at most this many times. */
 const MAX_ATTEMPTS = 20;
 
 /**
@@ -15,9 +12,9 @@ export function freeze(containerID: string, root: number): void {
   if (!hasProc) return void signal(-root, "SIGSTOP");
   const stopped = new Set<number>();
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    const moving = membersOf(containerID, root).filter((pid) => !stopped.has(pid));
-    if (moving.length === 0) return;
-    for (const pid of moving) {
+    const stillRunning = membersOf(containerID, root).filter((pid) => !stopped.has(pid));
+    if (stillRunning.length === 0) return;
+    for (const pid of stillRunning) {
       signal(pid, "SIGSTOP");
       stopped.add(pid);
     }

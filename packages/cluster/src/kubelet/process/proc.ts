@@ -24,7 +24,7 @@ export interface ProcessStat {
   readonly isExecuting: boolean;
 }
 
-/** The kernel tells each process about its page size, as entry 6 of a list of pairs. Some have 16 or 64 KiB. */
+/** Reads AT_PAGESZ (key 6) from the auxiliary vector, a list of pairs. Some kernels have pages of 16 or 64 KiB. */
 function readPageBytes(): number {
   try {
     const numbers = new BigUint64Array(new Uint8Array(readFileSync("/proc/self/auxv")).buffer);
@@ -38,6 +38,7 @@ function readPageBytes(): number {
 export const pageBytes = readPageBytes();
 export const TICKS_PER_SECOND = 100;
 
+/** Parses /proc/PID/stat. Fields are numbered as in proc(5); the third follows the name, which may contain spaces. */
 export function statOf(pid: number): ProcessStat | undefined {
   const text = tryReadFile(`/proc/${pid}/stat`);
   if (text === undefined) return undefined;
@@ -103,15 +104,12 @@ const childrenAmong = (processes: readonly ProcessStat[]) => (pid: number) =>
 /** The container's identifier without the name of the runtime in front. */
 export const bareID = (containerID: string): string => containerID.slice(containerID.indexOf("//") + 2);
 
-/**
- * All processes with the container's identifying variable in their environment, including those that left its process
- * group.
- */
+/** All processes with the container's `CONTAINER_MARK` in their environment, even outside its process group. */
 export const processesOf = (containerID: string): number[] => findProcesses(containerID).members;
 
 /**
- * Also returns whether the list is complete. While a process is being replaced by another program, its environment is
- * empty for a moment, so it may turn out to belong to the container.
+ * Like `processesOf`. `isSettled` is false if the list may be incomplete: during execve(2), the environment of a
+ * process is empty for a moment, so it may yet turn out to belong to the container.
  */
 export function findProcesses(containerID: string): { readonly members: number[]; readonly isSettled: boolean } {
   const mark = `${CONTAINER_MARK}=${containerID}`;

@@ -57,9 +57,7 @@ export function hostsOf(args: readonly string[]): string[] {
   return [...new Set(hosts.filter((host) => host !== undefined))];
 }
 
-/**
- * The value `host::address:` for `--connect-to`, which applies to all ports. Empty if curl can resolve the host itself.
- */
+/** The value `host::address:` for `--connect-to`, which covers all ports. Empty if curl can resolve the host. */
 async function connectToValue(host: string): Promise<string> {
   const podIp = process.env.CORACLE_POD_IP;
   if (host.startsWith("127.0.0.") && podIp !== undefined) return `${host}::${podIp}:`;

@@ -1,7 +1,4 @@
-/**
- * Small servers that return information about the request or themselves: hashicorp/http-echo, traefik/whoami,
- * registry.k8s.io/echoserver.
- */
+/** Imitations of servers that echo a text or the request: hashicorp/http-echo, traefik/whoami and echoserver. */
 import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
 import { parseArgs } from "node:util";

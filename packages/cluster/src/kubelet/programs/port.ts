@@ -1,7 +1,6 @@
 /**
- * `coracle-port`, for programs that are not Node.js. Where the cluster's addresses are virtual and mapped to ports of
- * 127.0.0.1, nothing translates their sockets, so they must be given the actual address. Elsewhere the address stays
- * the same.
+ * `coracle-port` prints the real address to listen on or connect to, for programs that are not Node.js. If the
+ * cluster's addresses are virtual, that is a port of 127.0.0.1 (network/ports/port-map.ts); otherwise it is unchanged.
  */
 import dns from "node:dns";
 import { once } from "node:events";

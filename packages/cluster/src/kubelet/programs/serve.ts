@@ -1,7 +1,4 @@
-/**
- * The common part of the imitations of HTTP servers, such as nginx: listening, ending on a signal, and the lines of the
- * access log.
- */
+/** What the imitations of HTTP servers, such as nginx, share: listening, graceful shutdown, and the access log. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { reasonOf } from "./dial.ts";
 
@@ -33,7 +30,7 @@ export async function serve({ ports, handle, onListening, onRefused }: ServeOpti
   await new Promise((resolve) => {
     for (const signal of ["SIGTERM", "SIGQUIT", "SIGINT"] as const) process.once(signal, resolve);
   });
-  await Promise.all(servers.map(end));
+  await Promise.all(servers.map(drainAndClose));
   return 0;
 }
 
@@ -47,7 +44,7 @@ const listen = (server: Server, port: number): Promise<void> =>
 
 const DRAIN_MS = 2_000;
 
-function end(server: Server): Promise<void> {
+function drainAndClose(server: Server): Promise<void> {
   const limit = setTimeout(() => server.closeAllConnections(), DRAIN_MS);
   server.closeIdleConnections();
   return new Promise((resolve) =>

@@ -1,7 +1,4 @@
-/**
- * An imitation of telnet, for what people use it for in clusters: to test whether a port responds, and to type text to
- * a server.
- */
+/** An imitation of telnet, just enough to test whether a port responds and to type text to a server. */
 import { DialError, dial, find } from "./dial.ts";
 import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 

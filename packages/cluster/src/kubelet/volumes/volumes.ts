@@ -116,10 +116,7 @@ type HostPathCheck = (path: string) => Promise<boolean>;
 
 const isDirectory: HostPathCheck = async (path) => (await stat(path)).isDirectory();
 
-/**
- * The types of hostPath volumes: what each creates or requires. Returns whether the path is something other than a
- * folder.
- */
+/** For each type of hostPath volume, creates or checks the path. Resolves with false for a folder, else true. */
 const hostPathTypes: Readonly<Record<string, HostPathCheck>> = {
   "": async (path) => {
     await mkdir(path, { recursive: true }).catch(() => undefined);

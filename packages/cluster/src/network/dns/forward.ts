@@ -1,6 +1,4 @@
-/**
- * Forwards queries for names outside the cluster to the host's resolvers. The query stays unchanged, except for its id.
- */
+/** Forwards DNS queries for names outside the cluster to the host's resolvers, unchanged except for their id. */
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { readFile } from "node:fs/promises";
@@ -16,7 +14,7 @@ export interface Upstream {
 const MAX_IN_FLIGHT = 256;
 const SERVER_TIMEOUT_MS = 2_000;
 
-/** The host's resolvers, except for `own`, since a cluster must not ask itself. Empty if there are none. */
+/** The host's first three resolvers, as in glibc, except for `own`: a cluster must not ask itself. May be empty. */
 export async function hostResolvers(own: string, file = "/etc/resolv.conf"): Promise<Upstream[]> {
   const text = await readFile(file, "utf8").catch(() => "");
   return text
@@ -55,7 +53,7 @@ export class Forwarder {
     this.#inFlight++;
     try {
       for (const upstream of this.#upstreams) {
-        const answer = await this.#ask(upstream, query);
+        const answer = await this.#askOverUdp(upstream, query);
         if (answer && retryOverTcp && isTruncated(answer)) return (await this.#askOverTcp(upstream, query)) ?? answer;
         if (answer) return answer;
       }
@@ -66,10 +64,10 @@ export class Forwarder {
   }
 
   /** Uses a new socket for each query: a random source port and id protect against forged answers (RFC 5452). */
-  #ask({ address, port }: Upstream, query: Buffer): Promise<Buffer | undefined> {
+  #askOverUdp({ address, port }: Upstream, query: Buffer): Promise<Buffer | undefined> {
     const id = randomInt(65_536);
-    const ours = Buffer.from(query);
-    ours.writeUInt16BE(id, 0);
+    const outgoing = Buffer.from(query);
+    outgoing.writeUInt16BE(id, 0);
     return new Promise((resolve) => {
       const socket = createSocket(isIP(address) === 6 ? "udp6" : "udp4");
       let done = false;
@@ -92,7 +90,7 @@ export class Forwarder {
       });
       // A connected socket only accepts answers from this server, and reports at once if nobody listens there.
       // Without a route to the server, the callback gets the error instead of the socket's listeners.
-      socket.connect(port, address, (error?: Error) => (error || done ? finish() : socket.send(ours)));
+      socket.connect(port, address, (error?: Error) => (error || done ? finish() : socket.send(outgoing)));
     });
   }
 
@@ -117,4 +115,5 @@ export class Forwarder {
   }
 }
 
+/** Reads the header's flag TC. */
 const isTruncated = (message: Buffer): boolean => (message.readUInt8(2) & 2) !== 0;

@@ -20,10 +20,7 @@ export interface Query {
   readonly udpBytes: number;
 }
 
-/**
- * Parses a query. Undefined if the message must not be answered at all, because it is too short to have an id or is
- * itself a response.
- */
+/** Parses a query (RFC 1035 4.1). Undefined if it must get no answer: it has no full header, or is a response. */
 export function readQuery(bytes: Buffer): Query | undefined {
   if (bytes.length < HEADER_BYTES || (bytes.readUInt8(2) & 0x80) !== 0) return undefined;
   const packet = isShapedAsQuery(bytes) ? tryDecode(bytes) : undefined;
@@ -39,8 +36,8 @@ export function readQuery(bytes: Buffer): Query | undefined {
 }
 
 /**
- * Only accepts messages with one question and few other records, as other servers do. Each name can refer to others in
- * the message, so a message with thousands of names would take long to decode.
+ * Checks the header's counts of questions, answers, authorities and additionals, as other servers do. Compressed names
+ * refer to each other, so a message with thousands of them would take long to decode.
  */
 const isShapedAsQuery = (bytes: Buffer): boolean =>
   bytes.readUInt16BE(4) === 1 &&
@@ -64,9 +61,9 @@ function tryDecode(bytes: Buffer): Packet | undefined {
 export function writeResponse(query: Query, resolution: Resolution, maxBytes: number): Buffer {
   const whole = encodeWith(query, resolution, resolution.answers, [...resolution.additionals], false);
   if (whole.length <= maxBytes) return whole;
-  const bare = encodeWith(query, resolution, resolution.answers, [], false);
-  if (bare.length <= maxBytes) return bare;
-  return encodeWith(query, { ...resolution, authorities: [] }, fitting(query, resolution, maxBytes), [], true);
+  const withoutAdditionals = encodeWith(query, resolution, resolution.answers, [], false);
+  if (withoutAdditionals.length <= maxBytes) return withoutAdditionals;
+  return encodeWith(query, { ...resolution, authorities: [] }, answersThatFit(query, resolution, maxBytes), [], true);
 }
 
 /** An empty answer with an error code: FORMERR, NOTIMP, REFUSED or SERVFAIL. */
@@ -99,7 +96,7 @@ function encodeWith(
 }
 
 /** As many of the first answers as fit, found by bisection. */
-function fitting(query: Query, resolution: Resolution, maxBytes: number): readonly Answer[] {
+function answersThatFit(query: Query, resolution: Resolution, maxBytes: number): readonly Answer[] {
   let fits = 0;
   let tooMany = resolution.answers.length;
   while (tooMany - fits > 1) {
@@ -117,6 +114,7 @@ function fitting(query: Query, resolution: Resolution, maxBytes: number): readon
   return resolution.answers.slice(0, fits);
 }
 
+/** Announces EDNS (RFC 6891). A payload of 1232 bytes is never fragmented, even over IPv6. */
 const optRecord: OptAnswer = {
   name: ".",
   type: "OPT",

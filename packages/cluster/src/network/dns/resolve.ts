@@ -26,10 +26,7 @@ export interface Authority {
 
 export const reverseDomainOf = (address: string): string => reverseName(address.split(".").slice(0, 2).join("."));
 
-/**
- * The maximum length of a chain of aliases inside the cluster. The rest is omitted, since a longer chain is probably a
- * loop.
- */
+/** The longest chain of CNAMEs that is followed inside the cluster. A longer one is probably a loop. */
 const MAX_ALIASES = 8;
 
 /** The answer for a name in the cluster's domains. Undefined for all other names. */
@@ -37,17 +34,24 @@ export function resolve(authority: Authority, question: Question): Resolution | 
   const name = canonical(question.name);
   if (!owns(authority, name)) return undefined;
   const answers: Answer[] = [];
-  const end = follow(authority, question, name, answers);
-  if (end === "outside") return { ...found(answers), continueAt: aliasTarget(answers) };
-  if (end === "missing") return { ...found(answers), rcode: rcodes.nxDomain, authorities: [soa(authority)] };
+  const end = followAliases(authority, question, name, answers);
+  if (end === "outside") return { ...noErrorResolution(answers), continueAt: aliasTarget(answers) };
+  if (end === "missing")
+    return { ...noErrorResolution(answers), rcode: rcodes.nxDomain, authorities: [soa(authority)] };
+  // The name exists, but has no record of this type (NODATA).
   if (!answers.some(({ type }) => type !== "CNAME") && question.type !== "CNAME")
-    return { ...found(answers), authorities: [soa(authority)] };
-  return { ...found(answers), additionals: addressesOfTargets(authority.zone, answers) };
+    return { ...noErrorResolution(answers), authorities: [soa(authority)] };
+  return { ...noErrorResolution(answers), additionals: addressesOfTargets(authority.zone, answers) };
 }
 
 export const canonical = (name: string): string => name.toLowerCase().replace(/\.$/, "");
 
-const found = (answers: readonly Answer[]) => ({ rcode: rcodes.noError, answers, authorities: [], additionals: [] });
+const noErrorResolution = (answers: readonly Answer[]) => ({
+  rcode: rcodes.noError,
+  answers,
+  authorities: [],
+  additionals: [],
+});
 
 const owns = ({ domain, reverseDomain }: Authority, name: string): boolean =>
   within(name, domain) || within(name, reverseDomain);
@@ -55,15 +59,14 @@ const owns = ({ domain, reverseDomain }: Authority, name: string): boolean =>
 const within = (name: string, domain: string): boolean => name === domain || name.endsWith(`.${domain}`);
 
 /** Collects the records for `question` and follows aliases. Returns where the chain ends. */
-function follow(
+function followAliases(
   authority: Authority,
   question: Question,
   first: string,
   answers: Answer[],
 ): "here" | "missing" | "outside" {
   let name = first;
-  // The answer repeats the name as it is spelled in the question (RFC 4343; some resolvers randomise the case). Aliases
-  // have their own spelling.
+  // The answer spells the name as the question does (RFC 4343): some resolvers randomise the case.
   let spelling = question.name;
   for (let aliases = 0; aliases < MAX_ALIASES; aliases++) {
     const records = recordsAt(authority, name);

@@ -86,6 +86,7 @@ async function forwardOutside(
  */
 async function withExternalRecords(forwarder: Forwarder, local: Resolution, { type }: Question): Promise<Resolution> {
   if (!local.continueAt || !forwarder.available) return local;
+  // The flag is "recursion desired". The forwarder chooses the id.
   const query = encode({ type: "query", id: 0, flags: 0x100, questions: [{ name: local.continueAt, type }] });
   const reply = await forwarder.forward(query);
   return { ...local, answers: [...local.answers, ...(reply ? answersOf(reply) : [])] };

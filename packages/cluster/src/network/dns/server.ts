@@ -28,9 +28,7 @@ const MAX_CONCURRENT_QUERIES = 1024;
 export interface DnsOptions {
   readonly registry: Pick<Registry, "subscribe">;
   readonly plan: Pick<AddressPlan, "dns" | "dnsPort" | "domain">;
-  /**
-   * The resolvers for names outside the cluster; default: those of /etc/resolv.conf. If empty, such names are refused.
-   */
+  /** The resolvers for names outside the cluster; default: from /etc/resolv.conf. If empty, such names are refused. */
   readonly upstreams?: readonly Upstream[];
   readonly clock?: Clock;
   /** How long answers are cached, including "no such name". By default they are not cached. */
@@ -49,7 +47,7 @@ export interface DnsOptions {
 export async function startDns(options: DnsOptions): Promise<{ stop(): Promise<void> }> {
   const { plan, clock = systemClock, cacheSeconds = 0, endpointDelayMs = 0 } = options;
   const forwarder = new Forwarder(options.upstreams ?? (await hostResolvers(plan.dns)), clock);
-  const { zone, stop: unfollow } = followCluster(lateEndpoints(options.registry, clock, endpointDelayMs), plan);
+  const { zone, stop: unfollow } = followCluster(withDelayedEndpoints(options.registry, clock, endpointDelayMs), plan);
   const cache = cacheSeconds > 0 ? new AnswerCache(cacheSeconds, clock) : undefined;
   const authority = { zone, domain: plan.domain, reverseDomain: reverseDomainOf(plan.dns) };
   const { intercept } = options;
@@ -84,23 +82,23 @@ export async function startDns(options: DnsOptions): Promise<{ stop(): Promise<v
   return { stop };
 }
 
-function lateEndpoints(registry: DnsOptions["registry"], clock: Clock, delayMs: number): DnsOptions["registry"] {
+function withDelayedEndpoints(registry: DnsOptions["registry"], clock: Clock, delayMs: number): DnsOptions["registry"] {
   if (delayMs === 0) return registry;
-  const late = delayedWatch(registry, clock, delayMs);
+  const delayed = delayedWatch(registry, clock, delayMs);
   return {
     subscribe: (resource, listener) =>
-      (resource === "endpointslices.discovery.k8s.io" ? late : registry).subscribe(resource, listener),
+      (resource === "endpointslices.discovery.k8s.io" ? delayed : registry).subscribe(resource, listener),
   };
 }
 
 function udpServer(respond: Responder): UdpSocket {
   const socket = createSocket("udp4");
-  let answering = 0;
+  let queriesInProgress = 0;
   socket.on("message", async (bytes, peer) => {
-    if (answering >= MAX_CONCURRENT_QUERIES) return;
-    answering++;
+    if (queriesInProgress >= MAX_CONCURRENT_QUERIES) return;
+    queriesInProgress++;
     const reply = await respond(bytes, "udp", peer.address);
-    answering--;
+    queriesInProgress--;
     // Ignore errors: they mean that this client can't be reached. It would ask again.
     if (reply) sendQuietly(socket, reply, peer.port, peer.address);
   });

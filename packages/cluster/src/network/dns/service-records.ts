@@ -23,27 +23,30 @@ interface Backend {
 /** All records of `service`. `slices` must be exactly the slices of this Service; their ready endpoints are used. */
 export function serviceRecords(service: Service, slices: readonly EndpointSlice[], domain: string): ZoneEntry[] {
   const { name, namespace } = service.metadata ?? {};
-  const base = `${name}.${namespace}.svc.${domain}`;
+  const serviceName = `${name}.${namespace}.svc.${domain}`;
   const spec = service.spec ?? {};
-  if (spec.type === "ExternalName") return externalName(base, spec.externalName);
-  if (spec.clusterIP === "None") return headless(base, backendsOf(service, slices));
+  if (spec.type === "ExternalName") return externalName(serviceName, spec.externalName);
+  if (spec.clusterIP === "None") return headlessRecords(serviceName, backendsOf(service, slices));
   if (!spec.clusterIP) return [];
-  return [...clusterAddress(base, spec.clusterIP, portsOf(service)), ...podNames(base, backendsOf(service, slices))];
+  return [
+    ...clusterIpRecords(serviceName, spec.clusterIP, portsOf(service)),
+    ...podNames(serviceName, backendsOf(service, slices)),
+  ];
 }
 
 /** The name of the PTR records for an IPv4 address. */
 export const reverseName = (address: string): string => `${address.split(".").reverse().join(".")}.in-addr.arpa`;
 
-function externalName(base: string, target: string | undefined): ZoneEntry[] {
+function externalName(serviceName: string, target: string | undefined): ZoneEntry[] {
   if (!target) return [];
-  return [{ name: base, record: { type: "CNAME", data: target.replace(/\.$/, "") } }];
+  return [{ name: serviceName, record: { type: "CNAME", data: target.replace(/\.$/, "") } }];
 }
 
-function clusterAddress(base: string, address: string, ports: readonly NamedPort[]): ZoneEntry[] {
+function clusterIpRecords(serviceName: string, address: string, ports: readonly NamedPort[]): ZoneEntry[] {
   return [
-    { name: base, record: { type: "A", data: address } },
-    { name: reverseName(address), record: { type: "PTR", data: base } },
-    ...ports.filter((port) => port.name).map((port) => srv(base, port, base, 100)),
+    { name: serviceName, record: { type: "A", data: address } },
+    { name: reverseName(address), record: { type: "PTR", data: serviceName } },
+    ...ports.filter((port) => port.name).map((port) => srv(serviceName, port, serviceName, 100)),
   ];
 }
 
@@ -51,25 +54,25 @@ function clusterAddress(base: string, address: string, ports: readonly NamedPort
  * Each pod of the Service also has a name within the Service. The specification does not require this, but the
  * Kubernetes documentation promises it.
  */
-const podNames = (base: string, backends: readonly Backend[]): ZoneEntry[] =>
-  backends.map(({ address, label }) => ({ name: `${label}.${base}`, record: { type: "A", data: address } }));
+const podNames = (serviceName: string, backends: readonly Backend[]): ZoneEntry[] =>
+  backends.map(({ address, label }) => ({ name: `${label}.${serviceName}`, record: { type: "A", data: address } }));
 
-function headless(base: string, backends: readonly Backend[]): ZoneEntry[] {
+function headlessRecords(serviceName: string, backends: readonly Backend[]): ZoneEntry[] {
   const weight = Math.max(1, Math.floor(100 / Math.max(1, backends.length)));
   return backends.flatMap(({ address, label, ports }): ZoneEntry[] => {
-    const own = `${label}.${base}`;
+    const backendName = `${label}.${serviceName}`;
     return [
-      { name: base, record: { type: "A", data: address } },
-      { name: own, record: { type: "A", data: address } },
-      { name: reverseName(address), record: { type: "PTR", data: own } },
-      ...ports.filter((port) => port.name).map((port) => srv(base, port, own, weight)),
+      { name: serviceName, record: { type: "A", data: address } },
+      { name: backendName, record: { type: "A", data: address } },
+      { name: reverseName(address), record: { type: "PTR", data: backendName } },
+      ...ports.filter((port) => port.name).map((port) => srv(serviceName, port, backendName, weight)),
     ];
   });
 }
 
-function srv(base: string, { name, protocol, port }: NamedPort, target: string, weight: number): ZoneEntry {
+function srv(serviceName: string, { name, protocol, port }: NamedPort, target: string, weight: number): ZoneEntry {
   return {
-    name: `_${name}._${protocol.toLowerCase()}.${base}`.toLowerCase(),
+    name: `_${name}._${protocol.toLowerCase()}.${serviceName}`.toLowerCase(),
     record: { type: "SRV", data: { priority: 0, weight, port, target } },
   };
 }
@@ -82,7 +85,7 @@ function backendsOf(service: Service, slices: readonly EndpointSlice[]): Backend
   const byAddress = new Map<string, Backend>();
   for (const slice of slices)
     for (const endpoint of slice.endpoints ?? [])
-      for (const address of published(service, endpoint) ? endpoint.addresses : []) {
+      for (const address of isPublished(service, endpoint) ? endpoint.addresses : []) {
         const known = byAddress.get(address)?.ports ?? [];
         const label = endpoint.hostname ?? address.replaceAll(".", "-");
         byAddress.set(address, { address, label, ports: [...known, ...slicePorts(slice)] });
@@ -90,7 +93,7 @@ function backendsOf(service: Service, slices: readonly EndpointSlice[]): Backend
   return [...byAddress.values()];
 }
 
-const published = (service: Service, endpoint: Endpoint): boolean =>
+const isPublished = (service: Service, endpoint: Endpoint): boolean =>
   service.spec?.publishNotReadyAddresses === true || endpoint.conditions?.ready !== false;
 
 const slicePorts = (slice: EndpointSlice): NamedPort[] =>

@@ -1,7 +1,4 @@
-/**
- * The Ingress controller: watches the objects, configures the gateway (a reverse proxy) in the proxy's thread, and
- * writes the statuses of Ingresses.
- */
+/** The Ingress controller: configures the gateway (a reverse proxy in a worker thread), and writes the statuses. */
 
 import { isDeepStrictEqual } from "node:util";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
@@ -73,11 +70,13 @@ class IngressController {
   readonly #retries: Retries;
   readonly #addresses: readonly string[];
   readonly #slices = new SliceIndex((service) => this.#refreshIfUsed(`services/${service}`));
-  readonly #reports = new Map<string, FrontendReport>();
-  readonly #fallback: IngressOptions["issueCertificate"];
-  #groups: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
+  /** The URLs on which the gateway has reported that it listens. */
+  readonly #reportsByAddress = new Map<string, FrontendReport>();
+  readonly #fallbackCertificate: IngressOptions["issueCertificate"];
+  #ingressesByAddress: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
+  /** The Services and Secrets that Ingresses refer to, as `services/namespace/name` or `secrets/namespace/name`. */
   #dependencies: ReadonlySet<string> = new Set();
-  #served: IngressTable = { sites: [], backends: [] };
+  #servedTable: IngressTable = { sites: [], backends: [] };
   #scheduled: NodeJS.Immediate | undefined;
 
   constructor(options: IngressOptions) {
@@ -86,13 +85,13 @@ class IngressController {
     this.#retries = new Retries(options.clock ?? systemClock);
     const retry = () => this.#retries.schedule("statuses", () => this.#scheduleRefresh());
     this.#statuses = new IngressStatuses(options.registry, options.recordEvent, retry);
-    this.#fallback = cacheCertificates(options.issueCertificate);
+    this.#fallbackCertificate = cacheCertificates(options.issueCertificate);
   }
 
   /** Starts to watch the objects. Returns a function that stops this. */
   follow(): () => void {
     const { registry, thread } = this.#options;
-    const used =
+    const refreshIfUsed =
       (kind: "services" | "secrets") =>
       ({ object: { metadata } }: Change<{ metadata?: { namespace?: string } }>): void =>
         this.#refreshIfUsed(`${kind}/${metadata.namespace}/${metadata.name}`);
@@ -101,8 +100,8 @@ class IngressController {
       registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
         this.#slices.apply(change),
       ),
-      registry.subscribe("services", used("services")),
-      registry.subscribe("secrets", used("secrets")),
+      registry.subscribe("services", refreshIfUsed("services")),
+      registry.subscribe("secrets", refreshIfUsed("secrets")),
       registry.subscribe(CLASSES, () => this.#scheduleRefresh()),
       registry.subscribe(INGRESSES, ({ type, object }) => {
         if (type === "DELETED") this.#statuses.forget(object);
@@ -124,12 +123,13 @@ class IngressController {
   async refresh(): Promise<void> {
     this.#scheduled = undefined;
     const own = ownIngresses(this.#options.registry.list(INGRESSES), this.#options.registry.list(CLASSES));
-    this.#groups = assignAddresses(groupByAddress(own), this.#addresses);
+    this.#ingressesByAddress = assignAddresses(groupByAddress(own), this.#addresses);
     this.#dependencies = dependencies(own);
     const table = this.#table();
-    for (const address of this.#reports.keys()) if (!this.#groups.has(address)) this.#reports.delete(address);
-    if (!isDeepStrictEqual(table, this.#served)) {
-      this.#served = table;
+    for (const address of this.#reportsByAddress.keys())
+      if (!this.#ingressesByAddress.has(address)) this.#reportsByAddress.delete(address);
+    if (!isDeepStrictEqual(table, this.#servedTable)) {
+      this.#servedTable = table;
       await this.#options.thread.serveIngress(table);
     }
     this.#writeStatuses();
@@ -138,26 +138,26 @@ class IngressController {
 
   #table(): IngressTable {
     const { registry, isOnLoopback } = this.#options;
-    const at = <T>(key: string, get: (namespace: string, name: string) => T): T => {
+    const lookUp = <T>(key: string, get: (namespace: string, name: string) => T): T => {
       const [namespace = "", name = ""] = key.split("/");
       return get(namespace, name);
     };
     return ingressTable({
-      sites: this.#groups,
-      service: (key) => at(key, (namespace, name) => registry.get("services", namespace, name)),
-      secret: (key) => at(key, (namespace, name) => registry.get("secrets", namespace, name)),
+      sites: this.#ingressesByAddress,
+      service: (key) => lookUp(key, (namespace, name) => registry.get("services", namespace, name)),
+      secret: (key) => lookUp(key, (namespace, name) => registry.get("secrets", namespace, name)),
       slices: (service) => this.#slices.of(service),
-      fallback: this.#fallback,
+      fallback: this.#fallbackCertificate,
       onLoopback: isOnLoopback ? this.#addresses[0] : undefined,
     });
   }
 
   #writeStatuses(): void {
     const served = new Set<string>();
-    for (const [address, group] of this.#groups)
+    for (const [address, group] of this.#ingressesByAddress)
       for (const ingress of group) {
         served.add(ingress.metadata.uid);
-        const report = this.#reports.get(address);
+        const report = this.#reportsByAddress.get(address);
         if (report) this.#statuses.serving(ingress, address, report.urls);
         this.#checkCertificates(ingress);
       }
@@ -178,7 +178,7 @@ class IngressController {
   }
 
   #onFrontendReport(report: FrontendReport): void {
-    this.#reports.set(report.address, report);
+    this.#reportsByAddress.set(report.address, report);
     this.#writeStatuses();
   }
 

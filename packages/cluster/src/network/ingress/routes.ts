@@ -8,20 +8,20 @@ import type { IngressPath, IngressRoutes } from "../proxy/ingress-table.ts";
  */
 export function mergeRoutes(ingresses: readonly Ingress[]): IngressRoutes {
   const hosts = new Map<string, { paths: IngressPath[]; defaultBackend?: string }>();
-  const claimed = new Set<string>();
+  const seenPaths = new Set<string>();
   let frontendDefault: string | undefined;
   for (const ingress of ingresses) {
-    const own = backendId(ingress, ingress.spec?.defaultBackend);
-    frontendDefault ??= own;
+    const defaultBackendId = backendId(ingress, ingress.spec?.defaultBackend);
+    frontendDefault ??= defaultBackendId;
     for (const { host = "", http } of ingress.spec?.rules ?? []) {
       const entry = hosts.get(host.toLowerCase()) ?? { paths: [] };
       hosts.set(host.toLowerCase(), entry);
-      if (own) entry.defaultBackend ??= own;
+      if (defaultBackendId) entry.defaultBackend ??= defaultBackendId;
       for (const path of http?.paths ?? []) {
         const added = toPath(ingress, path);
-        const claim = `${host.toLowerCase()} ${added.isExact} ${added.path}`;
-        if (!claimed.has(claim)) entry.paths.push(added);
-        claimed.add(claim);
+        const pathKey = `${host.toLowerCase()} ${added.isExact} ${added.path}`;
+        if (!seenPaths.has(pathKey)) entry.paths.push(added);
+        seenPaths.add(pathKey);
       }
     }
   }
@@ -52,14 +52,13 @@ const NO_BACKEND = "";
 
 function toPath(ingress: Ingress, { path = "", pathType, backend }: HTTPIngressPath): IngressPath {
   const isExact = pathType === "Exact";
-  // Paths of the type ImplementationSpecific are treated as prefixes. Some other implementations write prefixes as
-  // `/api/*`.
-  const prefix = withoutSlashes(pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "/") : path);
+  // ImplementationSpecific paths are treated as prefixes, which some other controllers write as `/api/*`.
+  const prefix = withoutTrailingSlashes(pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "/") : path);
   return { path: isExact ? path : prefix, isExact, backend: backendId(ingress, backend) ?? NO_BACKEND };
 }
 
 /** Doesn't use `/\/+$/`, which takes quadratic time on a long run of slashes. */
-function withoutSlashes(path: string): string {
+function withoutTrailingSlashes(path: string): string {
   let end = path.length;
   while (path[end - 1] === "/") end -= 1;
   return path.slice(0, end);

@@ -62,19 +62,21 @@ export function compilePolicies({ policies, pods, namespaces }: PolicyInputs): P
     for (const direction of directionsOf(policy)) {
       const selected = selectedPods(policy, pods);
       const resets = policy.metadata?.annotations?.[RESET_ANNOTATION] === "true" && ({ resets: true } as const);
-      const ruleIndexes = new Map<PolicyRule, number>();
+      const indexByRule = new Map<PolicyRule, number>();
+      // Adds a rule to the table only once, however many pods share it. Pods refer to rules by index.
       const indexOf = (rule: PolicyRule): number => {
-        const index = ruleIndexes.get(rule) ?? rules.push(rule) - 1;
-        ruleIndexes.set(rule, index);
+        const index = indexByRule.get(rule) ?? rules.push(rule) - 1;
+        indexByRule.set(rule, index);
         return index;
       };
       const rulesFor = direction === "ingress" ? ingressRules(policy, scope) : egressRules(policy, scope);
       for (const pod of selected) {
         policiesByAddress[pod.address] ??= {};
         const podPolicy = policiesByAddress[pod.address] as MutablePodPolicy;
-        const indices = rulesFor(pod).map(indexOf);
-        if (isFault(policy)) podPolicy.faults = [...(podPolicy.faults ?? []), { [direction]: indices, ...resets }];
-        else podPolicy[direction] = [...(podPolicy[direction] ?? []), ...indices];
+        const podRuleIndexes = rulesFor(pod).map(indexOf);
+        if (isFault(policy))
+          podPolicy.faults = [...(podPolicy.faults ?? []), { [direction]: podRuleIndexes, ...resets }];
+        else podPolicy[direction] = [...(podPolicy[direction] ?? []), ...podRuleIndexes];
       }
     }
   return { rules, pods: policiesByAddress satisfies Record<string, PodPolicy> };

@@ -43,18 +43,12 @@ export interface FaultPolicy extends Pick<PodPolicy, Direction> {
   readonly resets?: true;
 }
 
-/**
- * The policies of all pods. All pods share this table, because a pod that connects also checks whether the other side
- * would accept the connection.
- */
+/** One table for all pods, because a pod that connects also checks whether the other side would accept. */
 export interface PolicyTable {
   readonly rules: readonly PolicyRule[];
   /** By the pod's address. Pods that no policy isolates are omitted. */
   readonly pods: Readonly<Record<string, PodPolicy>>;
-  /**
-   * Maps the `address:port` of each Service to those of its endpoints, since policies apply to pods and not to the
-   * addresses of Services.
-   */
+  /** The endpoints of each Service, both as `address:port`, since policies apply to pods and not to Services. */
   readonly services?: Readonly<Record<string, readonly string[]>>;
   /** Addresses of nodes. Connections from a node itself (probes, port-forward, Ingress) are always allowed. */
   readonly nodeAddresses?: readonly string[];
@@ -76,9 +70,8 @@ export interface Flow {
 }
 
 /**
- * Whether the policies of both `podAddress` and the peer allow the connection. A Service's address is allowed if at least one
- * of its endpoints is. The proxy then chooses the endpoint, so that endpoint checks again whether the client may
- * connect.
+ * Whether the policies of both `podAddress` and the peer allow the connection. A Service's address is allowed if any of
+ * its endpoints is, or if it has none. The proxy then chooses an endpoint, which checks the client again.
  */
 export const permits = (table: PolicyTable, podAddress: string, flow: Flow): boolean =>
   allows(table, podAddress, flow, (pod) => [pod, ...(pod.faults ?? [])]);
@@ -131,20 +124,20 @@ export function matchesPeer({ addresses, blocks }: PolicyRule, peer: string): bo
   if (!addresses && !blocks) return true;
   if (addresses?.includes(peer)) return true;
   return (blocks ?? []).some(
-    ({ cidr, except }) => contains(cidr, peer) && !except.some((hole) => contains(hole, peer)),
+    ({ cidr, except }) => cidrContains(cidr, peer) && !except.some((hole) => cidrContains(hole, peer)),
   );
 }
 
-function contains(cidr: string, address: string): boolean {
+function cidrContains(cidr: string, address: string): boolean {
   const [base = "", bits = "32"] = cidr.split("/");
-  const [a, b] = [numberOf(base), numberOf(address)];
-  if (a === undefined || b === undefined) return false;
-  const size = 2 ** (32 - Number(bits));
-  return Math.floor(a / size) === Math.floor(b / size);
+  const [network, host] = [ipv4ToNumber(base), ipv4ToNumber(address)];
+  if (network === undefined || host === undefined) return false;
+  const blockSize = 2 ** (32 - Number(bits));
+  return Math.floor(network / blockSize) === Math.floor(host / blockSize);
 }
 
 /** Converts an IPv4 address to a number. Undefined for anything else; the cluster has no IPv6. */
-function numberOf(address: string): number | undefined {
+function ipv4ToNumber(address: string): number | undefined {
   const octets = address.split(".").map(Number);
   if (octets.length !== 4 || octets.some((octet) => !(octet >= 0 && octet <= 255))) return undefined;
   return octets.reduce((sum, octet) => sum * 256 + octet, 0);

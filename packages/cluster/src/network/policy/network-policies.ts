@@ -1,7 +1,4 @@
-/**
- * Passes NetworkPolicies to the pods. There is one file for all pods. It is replaced when its content changes, and the
- * processes in the pods watch it.
- */
+/** Compiles all NetworkPolicies into one JSON file, and keeps it current. The processes in the pods watch that file. */
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
@@ -86,8 +83,8 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
       startingAddresses.set(pod.metadata?.uid, address);
       const startingPod = policyPod(pod, address);
       const policies = registry.list(POLICIES_RESOURCE);
-      // An isolated pod must not start before its rules are written. For other pods, the next regular update is early
-      // enough: it only tells their peers.
+      // A pod that a policy selects must not start before its rules are written. For other pods, the next regular
+      // update is early enough: it only tells their peers.
       const isIsolated =
         startingPod && address in compilePolicies({ policies, pods: [startingPod], namespaces: [] }).pods;
       if (isIsolated && !writtenPodUids.has(pod.metadata?.uid)) refresh();

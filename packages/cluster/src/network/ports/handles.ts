@@ -39,9 +39,7 @@ export interface TcpHandle extends Handle {
   readonly _parent?: TcpHandle;
 }
 
-/**
- * The parts of `net.Socket` that are used here. `resetAndDestroy` sets `resetAndClosing` before it destroys the socket.
- */
+/** The parts of `net.Socket` used here. With `resetAndClosing`, `destroy` sends RST, as in `resetAndDestroy`. */
 export interface HandleOwner {
   destroy(error: Error): void;
   readonly destroyed: boolean;
@@ -94,10 +92,7 @@ export function ownAddress(address: string, podIp: string): string | undefined {
 /** On Linux, connecting to the unspecified address means localhost. */
 export const ownTarget = (address: string, podIp: string): string => ownAddress(address, podIp) ?? address;
 
-/**
- * Replaces `bind` and `bind6`. The IPv6 wildcard and localhost become the pod's IPv4 address. Returns the set of
- * handles that were bound.
- */
+/** Makes `bind` and `bind6` use the pod's IPv4 address for wildcards and localhost. Returns the bound handles. */
 export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
   const bound = new WeakSet<Handle>();
   const { bind, bind6 } = prototype;
@@ -115,7 +110,7 @@ export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
   return bound;
 }
 
-/** What a handle returns if a datagram was sent immediately: its size plus one. */
+/** The result of `send` for a datagram that is dropped on purpose: its size plus one, which means "sent at once". */
 export function pretendSent([, buffers]: readonly unknown[]): number {
   const parts = Array.isArray(buffers) ? buffers : [];
   return parts.reduce((sum: number, part: { length: number }) => sum + part.length, 1);
@@ -123,6 +118,7 @@ export function pretendSent([, buffers]: readonly unknown[]): number {
 
 const addressMethods = ["bind", "bind6", "connect", "connect6", "getsockname", "getpeername", "close"];
 
+/** Node.js does not export the classes of its handles, so this and `udpPrototype` open a throwaway handle. */
 export function tcpPrototype(): TcpHandle {
   const create: unknown = "_createServerHandle" in net ? net._createServerHandle : undefined;
   const handle: unknown = typeof create === "function" ? create("127.0.0.1", 0, 4) : undefined;

@@ -1,5 +1,5 @@
 /**
- * Where 127.0.0.1 is the only loopback address, the addresses of a cluster are virtual. This map translates each
+ * Where 127.0.0.1 is the only loopback address (macOS), a cluster's addresses are virtual. This map translates each
  * virtual `address:port` to a real port of 127.0.0.1. All processes of the cluster share it.
  *
  * It is a folder of symbolic links, whose targets are values and not paths. A link is written and read with one system
@@ -54,7 +54,7 @@ export class PortMap {
   }
 
   listener(protocol: Protocol, virtual: Address): Listener | undefined {
-    const link = this.#read(keyOf(protocol, virtual));
+    const link = this.#readLink(keyOf(protocol, virtual));
     return link && { port: Number(link.value), isOpen: isRunning(link.pid) };
   }
 
@@ -65,6 +65,7 @@ export class PortMap {
   portOf(protocol: Protocol, virtual: Address): number | undefined {
     const listener = this.listener(protocol, virtual);
     if (listener?.isOpen) return listener.port;
+    // 127.<net>.1.0/24 is the range of the nodes (../addresses.ts).
     return virtual.address.startsWith(`${this.#prefix}1.`) ? virtual.port : undefined;
   }
 
@@ -87,38 +88,39 @@ export class PortMap {
   }
 
   open(protocol: Protocol, virtual: Address, port: number, pid = process.pid): void {
-    this.#write(keyOf(protocol, virtual), port, pid);
+    this.#writeLink(keyOf(protocol, virtual), port, pid);
   }
 
   /** Makes `port` the first choice of the next listener. */
   prefer(protocol: Protocol, virtual: Address, port: number): void {
-    this.#write(keyOf(protocol, virtual), port, NO_PID);
+    this.#writeLink(keyOf(protocol, virtual), port, NO_PID);
   }
 
   /** Never throws. Remembers the port for the next listener, unless this one asked for port 0. */
   close(protocol: Protocol, virtual: Address, port: number): void {
     if (this.listener(protocol, virtual)?.port !== port) return;
     try {
-      if (virtual.port === port) this.#remove(keyOf(protocol, virtual));
+      // The two ports are equal if the system chose the port, and then nobody will ask for it again.
+      if (virtual.port === port) this.#removeLink(keyOf(protocol, virtual));
       else this.prefer(protocol, virtual, port);
     } catch {
       // The disk is full, or the cluster's folder is gone. Removing needs no space.
-      this.#remove(keyOf(protocol, virtual));
+      this.#removeLink(keyOf(protocol, virtual));
     }
   }
 
   /** Undefined for programs outside of the cluster. */
   sender(source: Source): Address | undefined {
-    const link = this.#read(`from-${source}`);
+    const link = this.#readLink(`from-${source}`);
     return link && isRunning(link.pid) ? parseAddress(link.value) : undefined;
   }
 
   addSender(source: Source, { address, port }: Address): void {
-    this.#write(`from-${source}`, `${address}:${port}`, process.pid);
+    this.#writeLink(`from-${source}`, `${address}:${port}`, process.pid);
   }
 
   removeSender(source: Source): void {
-    this.#remove(`from-${source}`);
+    this.#removeLink(`from-${source}`);
   }
 
   /** Removes what ended processes have left, except the ports of the addresses that may get a listener again. */
@@ -126,7 +128,7 @@ export class PortMap {
     for (const key of this.#keys()) {
       const address = /^(?:tcp|udp)-([\d.]+):\d+$/.exec(key)?.[1];
       if (address !== undefined && isInUse(address)) continue;
-      if (!isRunning(this.#read(key)?.pid ?? process.pid)) this.#remove(key);
+      if (!isRunning(this.#readLink(key)?.pid ?? process.pid)) this.#removeLink(key);
     }
   }
 
@@ -138,7 +140,7 @@ export class PortMap {
     }
   }
 
-  #read(key: string): { readonly value: string; readonly pid: number } | undefined {
+  #readLink(key: string): { readonly value: string; readonly pid: number } | undefined {
     try {
       const [value = "", pid] = readlinkSync(`${this.location.dir}/${key}`).split(" ");
       return { value, pid: Number(pid) };
@@ -147,19 +149,19 @@ export class PortMap {
     }
   }
 
-  #write(key: string, value: string | number, pid: number): void {
+  #writeLink(key: string, value: string | number, pid: number): void {
     const path = `${this.location.dir}/${key}`;
     try {
       symlinkSync(`${value} ${pid}`, path);
     } catch (error) {
       if (systemCode(error) !== "EEXIST") throw error;
-      const fresh = `${path}.${Math.random().toString(36).slice(2)}`;
-      symlinkSync(`${value} ${pid}`, fresh);
-      renameSync(fresh, path);
+      const temporaryPath = `${path}.${Math.random().toString(36).slice(2)}`;
+      symlinkSync(`${value} ${pid}`, temporaryPath);
+      renameSync(temporaryPath, path);
     }
   }
 
-  #remove(key: string): void {
+  #removeLink(key: string): void {
     try {
       unlinkSync(`${this.location.dir}/${key}`);
     } catch {

@@ -1,4 +1,4 @@
-/** Translates the virtual addresses of TCP sockets to ports of 127.0.0.1; see translate.ts. */
+/** Patches Node's TCP handles, so that virtual pod and Service addresses become ports of 127.0.0.1 (translate.ts). */
 
 import type { Address } from "../socket-address.ts";
 import { type ConnectRequest, type TcpHandle, tcpPrototype } from "./handles.ts";
@@ -14,6 +14,7 @@ import {
   withVirtualAddress,
 } from "./sockets.ts";
 
+/** The methods of a handle return 0 or a negative libuv error, so `a() || b()` stops at the first error. */
 export function translateTcp(findMap: FindMap): void {
   const prototype = tcpPrototype();
   const { bind, listen, connect, close, reset, getsockname, getpeername } = prototype;
@@ -56,8 +57,8 @@ export function translateTcp(findMap: FindMap): void {
       const wantedPort = port === 0 ? 0 : portToBind(map.listener("tcp", { address, port }), isFree);
       if (wantedPort === undefined) return addressInUse;
       const status = bind.call(this, LOCALHOST, wantedPort, flags);
-      const actual = wantedPort || readSocketName(this, getsockname).port;
-      if (status === 0) bindings.set(this, { map, virtual: { address, port: port || actual }, port: actual });
+      const realPort = wantedPort || readSocketName(this, getsockname).port;
+      if (status === 0) bindings.set(this, { map, virtual: { address, port: port || realPort }, port: realPort });
       return status;
     },
     listen(this: TcpHandle, backlog: number): number {
@@ -94,5 +95,5 @@ export function translateTcp(findMap: FindMap): void {
   });
 }
 
-/** The argument of a TCP handle's constructor. */
+/** Node's `TCPConstants.SERVER`. */
 const SERVER_HANDLE = 1;

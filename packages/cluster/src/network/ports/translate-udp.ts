@@ -1,4 +1,4 @@
-/** Translates the virtual addresses of UDP sockets to ports of 127.0.0.1; see translate.ts. */
+/** Patches Node's UDP handles, so that virtual pod and Service addresses become ports of 127.0.0.1 (translate.ts). */
 
 import type { Address } from "../socket-address.ts";
 import { pretendSent, type UdpHandle, udpPrototype } from "./handles.ts";
@@ -54,12 +54,12 @@ export function translateUdp(findMap: FindMap): void {
       // Without flags: with `reuseAddr`, the system could choose a port that another virtual address has.
       const status = bind.call(this, LOCALHOST, wantedPort, 0);
       if (status !== 0) return status;
-      const actual = readSocketName(this, getsockname).port;
-      const virtual = { address, port: port || actual };
-      stateOf(this, map).binding = { map, virtual, port: actual };
+      const realPort = readSocketName(this, getsockname).port;
+      const virtual = { address, port: port || realPort };
+      stateOf(this, map).binding = { map, virtual, port: realPort };
       return statusOf(() => {
-        map.addSender(`udp-${actual}`, virtual);
-        map.open("udp", virtual, actual);
+        map.addSender(`udp-${realPort}`, virtual);
+        map.open("udp", virtual, realPort);
       });
     },
     connect(this: UdpHandle, address: string, port: number): number {
@@ -80,8 +80,8 @@ export function translateUdp(findMap: FindMap): void {
       const map = target && findMap(target.address);
       if (!target || !map) return send.apply(this, args);
       const state = stateOf(this, map);
-      const actual = portFor(state, target);
-      if (actual !== undefined) return send.call(this, request, buffers, count, actual, LOCALHOST, args.at(-1));
+      const realPort = portFor(state, target);
+      if (realPort !== undefined) return send.call(this, request, buffers, count, realPort, LOCALHOST, args.at(-1));
       // This is how a connected socket learns that nobody listens.
       if (state.peer) setImmediate(() => states.has(this) && this.onmessage(connectionRefused, this));
       return pretendSent(args);
@@ -91,6 +91,7 @@ export function translateUdp(findMap: FindMap): void {
       this.onmessage = (size, handle, bytes, sender) => {
         const state = states.get(handle);
         if (!state || !sender) return deliver(size, handle, bytes, sender);
+        // Like the kernel, drop datagrams that don't come from the peer of a connected socket.
         if (state.peer && sender.port !== portFor(state, state.peer)) return;
         deliver(size, handle, bytes, { ...sender, ...(state.peer ?? virtualAddressOfSender(state, sender)) });
       };

@@ -18,7 +18,7 @@ const MAX_BUFFERED_BYTES = 1024 * 1024;
 /** Linux gives up on data that is not acknowledged after this time (`tcp_retries2`). */
 const RETRANSMISSION_MS = 924_600;
 /** After the program's delay, libuv lets the kernel send ten keep-alive probes, one each second. */
-const PROBES_MS = 10_000;
+const KEEP_ALIVE_PROBES_MS = 10_000;
 /** How long a connection that the program has closed waits to tell its peer. */
 const LINGER_MS = 120_000;
 const CHECK_MS = 500;
@@ -31,9 +31,10 @@ export interface BlackholeOptions {
 }
 
 export class Blackhole {
+  /** Whether packets are being lost. After `end`, the blackhole lives on until its buffer has been sent. */
   isActive = false;
-  /** A handle that does not read lets the process end, so this timer stands in for it. */
-  readonly timer = setInterval(() => this.#check(), CHECK_MS);
+  /** Checks for timeouts. It also keeps the process alive, which a handle that has stopped reading does not. */
+  readonly timer = setInterval(() => this.#checkTimeout(), CHECK_MS);
   readonly #handle: TcpHandle;
   readonly #options: BlackholeOptions;
   #sinceMs = 0;
@@ -123,16 +124,16 @@ export class Blackhole {
     });
   }
 
-  #check(): void {
-    if (!this.isActive || performance.now() - this.#sinceMs < this.#limitMs()) return;
+  #checkTimeout(): void {
+    if (!this.isActive || performance.now() - this.#sinceMs < this.#timeoutMs()) return;
     this.#hasTimedOut = true;
     if (this.#closing) this.abandon();
     else ownerOf(this.#handle)?.destroy(new SystemError("read", "ETIMEDOUT", -constants.errno.ETIMEDOUT));
   }
 
-  #limitMs(): number {
+  #timeoutMs(): number {
     if (this.#closing) return LINGER_MS;
     if (this.#bufferedBytes > 0) return RETRANSMISSION_MS;
-    return (this.#options.keepAliveDelayMs() ?? Number.POSITIVE_INFINITY) + PROBES_MS;
+    return (this.#options.keepAliveDelayMs() ?? Number.POSITIVE_INFINITY) + KEEP_ALIVE_PROBES_MS;
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Routes the reading, writing and closing of partitioned connections to their `Blackhole`, which simulates packet loss.
+ * Patches Node's sockets, so that a connection which a NetworkPolicy cuts off seems to lose all packets: its reads,
+ * writes and closing go to a `Blackhole` (blackhole.ts). A handle is the libuv object under a `net.Socket`.
  * Writes are taken from the socket, above TLS, because TLS writes to its TCP handle without passing through JavaScript.
  * So does HTTP/2: what it sends is only held back by a peer that stops reading.
  */
@@ -53,7 +54,7 @@ export class Blackholes {
         return blackholes.of(handle._parent ?? handle)?.isActive ? 0 : readStart.call(this);
       };
     wrap(prototype, "readStart", unlessBlackholed);
-    // The class of TLS handles is not exported, and loading node:tls would slow down every start.
+    // Patch TLS handles (they have a `_parent`) at first use: their class is private, and node:tls is slow to load.
     let hasWrappedTls = false;
     wrap(
       net.Socket.prototype,
@@ -143,14 +144,14 @@ export class Blackholes {
       );
   }
 
-  #close(handle: TcpHandle, blackhole: Blackhole, asked: "close" | "reset", callback: unknown): unknown {
-    const how = blackhole.isBroken ? "reset" : asked;
+  #close(handle: TcpHandle, blackhole: Blackhole, requested: "close" | "reset", callback: unknown): unknown {
+    const closeMethod = blackhole.isBroken ? "reset" : requested;
     // A write that libuv has begun must be cancelled now, since TLS is about to free its buffer.
     if (!blackhole.isActive || handle.writeQueueSize > 0 || this.#byHandle.size > MAX_BLACKHOLES) {
       blackhole.abandon();
-      return handle[how](callback);
+      return handle[closeMethod](callback);
     }
-    blackhole.closeLater(how);
+    blackhole.closeLater(closeMethod);
     if (typeof callback === "function") setImmediate(() => callback());
     return 0;
   }

@@ -1,7 +1,4 @@
-/**
- * The environment variables that put a pod's Node.js programs on the cluster's network. The kubelet sets them, and
- * preload.ts reads them.
- */
+/** The environment variables through which the kubelet configures preload.ts in a pod's Node.js programs. */
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -22,10 +19,7 @@ export interface PodNetworkOptions {
   readonly nodeOptions?: string;
 }
 
-/**
- * The variables to add to a container's environment: NODE_OPTIONS, and variables that begin with CORACLE_ for the
- * preload.
- */
+/** The variables to add to a container's environment: NODE_OPTIONS, and the preload's CORACLE_* settings. */
 export function preloadEnvironment(options: PodNetworkOptions): Record<string, string> {
   const { plan, podIp, pod, policyFile, faultsFile } = options;
   const preload = JSON.stringify(preloadFile());
@@ -71,9 +65,7 @@ const filesOf = (folder: string): string[] =>
 
 const changedAt = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
-/**
- * The search domains that Kubernetes writes to a pod's resolv.conf. The kubelet also uses them for `/etc/resolv.conf`.
- */
+/** The search domains that Kubernetes writes to a pod's resolv.conf. The kubelet uses them for that file, too. */
 export const searchDomains = (domain: string, namespace: string, more: readonly string[] = []): string[] => [
   `${namespace}.svc.${domain}`,
   `svc.${domain}`,

@@ -17,9 +17,7 @@ export interface PolicyGuard {
 
 const permitAll: PolicyGuard = { permits: () => true, resets: () => false, isPod: () => false, onChange: () => {} };
 
-/**
- * Follows the policy file. Without a file, everything is allowed. Connections of the pod to itself are always allowed.
- */
+/** Follows the policy file. Without a file, everything is allowed. A pod may always connect to itself. */
 export function followPolicy(file: string | undefined, podIp: string): PolicyGuard {
   if (!file) return permitAll;
   const table = followFile<PolicyTable>(file, noPolicy);

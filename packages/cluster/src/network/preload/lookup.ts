@@ -54,30 +54,27 @@ function ownAddress({ podIp, hostname, hosts }: Settings, name: string): string 
 const familyOf = (family: LookupOptions["family"]): Family =>
   family === 4 || family === "IPv4" ? 4 : family === 6 || family === "IPv6" ? 6 : 0;
 
-/**
- * Asks for IPv4 first, since the cluster has nothing else. Asks for IPv6 if that is requested, or if a name has no IPv4
- * address.
- */
+/** Asks for IPv4 first, as the cluster has nothing else; for IPv6 if requested, or if there is no IPv4 address. */
 async function query(
   resolver: dns.promises.Resolver,
   name: string,
   family: Family,
-  asked: string,
+  hostname: string,
 ): Promise<LookupAddress[]> {
-  const four = family === 6 ? [] : await emptyIfNotFound(resolver.resolve4(name), asked);
-  if (four.length > 0 || family === 4) return four.map((address) => ({ address, family: 4 }));
-  return (await emptyIfNotFound(resolver.resolve6(name), asked)).map((address) => ({ address, family: 6 }));
+  const ipv4Addresses = family === 6 ? [] : await emptyIfNotFound(resolver.resolve4(name), hostname);
+  if (ipv4Addresses.length > 0 || family === 4) return ipv4Addresses.map((address) => ({ address, family: 4 }));
+  return (await emptyIfNotFound(resolver.resolve6(name), hostname)).map((address) => ({ address, family: 6 }));
 }
 
-async function emptyIfNotFound(answer: Promise<string[]>, asked: string): Promise<string[]> {
+async function emptyIfNotFound(answer: Promise<string[]>, hostname: string): Promise<string[]> {
   try {
     return await answer;
   } catch (error) {
     if (error instanceof Error && "code" in error && notFoundCodes.has(String(error.code))) return [];
-    throw lookupError("EAI_AGAIN", asked, error);
+    throw lookupError("EAI_AGAIN", hostname, error);
   }
 }
 
-/** The same error as that of Node's own lookup. */
+/** The same error as that of Node's own lookup. The numbers are libuv's UV_EAI_NONAME and UV_EAI_AGAIN. */
 const lookupError = (code: "ENOTFOUND" | "EAI_AGAIN", hostname: string, cause?: unknown): SystemError =>
   new SystemError("getaddrinfo", code, code === "ENOTFOUND" ? -3008 : -3001, hostname, cause);

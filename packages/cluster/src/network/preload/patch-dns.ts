@@ -1,7 +1,4 @@
-/**
- * Makes all functions of `node:dns`, with callbacks or promises, use the cluster's DNS server. The same holds for new
- * Resolvers.
- */
+/** Makes all functions of `node:dns`, and all new Resolvers, use the cluster's DNS server. Runs inside pods. */
 import dns from "node:dns";
 import { LOCALHOST, PortMap } from "../ports/port-map.ts";
 import { createLookup, type Lookup, type LookupAddress, type LookupOptions } from "./lookup.ts";
@@ -9,8 +6,8 @@ import type { Settings } from "./settings.ts";
 
 type Callback = (error: Error | null, address?: string | null | LookupAddress[], family?: number) => void;
 
-/** The functions that query a server. They all exist on Resolver, `dns` and `dns.promises`. */
-const queries = [
+/** The methods of a Resolver that `dns` and `dns.promises` also export as functions. */
+const resolverMethods = [
   "resolve",
   "resolve4",
   "resolve6",
@@ -33,18 +30,18 @@ const queries = [
 export function patchDns(settings: Settings): void {
   const Resolver = podResolver(dns.Resolver, settings);
   const PromisesResolver = podResolver(dns.promises.Resolver, settings);
-  const resolver = once(() => new Resolver());
-  const promisesResolver = once(() => new PromisesResolver());
+  const resolver = lazy(() => new Resolver());
+  const promisesResolver = lazy(() => new PromisesResolver());
   const lookup = createLookup(settings, promisesResolver);
-  Object.assign(dns, { Resolver, lookup: withCallback(lookup) }, forwarding(resolver));
+  Object.assign(dns, { Resolver, lookup: withCallback(lookup) }, methodsForwardingTo(resolver));
   Object.assign(
     dns.promises,
     { Resolver: PromisesResolver, lookup: withPromise(lookup) },
-    forwarding(promisesResolver),
+    methodsForwardingTo(promisesResolver),
   );
 }
 
-function once<T>(make: () => T): () => T {
+function lazy<T>(make: () => T): () => T {
   let made: T | undefined;
   return () => {
     made ??= make();
@@ -78,22 +75,22 @@ function podResolver<C extends new (...args: never[]) => ServerSettings>(Base: C
 /** Maps servers to real ports. One that is down keeps its former port, since a resolver's servers are set once. */
 function translateServers(resolver: ServerSettings, map: PortMap): void {
   const { setServers } = resolver;
-  const actual = (server: string): string => {
+  const realServer = (server: string): string => {
     const [address = "", port = "53"] = server.split(":");
     const listener = map.contains(address) ? map.listener("udp", { address, port: Number(port) }) : undefined;
     return listener ? `${LOCALHOST}:${listener.port}` : server;
   };
-  resolver.setServers = (servers) => setServers.call(resolver, servers.map(actual));
+  resolver.setServers = (servers) => setServers.call(resolver, servers.map(realServer));
 }
 
-function forwarding(resolver: () => dns.Resolver | dns.promises.Resolver): Record<string, unknown> {
+function methodsForwardingTo(resolver: () => dns.Resolver | dns.promises.Resolver): Record<string, unknown> {
   const method =
     (name: string) =>
     (...args: unknown[]): unknown => {
       const target = resolver();
       return Reflect.apply(Reflect.get(target, name), target, args);
     };
-  return Object.fromEntries(queries.map((name) => [name, method(name)]));
+  return Object.fromEntries(resolverMethods.map((name) => [name, method(name)]));
 }
 
 /** `dns.lookup(hostname[, options], callback)`. `options` can also be just the family. */

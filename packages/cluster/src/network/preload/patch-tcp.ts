@@ -27,8 +27,9 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
   };
   Object.assign(prototype, {
     connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
-      const other = address === "127.0.0.1" ? announcedAddress({ address: podIp, port }) : undefined;
-      return connectTo.call(this, request, other?.address ?? ownTarget(address, podIp), other?.port ?? port);
+      // With virtual addresses, a port of 127.0.0.1 may belong to another pod (../ports/announce.ts).
+      const announced = address === "127.0.0.1" ? announcedAddress({ address: podIp, port }) : undefined;
+      return connectTo.call(this, request, announced?.address ?? ownTarget(address, podIp), announced?.port ?? port);
     },
     connect6(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       const target = ownTarget(address, podIp);
@@ -59,10 +60,7 @@ function incoming(client: TcpHandle): Flow | undefined {
   return { direction: "ingress", peer: peer.address ?? "", port: own.port ?? 0, protocol: "TCP" };
 }
 
-/**
- * How long a dropped connection attempt hangs, unless the program gives up earlier. On Linux this takes about two
- * minutes.
- */
+/** How long a connection attempt hangs if its packets are dropped: about two minutes, as on Linux. */
 const DROP_MS = 120_000;
 /** The interval between its retries. */
 const RETRY_MS = 250;

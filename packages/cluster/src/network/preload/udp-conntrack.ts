@@ -1,13 +1,8 @@
-/**
- * Allows answers to permitted UDP datagrams. UDP has no connections, so this does what the connection tracking of a
- * firewall does.
- */
+/** Lets replies to permitted UDP datagrams pass a NetworkPolicy, like the connection tracking of a firewall. */
 import type { Direction } from "../policy/decide.ts";
 import type { PolicyGuard } from "./guard.ts";
 
-/**
- * How many peers are remembered for each socket. Beyond this, the one that was silent for the longest time is dropped.
- */
+/** How many peers each socket remembers. Beyond this, the least recently active is dropped. */
 const MAX_PEERS = 1024;
 const IDLE_TIMEOUT_MS = 120_000;
 

@@ -4,10 +4,7 @@ import { LruMap } from "../../machinery/lru-map.ts";
 import type { Address } from "../socket-address.ts";
 import { addressKey } from "./messages.ts";
 
-/**
- * How many clients are remembered for session affinity, for each port. Beyond this, the one that was idle for the
- * longest time is dropped.
- */
+/** How many clients each port remembers for session affinity. Beyond this, the least recently seen is dropped. */
 const MAX_CLIENTS = 10_000;
 
 /**
@@ -26,19 +23,19 @@ export class Balancer {
     affinitySeconds?: number,
     tried: ReadonlySet<string> = new Set(),
   ): Address | undefined {
-    const free = endpoints.filter((endpoint) => !tried.has(addressKey(endpoint)));
-    const chosen = (affinitySeconds !== undefined && this.#remembered(free, client, now)) || this.#next(free);
+    const untried = endpoints.filter((endpoint) => !tried.has(addressKey(endpoint)));
+    const chosen = (affinitySeconds !== undefined && this.#remembered(untried, client, now)) || this.#next(untried);
     if (chosen && affinitySeconds !== undefined)
       this.#clients.set(client, { endpoint: addressKey(chosen), until: now + affinitySeconds * 1000 });
     return chosen;
   }
 
-  #next(free: readonly Address[]): Address | undefined {
-    return free.length === 0 ? undefined : free[this.#turn++ % free.length];
+  #next(untried: readonly Address[]): Address | undefined {
+    return untried.length === 0 ? undefined : untried[this.#turn++ % untried.length];
   }
 
-  #remembered(free: readonly Address[], client: string, now: number): Address | undefined {
+  #remembered(untried: readonly Address[], client: string, now: number): Address | undefined {
     const known = this.#clients.peek(client);
-    return known && known.until > now ? free.find((endpoint) => addressKey(endpoint) === known.endpoint) : undefined;
+    return known && known.until > now ? untried.find((endpoint) => addressKey(endpoint) === known.endpoint) : undefined;
   }
 }

@@ -34,38 +34,39 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   const send = (message: ToWorker): void => worker.postMessage(message);
   const waiting = new Map<number, () => void>();
   let onReport = (_report: FrontendReport): void => {};
+  // Messages to the worker are numbered, and it reports the number of each one that it has applied.
   let sequence = 0;
   let lastApplied = 0;
   let isStopping = false;
-  const finish = (upTo: number): void => {
+  const markApplied = (upTo: number): void => {
     lastApplied = Math.max(lastApplied, upTo);
     release(waiting, upTo);
   };
   worker.on("message", (message: FromWorker) => {
     if (message.type === "refused") onRefused(message);
     else if (message.type === "site") onReport(message.report);
-    else finish(message.sequence);
+    else markApplied(message.sequence);
   });
   worker.on("error", (error) =>
     onFailure(new NetworkError("WorkerEnded", `the service proxy failed; ${ADVICE}`, error)),
   );
   worker.once("exit", (code) => {
-    finish(Number.POSITIVE_INFINITY);
+    markApplied(Number.POSITIVE_INFINITY);
     if (!isStopping && code === 0) onFailure(new NetworkError("WorkerEnded", `the service proxy ended; ${ADVICE}`));
   });
   const ended = new Promise((resolve) => worker.once("exit", resolve));
-  const applied = (number: number): Promise<void> =>
-    number <= lastApplied ? Promise.resolve() : new Promise((resolve) => void waiting.set(number, resolve));
+  const whenApplied = (wanted: number): Promise<void> =>
+    wanted <= lastApplied ? Promise.resolve() : new Promise((resolve) => void waiting.set(wanted, resolve));
   return {
     change: (rows, removed) => send({ type: "change", sequence: ++sequence, rows, removed }),
     serveIngress(table) {
       send({ type: "ingress", sequence: ++sequence, table });
-      return applied(sequence);
+      return whenApplied(sequence);
     },
     onFrontend(listener) {
       onReport = listener;
     },
-    settled: () => applied(sequence),
+    settled: () => whenApplied(sequence),
     async stop() {
       if (isStopping) return;
       isStopping = true;

@@ -8,7 +8,7 @@ import { type ConnectionBudget, TcpPort } from "./tcp.ts";
 import { UdpPort } from "./udp.ts";
 
 const MAX_CONNECTIONS = 8192;
-/** If another program uses an address, it is tried again at this interval. */
+/** The pause before listening again on an address that could not be opened, such as one in use. */
 const RETRY_MS = 5_000;
 
 interface Port {
@@ -23,7 +23,7 @@ export class DataPath {
   readonly #send: (message: FromWorker) => void;
   readonly #retries = new Set<NodeJS.Timeout>();
   /** Addresses that could not be opened. Each is reported once, until it can be opened. */
-  readonly #refused = new Set<string>();
+  readonly #reportedFailures = new Set<string>();
 
   constructor(send: (message: FromWorker) => void) {
     this.#send = send;
@@ -32,7 +32,7 @@ export class DataPath {
   /** Resolves when every listener that the change requires is either open or refused. */
   async apply(rows: readonly ProxyRow[], removed: readonly string[]): Promise<void> {
     for (const id of removed) this.#remove(id);
-    await Promise.all(rows.map((row) => this.#put(row)));
+    await Promise.all(rows.map((row) => this.#addOrUpdate(row)));
   }
 
   stop(): void {
@@ -40,7 +40,7 @@ export class DataPath {
     for (const id of [...this.#ports.keys()]) this.#remove(id);
   }
 
-  async #put(row: ProxyRow): Promise<void> {
+  async #addOrUpdate(row: ProxyRow): Promise<void> {
     const port = this.#ports.get(row.id) ?? this.#create(row);
     port.row = row;
     port.handler.update(row);
@@ -69,16 +69,16 @@ export class DataPath {
     const key = addressKey(at);
     return new Promise((resolve) => {
       const opened = (): void => {
-        this.#refused.delete(`${port.row.id} ${key}`);
+        this.#reportedFailures.delete(`${port.row.id} ${key}`);
         resolve();
       };
-      const inner = port.handler.listen(at, opened, (error) => {
-        if (port.listeners.get(key) === listener) this.#refuse(port, at, error);
+      const server = port.handler.listen(at, opened, (error) => {
+        if (port.listeners.get(key) === listener) this.#retryLater(port, at, error);
         resolve();
       });
       const listener = {
         close() {
-          inner.close();
+          server.close();
           resolve();
         },
       };
@@ -86,13 +86,13 @@ export class DataPath {
     });
   }
 
-  #refuse(port: Port, at: ListenAddress, error: Error): void {
+  #retryLater(port: Port, at: ListenAddress, error: Error): void {
     const key = addressKey(at);
     const { id } = port.row;
     port.listeners.get(key)?.close();
     port.listeners.delete(key);
-    if (!this.#refused.has(`${id} ${key}`)) this.#send({ type: "refused", id, at, code: systemCode(error) });
-    this.#refused.add(`${id} ${key}`);
+    if (!this.#reportedFailures.has(`${id} ${key}`)) this.#send({ type: "refused", id, at, code: systemCode(error) });
+    this.#reportedFailures.add(`${id} ${key}`);
     const retry = setTimeout(() => {
       this.#retries.delete(retry);
       const isWanted = this.#ports.get(id) === port && wantedListeners(port.row).has(key) && !port.listeners.has(key);

@@ -1,7 +1,4 @@
-/**
- * Messages between the cluster's thread and the gateway (the reverse proxy for Ingresses), which runs in the proxy's
- * worker thread. They are plain data.
- */
+/** Plain data that the cluster's thread exchanges with the gateway, the Ingress proxy in the worker thread. */
 import type { Address } from "../socket-address.ts";
 
 /** A port of a Service, as named in a rule. */
@@ -10,10 +7,7 @@ export interface IngressBackend {
   readonly id: string;
   /** Endpoints that accept new requests. If there are none, the response is 503. */
   readonly endpoints: readonly Address[];
-  /**
-   * Endpoints that only finish their current requests: they are unready or terminating, but still belong to the
-   * Service.
-   */
+  /** Unready or terminating endpoints that still belong to the Service. They only finish their current requests. */
   readonly draining: readonly Address[];
   readonly affinitySeconds?: number;
 }
@@ -39,10 +33,7 @@ export interface IngressRoutes {
 }
 
 export interface IngressCertificate {
-  /**
-   * The server names of the certificate, possibly `*.domain`. If empty, it is used for all names without a certificate
-   * of their own.
-   */
+  /** The certificate's server names, possibly `*.domain`. If empty, it serves all names without their own. */
   readonly names: readonly string[];
   readonly certificatePem: string;
   readonly keyPem: string;

@@ -1,7 +1,4 @@
-/**
- * Assigns addresses to LoadBalancer Services and writes them to their status, as the controller of a cloud provider
- * would.
- */
+/** Assigns addresses to LoadBalancer Services and writes them to their status, as a cloud's controller would. */
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { AddressRange } from "../../machinery/address-plan.ts";
 import { Retries } from "../../machinery/retries.ts";
@@ -14,7 +11,8 @@ export type ReportProblem = (service: { namespace: string; name: string }, reaso
 
 /** Invariant: two Services never have the same address. After a restart, the addresses are read from the statuses. */
 export class LoadBalancers {
-  readonly #holders = new Map<string, string>();
+  /** The Service (`namespace/name`) that has each address. */
+  readonly #owners = new Map<string, string>();
   readonly #registry: Pick<Registry, "get" | "modify">;
   readonly #range: AddressRange;
   readonly #report: ReportProblem;
@@ -34,8 +32,8 @@ export class LoadBalancers {
     const key = `${object.metadata.namespace}/${object.metadata.name}`;
     const isGone = type === "DELETED";
     const address = isGone ? undefined : ipOf(object);
-    for (const [held, holder] of this.#holders) if (holder === key && held !== address) this.#holders.delete(held);
-    if (address && !this.#holders.has(address)) this.#holders.set(address, key);
+    for (const [held, holder] of this.#owners) if (holder === key && held !== address) this.#owners.delete(held);
+    if (address && !this.#owners.has(address)) this.#owners.set(address, key);
     if (!isGone && this.#needsWrite(key, object)) this.#enqueue(key);
   }
 
@@ -52,16 +50,17 @@ export class LoadBalancers {
 
   #enqueue(key: string): void {
     this.#pending.add(key);
-    this.#working ??= this.#work();
+    this.#working ??= this.#writePending();
   }
 
   #needsWrite(key: string, service: Service): boolean {
     const address = ipOf(service);
     if (!isOurs(service)) return address !== undefined && this.#range.contains(address);
-    return !address || this.#holders.get(address) !== key;
+    return !address || this.#owners.get(address) !== key;
   }
 
-  async #work(): Promise<void> {
+  async #writePending(): Promise<void> {
+    // Let `observe` see all existing Services first, so that no address in use is given out again.
     await Promise.resolve();
     for (const key of this.#pending) {
       this.#pending.delete(key);
@@ -79,7 +78,7 @@ export class LoadBalancers {
       this.#report(ref, "AddressesExhausted", "no load balancer address is free; delete a LoadBalancer Service");
       return;
     }
-    if (ip) this.#holders.set(ip, key);
+    if (ip) this.#owners.set(ip, key);
     const loadBalancer = ip ? { ingress: [{ ip, ipMode: "VIP" }] } : {};
     const write = (draft: Service): void => {
       Object.assign(draft, { status: { ...draft.status, loadBalancer } });
@@ -90,18 +89,18 @@ export class LoadBalancers {
         fieldManager: "service-controller",
       });
     } catch (error) {
-      if (ip) this.#holders.delete(ip);
+      if (ip) this.#owners.delete(ip);
       this.#report(ref, "SyncLoadBalancerFailed", String(error));
       this.#retries.schedule(key, () => this.#enqueue(key));
     }
   }
 
   #allocate({ spec }: Service): string | undefined {
-    const asked = spec?.loadBalancerIP;
-    if (asked && this.#range.contains(asked) && !this.#holders.has(asked)) return asked;
+    const requested = spec?.loadBalancerIP;
+    if (requested && this.#range.contains(requested) && !this.#owners.has(requested)) return requested;
     for (let index = 0; index < this.#range.size - INGRESS_ADDRESSES; index++) {
       const address = this.#range.at(index);
-      if (!this.#holders.has(address)) return address;
+      if (!this.#owners.has(address)) return address;
     }
     return undefined;
   }

@@ -28,10 +28,7 @@ export interface ProxyRow {
   readonly listen: readonly ListenAddress[];
   /** Endpoints that accept new connections. */
   readonly endpoints: readonly Endpoint[];
-  /**
-   * Endpoints that only keep their existing connections: they are unready or terminating, but still belong to this
-   * Service.
-   */
+  /** Unready or terminating endpoints that still belong to the Service. They only keep their open connections. */
   readonly draining: readonly Address[];
   /** For sessionAffinity: ClientIP. How long a client keeps its endpoint after its last connection. */
   readonly affinitySeconds?: number;

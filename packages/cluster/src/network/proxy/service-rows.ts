@@ -55,10 +55,10 @@ const hasLocalExternalPolicy = ({ spec }: Service): boolean => spec?.externalTra
 
 function listenAddresses(service: Service, port: ServicePort, context: TableContext): ListenAddress[] {
   const { clusterIP, type } = service.spec ?? {};
-  const byClient = hasLocalTrafficPolicy(service) && ({ isByClient: true } as const);
-  const own = clusterIP ? [{ address: clusterIP, port: port.port, optional: false, ...byClient }] : [];
+  const localPolicy = hasLocalTrafficPolicy(service) && ({ isByClient: true } as const);
+  const clusterAddresses = clusterIP ? [{ address: clusterIP, port: port.port, optional: false, ...localPolicy }] : [];
   return [
-    ...own,
+    ...clusterAddresses,
     ...nodePorts(service, port, context),
     ...(type === "LoadBalancer" ? loadBalancerAddresses(service, port, context) : []),
   ];
@@ -80,9 +80,7 @@ function loadBalancerAddresses({ status }: Service, { port }: ServicePort, conte
   return context.loopbackLoadBalancer ? [...ingress, { address: "127.0.0.1", port, optional: true }] : ingress;
 }
 
-/**
- * Ready endpoints accept connections. If there are none, terminating endpoints that still serve are used (KEP-1669).
- */
+/** New connections go to ready endpoints or, if there are none, to terminating ones that still serve (KEP-1669). */
 export function backendsOf(
   service: Service,
   port: ServicePort,
@@ -91,13 +89,13 @@ export function backendsOf(
   const all = slices.flatMap((slice) => endpointsFor(port, slice));
   const ready = all.filter(({ endpoint }) => service.spec?.publishNotReadyAddresses || isReady(endpoint));
   const chosen = ready.length > 0 ? ready : all.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
-  const rest = all.filter((candidate) => !chosen.includes(candidate));
+  const draining = all.filter((candidate) => !chosen.includes(candidate));
   const isLocal = hasLocalTrafficPolicy(service) || hasLocalExternalPolicy(service);
-  const placed = ({ endpoint: { nodeName: node }, ...each }: Candidate) => ({
+  const addressWithNode = ({ endpoint: { nodeName: node }, ...each }: Candidate) => ({
     ...addressOf(each),
     ...(node && { node }),
   });
-  return { endpoints: chosen.map(isLocal ? placed : addressOf), draining: rest.map(addressOf) };
+  return { endpoints: chosen.map(isLocal ? addressWithNode : addressOf), draining: draining.map(addressOf) };
 }
 
 interface Candidate extends Address {

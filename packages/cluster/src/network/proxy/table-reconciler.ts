@@ -17,8 +17,8 @@ export class TableReconciler {
   readonly #slices = new SliceIndex((key) => this.#markDirty(key));
   readonly #nodeAddresses = new Map<string, readonly string[]>();
   readonly #nodeOfPod = new Map<string, string>();
-  readonly #posted = new Map<string, readonly ProxyRow[]>();
-  readonly #dirty = new Set<string>();
+  readonly #postedRowsByService = new Map<string, readonly ProxyRow[]>();
+  readonly #dirtyServices = new Set<string>();
   readonly #loopbackLoadBalancer: boolean;
   readonly #post: PostRows;
   #isScheduled = false;
@@ -51,15 +51,15 @@ export class TableReconciler {
     this.#isScheduled = false;
     const rows: ProxyRow[] = [];
     const removed: string[] = [];
-    for (const key of this.#dirty) {
-      const before = this.#posted.get(key) ?? [];
+    for (const key of this.#dirtyServices) {
+      const before = this.#postedRowsByService.get(key) ?? [];
       const after = this.#rowsOf(key);
       rows.push(...after.filter((row) => !before.some((old) => isDeepStrictEqual(old, row))));
       removed.push(...before.filter(({ id }) => !after.some((row) => row.id === id)).map(({ id }) => id));
-      if (after.length > 0) this.#posted.set(key, after);
-      else this.#posted.delete(key);
+      if (after.length > 0) this.#postedRowsByService.set(key, after);
+      else this.#postedRowsByService.delete(key);
     }
-    this.#dirty.clear();
+    this.#dirtyServices.clear();
     if (rows.length + removed.length > 0) this.#post(rows, removed);
   }
 
@@ -101,7 +101,7 @@ export class TableReconciler {
   }
 
   #markDirty(key: string): void {
-    this.#dirty.add(key);
+    this.#dirtyServices.add(key);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     inNextTurn(() => this.flush());

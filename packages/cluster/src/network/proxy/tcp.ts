@@ -20,8 +20,8 @@ const DRAIN_MS = 1000;
 
 export class TcpPort {
   readonly #balancer = new Balancer();
-  /** Open connections by endpoint. They are closed when the endpoint is removed. */
-  readonly #connections = new Map<string, Set<() => void>>();
+  /** For each open connection, a function that resets it. Called when its endpoint is removed. */
+  readonly #abortsByEndpoint = new Map<string, Set<() => void>>();
   readonly #budget: ConnectionBudget;
   #row: ProxyRow;
 
@@ -39,19 +39,19 @@ export class TcpPort {
    */
   update(row: ProxyRow): void {
     this.#row = row;
-    for (const endpoint of this.#connections.keys())
+    for (const endpoint of this.#abortsByEndpoint.keys())
       if (!this.#hasEndpoint(endpoint)) setTimeout(() => this.#cutOff(endpoint), DRAIN_MS).unref();
   }
 
   /** Must be called when the Service is gone. */
   end(): void {
     this.#row = { ...this.#row, endpoints: [], draining: [] };
-    for (const endpoint of [...this.#connections.keys()]) this.#cutOff(endpoint);
+    for (const endpoint of [...this.#abortsByEndpoint.keys()]) this.#cutOff(endpoint);
   }
 
   #cutOff(endpoint: string): void {
     if (this.#hasEndpoint(endpoint)) return;
-    for (const abort of [...(this.#connections.get(endpoint) ?? [])]) abort();
+    for (const abort of [...(this.#abortsByEndpoint.get(endpoint) ?? [])]) abort();
   }
 
   #hasEndpoint(endpoint: string): boolean {
@@ -114,30 +114,30 @@ export class TcpPort {
     upstream.once("connect", () => {
       client.off("close", abandon);
       upstream.off("error", onRefusal);
-      if (this.#hasEndpoint(addressKey(endpoint))) return this.#join(client, upstream, endpoint);
+      if (this.#hasEndpoint(addressKey(endpoint))) return this.#forward(client, upstream, endpoint);
       // The endpoint was removed meanwhile.
       upstream.destroy();
       onRefusal();
     });
   }
 
-  #join(client: Socket, upstream: Socket, endpoint: Address): void {
+  #forward(client: Socket, upstream: Socket, endpoint: Address): void {
     const abort = (): void => {
       reset(client);
       reset(upstream);
     };
-    const open = this.#openTo(addressKey(endpoint)).add(abort);
+    const open = this.#abortsOf(addressKey(endpoint)).add(abort);
     const closed = (): void => {
       open.delete(abort);
-      if (open.size === 0) this.#connections.delete(addressKey(endpoint));
+      if (open.size === 0) this.#abortsByEndpoint.delete(addressKey(endpoint));
     };
     splice(client, upstream);
     upstream.once("close", closed);
   }
 
-  #openTo(endpoint: string): Set<() => void> {
-    const open = this.#connections.get(endpoint) ?? new Set();
-    this.#connections.set(endpoint, open);
+  #abortsOf(endpoint: string): Set<() => void> {
+    const open = this.#abortsByEndpoint.get(endpoint) ?? new Set();
+    this.#abortsByEndpoint.set(endpoint, open);
     return open;
   }
 }

@@ -1,7 +1,4 @@
-/**
- * Proxies the UDP datagrams of one Service port. Each client has its own socket to an endpoint, which is closed when it
- * is idle.
- */
+/** Proxies one UDP port of a Service. Each client gets a flow: its own socket to an endpoint, closed when idle. */
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { isLoopback } from "../addresses.ts";
 import type { Address } from "../socket-address.ts";
@@ -29,7 +26,7 @@ interface Listener {
 
 export class UdpPort {
   readonly #balancer = new Balancer();
-  readonly #listeners = new Set<Map<string, Flow>>();
+  readonly #flowsOfListeners = new Set<Map<string, Flow>>();
   #row: ProxyRow;
 
   constructor(row: ProxyRow) {
@@ -40,7 +37,7 @@ export class UdpPort {
   update(row: ProxyRow): void {
     this.#row = row;
     const kept = new Set([...row.endpoints, ...row.draining].map(addressKey));
-    for (const flows of this.#listeners)
+    for (const flows of this.#flowsOfListeners)
       for (const flow of [...flows.values()]) if (!kept.has(flow.endpoint)) flow.close();
   }
 
@@ -52,28 +49,28 @@ export class UdpPort {
     const flows = new Map<string, Flow>();
     const server = createSocket("udp4");
     const sweep = setInterval(() => closeIdle(flows, Date.now() - IDLE_MS), IDLE_MS / 4).unref();
-    this.#listeners.add(flows);
+    this.#flowsOfListeners.add(flows);
     server.on("error", refused);
-    server.on("message", (bytes, client) => this.#carry({ server, flows, at }, client, bytes));
+    server.on("message", (bytes, client) => this.#forward({ server, flows, at }, client, bytes));
     server.bind({ address: at.address, port: at.port, exclusive: true }, listening);
     return {
       close: () => {
         clearInterval(sweep);
-        this.#listeners.delete(flows);
+        this.#flowsOfListeners.delete(flows);
         for (const flow of [...flows.values()]) flow.close();
         server.close();
       },
     };
   }
 
-  #carry(listener: Listener, client: RemoteInfo, bytes: Buffer): void {
-    const flow = listener.flows.get(addressKey(client)) ?? this.#open(listener, client);
+  #forward(listener: Listener, client: RemoteInfo, bytes: Buffer): void {
+    const flow = listener.flows.get(addressKey(client)) ?? this.#flowFor(listener, client);
     if (!flow) return;
     flow.lastUsed = Date.now();
     flow.send(bytes);
   }
 
-  #open({ server, flows, at }: Listener, client: RemoteInfo): Flow | undefined {
+  #flowFor({ server, flows, at }: Listener, client: RemoteInfo): Flow | undefined {
     const { affinitySeconds } = this.#row;
     const endpoints = endpointsFor(this.#row, at, client.address);
     const endpoint = this.#balancer.choose(endpoints, client.address, Date.now(), affinitySeconds);
@@ -86,12 +83,13 @@ export class UdpPort {
   }
 }
 
-function openFlow(endpoint: Address, client: string, reply: (bytes: Buffer) => void, closed: () => void): Flow {
+function openFlow(endpoint: Address, client: string, reply: (bytes: Buffer) => void, onClosed: () => void): Flow {
   const upstream = createSocket("udp4");
+  // Datagrams that arrived before the socket was connected; undefined from then on.
   let waiting: Buffer[] | undefined = [];
   const close = (): void => {
     upstream.removeAllListeners("message").on("error", () => {});
-    closed();
+    onClosed();
     try {
       upstream.close();
     } catch {
@@ -100,6 +98,7 @@ function openFlow(endpoint: Address, client: string, reply: (bytes: Buffer) => v
   };
   upstream.on("message", reply);
   upstream.on("error", close);
+  // Send from the client's own address, so that the endpoint's NetworkPolicy sees the client and not the proxy.
   upstream.bind({ address: isLoopback(client) ? client : "0.0.0.0", port: 0, exclusive: true }, () =>
     upstream.connect(endpoint.port, endpoint.address, (error?: Error) => {
       if (error) return close();

@@ -29,9 +29,10 @@ const operations: readonly Operation[] = [
   { name: "fdatasync", on: "sync", handleMethod: "datasync" },
 ];
 
-type Faults = () => readonly DiskFault[] | undefined;
+/** The pod's disk faults at this moment; undefined if there are none. */
+type CurrentFaults = () => readonly DiskFault[] | undefined;
 
-export function wrapDisk(faults: Faults): void {
+export function wrapDisk(faults: CurrentFaults): void {
   // The class FileHandle is not exported, so its prototype is taken from the first handle that is opened.
   let hasWrappedHandles = false;
   const files = trackOpenFiles((handle) => {
@@ -41,11 +42,13 @@ export function wrapDisk(faults: Faults): void {
   const findFault = faultFinder(faults, files);
   for (const operation of operations) {
     const { name, fileArgument = 0 } = operation;
-    wrap(fs, name, (original) => withCallback(original, (args) => findFault(operation, args[fileArgument])));
-    wrap(fs, `${name}Sync`, (original) => synchronous(original, (args) => findFault(operation, args[fileArgument])));
-    wrap(fs.promises, name, (original) => withPromise(original, (_, args) => findFault(operation, args[fileArgument])));
+    wrap(fs, name, (original) => withFaultCallback(original, (args) => findFault(operation, args[fileArgument])));
+    wrap(fs, `${name}Sync`, (original) => withFaultSync(original, (args) => findFault(operation, args[fileArgument])));
+    wrap(fs.promises, name, (original) =>
+      withFaultPromise(original, (_, args) => findFault(operation, args[fileArgument])),
+    );
   }
-  // With `flush`, these sync an internal FileHandle. Open one first, so that its prototype is already wrapped.
+  // With `flush`, these sync a FileHandle that we never see. So open one first, to get its prototype wrapped.
   for (const name of ["writeFile", "appendFile"])
     wrap(fs.promises, name, (original) => async (...args) => {
       if (!hasWrappedHandles && faults() !== undefined) await (await fs.promises.open(devNull)).close();
@@ -62,12 +65,12 @@ function wrapHandle(prototype: object, findFault: FindFault): void {
     const { handleMethod } = operation;
     if (handleMethod === undefined) continue;
     wrap(prototype, handleMethod, (original) =>
-      withPromise(original, (handle) => findFault(operation, (handle as { readonly fd: number }).fd)),
+      withFaultPromise(original, (handle) => findFault(operation, (handle as { readonly fd: number }).fd)),
     );
   }
 }
 
-/** A full volume shows no free blocks. Only this tells programs that write through native add-ons. */
+/** Makes `statfs` show a full volume with no free blocks. Native add-ons bypass `node:fs`, so their writes succeed. */
 function wrapFreeSpace(isFull: (path: unknown) => boolean): void {
   const statsToReport = (path: unknown, stats: unknown): unknown => {
     if (!stats || !isFull(path)) return stats;
@@ -107,7 +110,7 @@ const [STDOUT, STDERR] = [1, 2];
 
 type FindFault = (operation: Operation, file: unknown) => FaultEffect | undefined;
 
-function faultFinder(faults: Faults, files: OpenFiles): FindFault {
+function faultFinder(faults: CurrentFaults, files: OpenFiles): FindFault {
   return ({ name, on }, file) => {
     const activeFaults = faults();
     if (activeFaults === undefined || file === STDOUT || file === STDERR) return undefined;
@@ -127,17 +130,18 @@ function systemError(syscall: string, code: string): SystemError {
   return new SystemError(syscall, code, -errno);
 }
 
-function synchronous(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
+function withFaultSync(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
   return function (...args) {
     const effect = findFault(args);
     if (effect === undefined) return original.apply(this, args);
+    // A blocking sleep: nobody notifies this array, so the wait lasts until its timeout.
     if (effect.delayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, effect.delayMs);
     if (effect.error !== undefined) throw effect.error;
     return original.apply(this, args);
   };
 }
 
-function withCallback(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
+function withFaultCallback(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
   return function (...args) {
     const effect = findFault(args);
     if (effect === undefined) return original.apply(this, args);
@@ -150,7 +154,7 @@ function withCallback(original: Method, findFault: (args: readonly unknown[]) =>
   };
 }
 
-function withPromise(
+function withFaultPromise(
   original: Method,
   findFault: (self: unknown, args: readonly unknown[]) => FaultEffect | undefined,
 ): Method {

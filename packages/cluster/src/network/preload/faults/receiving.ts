@@ -59,8 +59,8 @@ export function wrapReceiving(file: FollowedFile<PodFaults>): void {
 }
 
 /**
- * An HTTP server lets its parser read directly from the handle, bypassing `push`, until somebody listens for the
- * socket's data. That is slower, so the listener is only added under a fault.
+ * An HTTP server lets its parser read directly from the handle, bypassing `push`, until the socket gets a listener
+ * for `data`. That is slower, so the listener is only added under a fault.
  */
 function wrapHttpServers({ current, onChange }: FollowedFile<PodFaults>): void {
   const directReaders = new Set<net.Socket>();
@@ -98,15 +98,16 @@ function readThroughPush(socket: net.Socket): void {
 function wrapPush(faults: () => readonly DelayFault[] | undefined): void {
   const queues = new WeakMap<net.Socket, DelayQueue>();
   const push: Push = net.Socket.prototype.push;
-  const late: Push = function (chunk, encoding) {
+  const delayedPush: Push = function (chunk, encoding) {
     const delayMs = delayFrom(faults(), this.remoteAddress);
     const queue = queues.get(this);
     if (delayMs === 0 && (queue === undefined || queue.isEmpty)) return push.call(this, chunk, encoding);
-    const own =
+    const delayQueue =
       queue ?? new DelayQueue((delayed) => void (this.destroyed || push.call(this, delayed.chunk, delayed.encoding)));
-    queues.set(this, own);
-    own.add(chunk, encoding, delayMs);
-    return own.bytes < MAX_IN_FLIGHT_BYTES;
+    queues.set(this, delayQueue);
+    delayQueue.add(chunk, encoding, delayMs);
+    // As with any `push`, false asks the socket to stop reading.
+    return delayQueue.bytes < MAX_IN_FLIGHT_BYTES;
   };
-  Object.assign(net.Socket.prototype, { push: late });
+  Object.assign(net.Socket.prototype, { push: delayedPush });
 }

@@ -39,6 +39,7 @@ interface Attempt {
   readonly options: DialOptions;
   readonly backend: string;
   readonly tried: ReadonlySet<string>;
+  /** Whether the request was already repeated because a keep-alive connection had been closed. */
   readonly isRepeat: boolean;
 }
 
@@ -49,7 +50,7 @@ function attempt(state: Attempt): void {
     options.refused(tried.size > 0 ? 502 : 503);
     return;
   }
-  const upstream = begin(state, endpoint);
+  const upstream = openRequest(state, endpoint);
   if (!upstream) {
     options.refused(502);
     return;
@@ -79,7 +80,7 @@ function attempt(state: Attempt): void {
  * Undefined if Node.js refuses to send the request. It accepts some things when parsing that it does not allow when
  * sending, such as certain bytes in a path.
  */
-function begin({ listener, request, options }: Attempt, { address, port }: Address): ClientRequest | undefined {
+function openRequest({ listener, request, options }: Attempt, { address, port }: Address): ClientRequest | undefined {
   try {
     return startRequest({
       host: address,

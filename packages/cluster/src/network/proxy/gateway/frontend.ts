@@ -1,4 +1,4 @@
-/** One address for Ingresses, with its listeners, routes and certificates. */
+/** A frontend of the Ingress proxy: the HTTP and HTTPS servers of one address, with its routes and certificates. */
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createSecureServer, Server as SecureServer } from "node:https";
 import { actualAddress } from "../../ports/translate.ts";
@@ -28,25 +28,25 @@ export class Frontend {
   readonly #servers: Server[] = [];
   /** Connections that were upgraded. The server does not close them itself. */
   readonly #upgraded = new Set<{ destroy(): void }>();
-  #row: IngressFrontend;
+  #config: IngressFrontend;
   #isClosed = false;
 
-  constructor(row: IngressFrontend, upstreams: Upstreams) {
-    this.#row = row;
+  constructor(config: IngressFrontend, upstreams: Upstreams) {
+    this.#config = config;
     this.#upstreams = upstreams;
-    this.#names.update(row.certificates);
+    this.#names.update(config.certificates);
   }
 
-  update(row: IngressFrontend): void {
-    this.#row = row;
-    this.#names.update(row.certificates);
+  update(config: IngressFrontend): void {
+    this.#config = config;
+    this.#names.update(config.certificates);
     for (const server of this.#servers)
       if (server instanceof SecureServer) server.setSecureContext(this.#names.fallback);
   }
 
   /** Opens the listeners: http and https on each host, each on the first available port. Returns their URLs. */
   async listen(): Promise<string[]> {
-    const hosts = [this.#row.address, ...(this.#row.isOnLoopback ? ["127.0.0.1"] : [])];
+    const hosts = [this.#config.address, ...(this.#config.isOnLoopback ? ["127.0.0.1"] : [])];
     const opened = hosts.flatMap((host) => [this.#open(host, "http"), this.#open(host, "https")]);
     return (await Promise.all(opened)).filter((url) => url !== undefined);
   }
@@ -63,7 +63,7 @@ export class Frontend {
   async #open(host: string, scheme: Scheme): Promise<string | undefined> {
     for (const port of ports[scheme]) {
       const server = this.#createServer(scheme, port);
-      const isOpen = await listening(server, host, port);
+      const isOpen = await tryListen(server, host, port);
       if (isOpen && this.#isClosed) server.close();
       if (!isOpen || this.#isClosed) continue;
       this.#servers.push(server);
@@ -80,7 +80,7 @@ export class Frontend {
       scheme,
       port,
       upstreams: this.#upstreams,
-      route: (request) => route(this.#row.routes, request),
+      route: (request) => route(this.#config.routes, request),
     };
     server.maxConnections = MAX_CONNECTIONS;
     server.setTimeout(IDLE_MS);
@@ -93,7 +93,7 @@ export class Frontend {
   }
 }
 
-const listening = (server: Server, host: string, port: number): Promise<boolean> =>
+const tryListen = (server: Server, host: string, port: number): Promise<boolean> =>
   new Promise((resolve) => {
     server.once("error", () => resolve(false));
     server.listen({ host, port, exclusive: true }, () => resolve(true));

@@ -1,4 +1,4 @@
-/** What the Ingress proxy needs to handle a request: its listener (`IngressListener`), routing, and its own error responses. */
+/** What the Ingress proxy needs to handle a request: its listener, routing, and its own error responses. */
 import type { IncomingMessage } from "node:http";
 import type { IngressRoutes } from "../ingress-table.ts";
 import { chooseBackend, hostName, pathOf } from "./match.ts";

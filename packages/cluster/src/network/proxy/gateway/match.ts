@@ -1,7 +1,4 @@
-/**
- * Chooses the backend for a request (https://kubernetes.io/docs/concepts/services-networking/ingress/#path-types).
- * Pure.
- */
+/** Chooses the backend for a request. Pure. See kubernetes.io/docs/concepts/services-networking/ingress/#path-types */
 import type { IngressPath, IngressRoutes } from "../ingress-table.ts";
 
 /**

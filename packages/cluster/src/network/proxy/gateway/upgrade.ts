@@ -1,7 +1,4 @@
-/**
- * Requests that switch from HTTP to another protocol, such as WebSocket. Once the backend agrees, all data is forwarded
- * unchanged.
- */
+/** Proxies HTTP upgrades, such as WebSocket, for an Ingress. Once the backend agrees, data is forwarded unchanged. */
 import { type ClientRequest, type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";

@@ -19,7 +19,7 @@ export class Upstreams {
   });
   readonly #backends = new Map<string, { backend: IngressBackend; readonly balancer: Balancer }>();
   /** Functions that close upgraded connections, by backend and endpoint. */
-  readonly #open = new Map<string, Set<() => void>>();
+  readonly #closersByEndpoint = new Map<string, Set<() => void>>();
 
   /**
    * Closes upgraded connections to endpoints that no longer belong to their Service, as the proxy does for the
@@ -36,12 +36,13 @@ export class Upstreams {
     const kept = new Set(
       backends.flatMap(({ id, endpoints, draining }) => [...endpoints, ...draining].map((at) => key(id, at))),
     );
-    for (const [endpoint, cuts] of this.#open) if (!kept.has(endpoint)) for (const cut of [...cuts]) cut();
+    for (const [endpoint, closers] of this.#closersByEndpoint)
+      if (!kept.has(endpoint)) for (const close of [...closers]) close();
   }
 
   stop(): void {
     this.agent.destroy();
-    for (const cuts of this.#open.values()) for (const cut of [...cuts]) cut();
+    for (const closers of this.#closersByEndpoint.values()) for (const close of [...closers]) close();
   }
 
   /** A ready endpoint that is not in `tried`. Undefined if there is none. */
@@ -50,13 +51,13 @@ export class Upstreams {
     return known?.balancer.choose(known.backend.endpoints, client, Date.now(), known.backend.affinitySeconds, tried);
   }
 
-  /** Registers `cut` to be called when the endpoint is removed. Returns a function that cancels this. */
-  hold(id: string, endpoint: Address, cut: () => void): () => void {
-    const cuts = this.#open.get(key(id, endpoint)) ?? new Set();
-    this.#open.set(key(id, endpoint), cuts.add(cut));
+  /** Registers `close` to be called when the endpoint is removed. Returns a function that cancels this. */
+  hold(id: string, endpoint: Address, close: () => void): () => void {
+    const closers = this.#closersByEndpoint.get(key(id, endpoint)) ?? new Set();
+    this.#closersByEndpoint.set(key(id, endpoint), closers.add(close));
     return () => {
-      cuts.delete(cut);
-      if (cuts.size === 0) this.#open.delete(key(id, endpoint));
+      closers.delete(close);
+      if (closers.size === 0) this.#closersByEndpoint.delete(key(id, endpoint));
     };
   }
 }
