@@ -120,11 +120,6 @@ export function keyTextIn(bytes: Buffer, at: number): string {
   return bytes.toString("latin1", start, start + varintAt(bytes, at));
 }
 
-export function storedValueIn(bytes: Buffer, at: number, skipped = 0): Buffer | undefined {
-  const span = valueSpanIn(bytes, at, skipped);
-  return span && bytes.subarray(span.start, span.end);
-}
-
 export function valueSpanIn(bytes: Buffer, at: number, skipped: number): Span | undefined {
   const valueSizeAt = varintEnd(bytes, at);
   const valueSize = varintAt(bytes, valueSizeAt);

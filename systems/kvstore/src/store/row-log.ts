@@ -15,11 +15,11 @@ import {
   keyTextIn,
   type RowCopy,
   type RowImage,
-  storedValueIn,
   valueSpanIn,
   writePaddedSize,
 } from "./row-format.ts";
 import { NO_EXPIRY_TAG } from "./value.ts";
+import { Views } from "./views.ts";
 
 /** Small, since most logs hold only a few rows. */
 const FIRST_CHUNK_BYTES = 4096;
@@ -34,6 +34,8 @@ const FREED_CHUNK: Chunk = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0
 
 export class RowLog {
   readonly #chunks: Chunk[] = [];
+  /** For each of `#chunks`. They are kept apart, since chunks are sent to other threads. */
+  readonly #views: Views[] = [];
   #activeChunk = 0;
   readonly #freeChunks: number[] = [];
   /**
@@ -74,7 +76,7 @@ export class RowLog {
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
     const { bytes, usedBytes } = this.#appendRow(key, length + 2, hash);
     bytes[usedBytes - length - 1] = NO_EXPIRY_TAG;
-    return bytes.subarray(usedBytes - length, usedBytes);
+    return (this.#views[this.#activeChunk] as Views).of(usedBytes - length, length);
   }
 
   /** Like `allocate`, for a string that `splice` will change often. */
@@ -115,8 +117,8 @@ export class RowLog {
 
   /** A view of the stored value without its first `skipped` bytes; undefined for a removal. */
   storedAt(position: number, skipped = 0): Buffer | undefined {
-    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
-    return storedValueIn(bytes, position & (CHUNK_BYTES - 1), skipped);
+    const span = this.spanAt(position, skipped);
+    return span && (this.#views[position >>> CHUNK_BITS] as Views).of(span.start, span.end - span.start);
   }
 
   /** Where the stored value is, without its first `skipped` bytes; undefined for a removal. */
@@ -201,10 +203,15 @@ export class RowLog {
 
   #adopt({ bytes, usedBytes, staleBytes }: RowImage["parts"][number]): number {
     const chunkIndex = this.#freeChunks.pop() ?? this.#chunks.length;
-    this.#chunks[chunkIndex] = { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes };
+    this.#setChunk(chunkIndex, { bytes: Buffer.from(bytes.buffer, 0, bytes.length), usedBytes, staleBytes });
     this.#sizeBytes += usedBytes;
     this.#staleBytes += staleBytes;
     return chunkIndex;
+  }
+
+  #setChunk(chunkIndex: number, chunk: Chunk): void {
+    this.#chunks[chunkIndex] = chunk;
+    this.#views[chunkIndex] = new Views(chunk.bytes);
   }
 
   #withoutStale(): RowLog {
@@ -235,7 +242,7 @@ export class RowLog {
     const chunkBytes = last ? Math.min(CHUNK_BYTES, 4 * last.bytes.length) : FIRST_CHUNK_BYTES;
     const chunk = { bytes: Buffer.allocUnsafeSlow(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
     this.#activeChunk = this.#freeChunks.pop() ?? this.#chunks.length;
-    this.#chunks[this.#activeChunk] = chunk;
+    this.#setChunk(this.#activeChunk, chunk);
     return chunk;
   }
 
@@ -265,7 +272,7 @@ export class RowLog {
     chunk.staleBytes += length;
     this.#staleBytes += length;
     if (chunk.staleBytes < chunk.usedBytes || chunkIndex === this.#activeChunk) return;
-    this.#chunks[chunkIndex] = FREED_CHUNK;
+    this.#setChunk(chunkIndex, FREED_CHUNK);
     this.#freeChunks.push(chunkIndex);
     this.#staleBytes -= chunk.usedBytes;
     this.#sizeBytes -= chunk.usedBytes;
