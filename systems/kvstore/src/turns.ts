@@ -4,13 +4,13 @@
  */
 import { setImmediate as immediate } from "node:timers/promises";
 
-/** Nearly always a value. Awaiting each would take longer than the work does. */
+/** For results that are nearly always synchronous, where an `await` would cost more than the work. */
 export type MaybePromise<T> = T | Promise<T>;
 
 export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): MaybePromise<U> =>
   value instanceof Promise ? value.then(next) : next(value);
 
-/** Resolves once the sockets have been read again. After a socket's event, a single `setImmediate` comes before that. */
+/** Resolves after the event loop's next I/O poll. From an I/O callback, one `setImmediate` would fire before it. */
 export const nextTurn = (): Promise<void> => immediate().then(() => immediate());
 
 const TURN_MS = 20;
@@ -64,7 +64,7 @@ export function mapInTurns<T, R>(
   return resume(firstTurn);
 }
 
-/** Work that yields wherever it can be interrupted. */
+/** A generator that yields wherever it may be interrupted. `atOnce` runs it through; `inTurns` in time slices. */
 export type Steps<T> = Generator<void, T, void>;
 
 export function atOnce<T>(steps: Steps<T>): T {

@@ -25,7 +25,7 @@ export type BackupFormat = "kvstore" | "rdb";
 
 const suffixOf = (format: BackupFormat): string => (format === "rdb" ? ".rdb" : SUFFIX);
 
-/** The names of one kind sort by time. */
+/** Names of the same kind sort by time. */
 export const backupName = (
   kind: BackupKind,
   now: Date,
@@ -125,7 +125,7 @@ async function recordedSha256(file: string): Promise<string | undefined> {
   return text?.split(" ")[0];
 }
 
-/** Some rows of keys, or of the parts of their collections. */
+/** A batch of rows: of keys (`rows`), or of the elements of large collections and of metadata (`parts`). */
 export type BackupRows = { readonly rows: readonly Row[] } | { readonly parts: readonly Row[] };
 
 /** The rows of a file that was checked before, as they are stored, without the remains of removed collections. */

@@ -1,7 +1,4 @@
-/**
- * `kvstore backup`: writes a consistent copy of all data to a folder. The copy appears only once it is complete. The
- * newest few are kept.
- */
+/** `kvstore backup`: writes a consistent copy of all data, visible only once complete, and keeps the newest few. */
 import { createHash } from "node:crypto";
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -103,10 +100,7 @@ async function writeChecked(
   return { keys, sizeBytes, sha256: hash.digest("hex") };
 }
 
-/**
- * Writes the same data as a dump for Redis. The snapshot is checked as it arrives, and the dump is read back before it
- * gets its final name.
- */
+/** Converts the snapshot to an RDB dump for Redis, then reads the file back to check it. */
 async function writeDump(
   path: string,
   chunks: AsyncIterable<Buffer>,

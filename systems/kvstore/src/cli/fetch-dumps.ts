@@ -80,7 +80,7 @@ async function withConnection<T>(
   work: (socket: Socket) => Promise<T>,
 ): Promise<T> {
   const socket = tls ? connectTls(host, port, tls) : connect({ host, port });
-  // Whoever reads the socket gets its error, even if that came earlier.
+  // Prevents an unhandled "error" event. `work` still gets the error when it reads the socket.
   socket.on("error", () => {});
   socket.setTimeout(IDLE_TIMEOUT_MS, () =>
     socket.destroy(new KvStoreError("connection", `no data came for ${IDLE_TIMEOUT_MS / 1000} s`)),
@@ -117,6 +117,7 @@ async function primariesOf(redis: RedisConnectionOptions, socket: Socket): Promi
     ),
   );
   const replies = await repliesFrom(socket, redis.login.length + 2);
+  // The reply to AUTH comes first, if there is one, so count from the end.
   const [slots = null, hello = null, login] = replies.toReversed();
   if (login instanceof ReplyError) throw refused(login.message);
   if (slots instanceof ReplyError) {

@@ -41,7 +41,7 @@ export async function findDumps({
   if (isUrl && more.length > 0) throw badConfig("With the address of a Redis, name only the folder for its dumps");
   if (isUrl) return fetchDumps(from, path, fromTls);
   const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));
-  // What is wrong with a backup of ours is told by its own check.
+  // For a kvstore backup, ignore the error: `checkBackup` will report it better.
   const unlessBackup = (error: unknown) => (first.endsWith(".kvbackup") ? false : Promise.reject(error));
   if (more.length === 0) return (await isDump(first).catch(unlessBackup)) ? [first] : undefined;
   for (const file of [first, ...more])
@@ -51,7 +51,7 @@ export async function findDumps({
 
 const badConfig = (why: string): KvStoreError => new KvStoreError("bad-config", `${why}. Nothing was changed.`);
 
-/** For a folder of Redis, such as its `/data`. */
+/** The dump or AOF manifest to restore, if `path` is a data folder of Redis, such as its `/data`. */
 async function dumpInFolder(path: string, from: string): Promise<string | undefined> {
   if (!(await stat(path).catch(() => undefined))?.isDirectory()) return undefined;
   const names = await readdir(path);
@@ -85,8 +85,7 @@ export interface CheckedDumps {
   readonly limits: DumpLimits;
 }
 
-/** The maximum number of unsupported items that are listed. */
-const MAX_LISTED = 100;
+const MAX_LISTED_PROBLEMS = 100;
 
 /** Reads the whole dumps. Rejects with `bad-snapshot` if one is damaged, or has unsupported data. */
 export async function checkDumps(files: readonly string[], options: CheckOptions = {}): Promise<CheckedDumps> {
@@ -103,17 +102,18 @@ export async function checkDumps(files: readonly string[], options: CheckOptions
       const { scope, reason } = problemOf(element, limits) ?? conflictOf(element, libraries) ?? {};
       const subject = scope === "dump" ? file : scope && name && `the key ${describe(name)}`;
       if (!subject) return;
-      if (++problems <= MAX_LISTED) skipped.push(`${subject} ${reason}${scope === "extra" ? KEY_IS_RESTORABLE : ""}`);
+      if (++problems <= MAX_LISTED_PROBLEMS)
+        skipped.push(`${subject} ${reason}${scope === "extra" ? KEY_IS_RESTORABLE : ""}`);
       if (scope === "key") name = undefined;
     };
     for await (const elements of elementsInFile(file)) elements.forEach(checkElement);
   }
-  if (problems > MAX_LISTED) skipped.push(`and ${problems - MAX_LISTED} more`);
+  if (problems > MAX_LISTED_PROBLEMS) skipped.push(`and ${problems - MAX_LISTED_PROBLEMS} more`);
   if (problems > 0 && !options.skipsUnsupported) throw unsupportedError(skipped);
   return { files, keys, skipped, limits };
 }
 
-/** The nodes of a cluster each have their own libraries, usually the same. `known` gets those that are seen. */
+/** Reports a function library that differs between the dumps of a cluster's nodes. Adds each library to `known`. */
 function conflictOf(element: RdbElement, known: Map<string, Buffer>): Unsupported | undefined {
   if (element.kind !== "library") return undefined;
   const name = /\bname=(\w+)/i.exec(element.code.toString("latin1"))?.[1] ?? "";
@@ -170,7 +170,6 @@ interface Conversion {
   readonly limits: DumpLimits;
   readonly now: () => number;
   readonly keeps: KeyFilter;
-  /** Whether no other dump was sent before. */
   readonly isFirst: boolean;
 }
 
@@ -209,6 +208,7 @@ class DumpConverter {
     const now = this.#options.now();
     if (!isLive(name, now) || !keeps(name.database, name.key)) return;
     this.#currentKey = { name, commands: new KeyCommands(name, now, limits.maxWordBytes) };
+    // Fails if an earlier dump has the same key, instead of merging the two values.
     if (!isFirst) this.#send([["RESTORE-NEW", name.key]]);
   }
 
@@ -219,7 +219,7 @@ class DumpConverter {
 
 /** A batch ends before it has more bytes than this, unless one command is larger. */
 const BATCH_BYTES = 256 * 1024;
-const WORD_BYTES = 16;
+const WORD_OVERHEAD_BYTES = 16;
 
 interface CommandBatch {
   readonly words: Words;
@@ -227,7 +227,7 @@ interface CommandBatch {
   readonly subject: string | undefined;
 }
 
-/** Collects commands into the arguments of REPLACEMENT DO. Each batch begins in database 0. */
+/** Batches commands for REPLACEMENT DO, each as its word count and its words. A batch begins in database 0. */
 class CommandBatcher {
   readonly #ready: CommandBatch[] = [];
   #words: Words[number][] = [];
@@ -235,7 +235,7 @@ class CommandBatcher {
   #database = 0;
 
   add(command: Words, database = 0): void {
-    const sizeBytes = bytesOf(command) + WORD_BYTES * command.length;
+    const sizeBytes = bytesOf(command) + WORD_OVERHEAD_BYTES * command.length;
     if (this.#sizeBytes + sizeBytes > BATCH_BYTES) this.close();
     if (database !== this.#database) this.#words.push("2", "SELECT", String(database));
     this.#database = database;

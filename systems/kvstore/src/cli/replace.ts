@@ -18,22 +18,18 @@ export interface ReplaceOptions {
   readonly target: Target;
   /** Sends all of the data. `maxBytes` is the longest argument that the server accepts. */
   readonly send: (sendPart: SendPart, maxBytes: number) => Promise<void>;
-  /** The folder for the copy of the replaced data. */
+  /** The folder for the safety copy, a backup of the data that is replaced. */
   readonly dir: string;
   /** How long to wait for the members while the outcome is unknown. Default: one minute. */
   readonly timeoutMs?: number;
 }
 
-/** How many copies of replaced data are kept. */
-const KEEP_REPLACED = 2;
+const SAFETY_COPIES_TO_KEEP = 2;
 const RETRY_MS = 200;
 /** Errors that do not tell whether the log accepted the command. */
 const UNCERTAIN_ERRORS = /^(UNCERTAIN|CLUSTERDOWN this server|ERR internal|MISCONF the log)/;
 
-/**
- * Resolves with the copy of the replaced data; undefined if there was none. If this rejects, nothing was changed,
- * unless the code is `uncertain`.
- */
+/** Resolves with the safety copy's path, if any. On rejection nothing was changed, unless the code is `uncertain`. */
 export async function replaceAll(options: ReplaceOptions): Promise<string | undefined> {
   let safetyCopy: string | undefined;
   try {
@@ -52,7 +48,7 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
   }
 }
 
-/** The command that puts what was sent in the place of all keys. */
+/** The command that replaces all keys by the staged data. */
 export type CommitCommand = readonly (string | Uint8Array)[];
 
 /** Sends everything but the last step. The server drops it if the connection ends before that. */
@@ -64,7 +60,7 @@ export async function stageRestore(client: Client, send: ReplaceOptions["send"])
 }
 
 export const saveSafetyCopy = async (target: Target, dir: string): Promise<string> =>
-  (await backup({ target, dir, keep: KEEP_REPLACED, kind: "replaced" })).file;
+  (await backup({ target, dir, keep: SAFETY_COPIES_TO_KEEP, kind: "replaced" })).file;
 
 /** Removes the copy, if the data was not replaced after all. */
 export async function removeSafetyCopy(safetyCopy: string | undefined): Promise<void> {
@@ -78,11 +74,12 @@ export const sendBackup =
   async (sendPart, maxBytes) => {
     // A probe that an older primary refuses. It would otherwise store the other databases' rows, and never show them.
     if (hasDatabases) await sendPart("DO", "2", "SELECT", "0");
-    // This changes nothing, and is refused while any member would misread hashes in which fields expire.
+    // Another probe: a no-op that is refused while any member would misread hashes in which fields expire.
     if (hasShardsFormat) await sendPart("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
     await sendContent(() => backupContent(file), now)(sendPart, maxBytes);
   };
 
+/** Uploads rows with the subcommands of REPLACEMENT (server/commands/staged-restore.ts). */
 export const sendContent =
   (content: () => AsyncIterable<BackupRows>, now: () => number): ReplaceOptions["send"] =>
   async (sendPart, maxBytes) => {
@@ -109,18 +106,12 @@ export const sendContent =
 
 const isOfCollection = ({ stored }: Row): boolean => isCollection(stored);
 
-/**
- * The rest of a value after its first `maxBytes`, in pieces. APPEND and SETRANGE can build values that are longer than
- * an argument may be.
- */
+/** A value after its first `maxBytes`, in pieces. APPEND and SETRANGE can build values longer than an argument. */
 function* restOf(value: Buffer, maxBytes: number): Generator<Buffer> {
   for (let at = maxBytes; at < value.length; at += maxBytes) yield value.subarray(at, at + maxBytes);
 }
 
-/**
- * Sends the last step, and repeats it by `retry` until a member tells the outcome. Rejects with `uncertain` if none
- * does in time.
- */
+/** Commits, and calls `retry` until a member reports the outcome. Rejects with `uncertain` after `timeoutMs`. */
 export async function commitRestore(
   client: Client,
   commitCommand: CommitCommand,
@@ -136,6 +127,7 @@ export async function commitRestore(
     } catch (error) {
       const isRefused =
         error instanceof KvStoreError && error.code === "refused" && !UNCERTAIN_ERRORS.test(error.message);
+      // After an uncertain attempt, which may have committed, only GONE proves that the restore did not take place.
       if (isRefused && (!isUncertain || error.message.startsWith("GONE"))) throw error;
       isUncertain = true;
       if (performance.now() > deadline) throw new KvStoreError("uncertain", messageOf(error), { cause: error });

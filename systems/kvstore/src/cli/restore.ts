@@ -1,7 +1,7 @@
 /**
- * `kvstore restore`: sends a backup's keys to the primary, then reads them back and compares. With --replace, they
- * replace all keys in one step (replace.ts); otherwise they are written into an empty kvstore like any other keys.
- * docs/decisions/005-restore-goes-through-the-primary.md says why no files are copied to the members instead.
+ * `kvstore restore`: sends a kvstore backup or Redis dumps to the primary (or to each shard's), then reads the keys
+ * back to verify them. They replace all keys in one step (replace.ts), except that plain strings go into an empty
+ * kvstore as ordinary writes. docs/decisions/005-restore-goes-through-the-primary.md says why no files are copied.
  */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
@@ -88,7 +88,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   return { ...checked, verified, replaced };
 }
 
-/** The data of Redis cannot be compared with that of kvstore, so only the number of keys is read back. */
+/** Restores Redis dumps. They can't be compared row by row with the store, so only the key count is read back. */
 async function restoreDumps(
   { target, replace, skipsUnsupported, now = Date.now, progress = new RestoreProgress() }: RestoreOptions,
   files: readonly string[],
@@ -152,7 +152,6 @@ const intoShards = (
     return { verified: counts.reduce((sum, count) => sum + count, 0), replaced };
   });
 
-/** Writes the keys into an empty kvstore with ordinary commands. */
 function writeIntoEmpty(
   target: Target,
   { file, keys }: CheckedBackup,
@@ -187,10 +186,7 @@ function refuseIfAny(keys: number): void {
     );
 }
 
-/**
- * Runs `work` on the primary. The DEL removes nothing, but any other member answers it with the primary's address
- * before `work` has begun.
- */
+/** Runs `work` on the primary. The DEL removes nothing, but makes a replica redirect before `work` begins. */
 const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Promise<T> =>
   followRedirects(target, async (client) => {
     await client.call("DEL", PROBE_KEY);
@@ -233,9 +229,8 @@ async function* liveContent(client: Client): AsyncGenerator<SnapshotRows> {
 }
 
 /**
- * A digest of the content. It can be compared because rows always arrive in the order of their keys. `expiringHashes`
- * collects the hashes in which a field expires soon: once it is removed, their rows no longer show why they were left
- * out.
+ * Hashes the rows, which always arrive in key order, except those that expire before `cutoff`. The call for the backup
+ * fills `expiringHashes`, so that the call for the live data skips the same hashes even if their field is gone by then.
  */
 async function digest(
   content: AsyncIterable<SnapshotRows>,
@@ -249,7 +244,7 @@ async function digest(
     return isDue || (expiringHashes.size > 0 && expiringHashes.has(id()));
   };
   const hash = createHash("sha256");
-  const expiringIds = new Set<number>();
+  const skippedCollectionIds = new Set<number>();
   let count = 0;
   for await (const part of content) {
     if ("header" in part) continue;
@@ -258,8 +253,8 @@ async function digest(
       // Leave out users and function libraries, which may be those from before the restore.
       const isLeftOut = isKeys
         ? changesSoon(part.database, { key, stored })
-        : expiringIds.has(collectionIdOf(key)) || isMetadataKey(key);
-      if (isLeftOut) expiringIds.add(collectionIdIn(stored) ?? -1);
+        : skippedCollectionIds.has(collectionIdOf(key)) || isMetadataKey(key);
+      if (isLeftOut) skippedCollectionIds.add(collectionIdIn(stored) ?? -1);
       else
         hash
           .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)

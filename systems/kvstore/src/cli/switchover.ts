@@ -41,7 +41,7 @@ export async function switchover(contacted: Target, to: string | undefined, shar
   }
 }
 
-/** The member to ask, and a key of its group that does not exist. A shard without slots has none, and no writes to pause. */
+/** The primary to ask, and an unused key in its slots to probe with. No key for a shard without slots. */
 async function findGroup(
   target: Target,
   to: string | undefined,
@@ -106,9 +106,7 @@ async function within(ms: number, work: Promise<void>): Promise<void> {
   }
 }
 
-/**
- * A Service may cut connections to a pod that is no longer the primary. The outcome is known once there is a new one.
- */
+/** A Service may cut connections to a former primary. The outcome shows once there is a new one. */
 function ignoreConnectionError(error: unknown): undefined {
   if (!(error instanceof KvStoreError && error.code === "connection")) throw error;
 }

@@ -20,17 +20,14 @@ export interface Target {
 
 type Word = string | Uint8Array;
 
-/**
- * How many redirections are followed for one command. More than one may be needed: a former primary may point to one
- * that has just been replaced too.
- */
+/** Per command. One is not enough: a former primary may point to a member that has just been replaced too. */
 const MAX_REDIRECTIONS = 5;
 
 export class Client implements AsyncDisposable {
   readonly #socket: Socket;
   readonly #timeoutMs: number;
   readonly #parser = new ReplyParser();
-  #wake: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
   #failure: KvStoreError | undefined;
   /** Replies come in the order of the commands, so their callers take turns in reading them. */
   readonly #inOrder = createSerialQueue();
@@ -40,9 +37,9 @@ export class Client implements AsyncDisposable {
     this.#timeoutMs = target.timeoutMs;
     socket.on("data", (chunk) => {
       this.#parser.push(chunk);
-      // A snapshot may come faster than it is used.
-      if (!this.#wake) socket.pause();
-      this.#wake?.();
+      // Back-pressure: pause while nobody awaits a reply, since a snapshot may arrive faster than it is used.
+      if (!this.#wakeReader) socket.pause();
+      this.#wakeReader?.();
     });
     socket.on("close", () => this.#fail(`${addressOf(target)} closed the connection.`));
     socket.on("error", (error) => this.#fail(`The connection to ${addressOf(target)} broke: ${error.message}.`));
@@ -113,9 +110,9 @@ export class Client implements AsyncDisposable {
       // The time-out only applies while a reply is expected.
       this.#socket.setTimeout(this.#timeoutMs).resume();
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeReader = resolve;
       });
-      this.#wake = undefined;
+      this.#wakeReader = undefined;
       this.#socket.setTimeout(0);
     }
   }
@@ -127,7 +124,7 @@ export class Client implements AsyncDisposable {
   #fail(message: string): void {
     this.#failure ??= new KvStoreError("connection", message);
     this.#socket.destroy();
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 }
 

@@ -19,7 +19,7 @@ export function locateInCluster(
   return (id, kind, caller) => {
     const { host, port: clientPort } = split(clientAddress(id));
     const port = kind === "client" ? clientPort : sentinelPort;
-    const pod = caller.address === "127.0.0.1" ? pods().find((one) => one.id === id) : undefined;
+    const pod = caller.address === "127.0.0.1" ? pods().find((candidate) => candidate.id === id) : undefined;
     if (!pod?.host.startsWith("127.")) return { host, port };
     const announced = announcedIn(pod.annotations);
     if (!announced) return { host: pod.host, port };

@@ -10,7 +10,6 @@ export const readiness =
     if (store.isRestoring) return "copying the data from the primary";
     const { role, primary, staleMs, abstention } = log.status();
     if (role === "primary") return undefined;
-    // Say why there is no primary, for the operator.
     const why = abstention === undefined ? "" : `; does not lead: ${abstention}`;
     if (primary === undefined) return `no primary is known${why}`;
     return staleMs <= readyLagMs ? undefined : `behind ${primary}: ${staleText(staleMs)}${why}`;

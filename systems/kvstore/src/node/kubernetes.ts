@@ -29,19 +29,20 @@ import type { Replica } from "./running-replica.ts";
 import type { ServerSettings } from "./settings.ts";
 import { Sharding } from "./sharding/sharding.ts";
 
-/** Retry soon: the reasons that hold back a starting candidate disappear within a second or two. */
+/** How soon a member that abstains from the election tries again. At a start, its reasons pass in seconds. */
 const START_RETRY_MS = 100;
 
-export async function runInKubernetes(loaded: ServerSettings, logger: Logger): Promise<void> {
+export async function runInKubernetes(configured: ServerSettings, logger: Logger): Promise<void> {
   const identity = podIdentity();
-  const host = listenHost(loaded.host);
-  const health = await serveHealth({ port: loaded.healthPort });
+  const host = listenHost(configured.host);
+  const health = await serveHealth({ port: configured.healthPort });
   health.hold("starting");
   const kube = await connectKube();
-  const pods = loaded.replicationEnabled ? discover({ kube, logger, port: loaded.replicationPort }) : undefined;
-  const secret = sharedSecret(loaded, kube, identity.namespace, logger);
-  const sharding = await Sharding.join({ kube, identity, settings: loaded, pods, health, logger });
-  const settings = { ...loaded, leaseName: sharding.leaseName };
+  const pods = configured.replicationEnabled ? discover({ kube, logger, port: configured.replicationPort }) : undefined;
+  const secret = sharedSecret(configured, kube, identity.namespace, logger);
+  const sharding = await Sharding.join({ kube, identity, settings: configured, pods, health, logger });
+  // Each shard elects its primary with a Lease of its own.
+  const settings = { ...configured, leaseName: sharding.leaseName };
   const peers = pods && sharding.topology.peers;
   const peerAuth = new PeerAuthRollout({
     id: identity.name,
@@ -57,8 +58,7 @@ export async function runInKubernetes(loaded: ServerSettings, logger: Logger): P
     access: kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace }),
     identity,
     timing: electionTiming(settings.leaseTtlSeconds * 1000),
-    // In sync mode every in-sync member has all acknowledged writes. In async mode this disk may be the only one that
-    // does.
+    // After a crash, let another member lead only in sync mode: in async mode, only this disk may have all writes.
     predecessor: settings.replicationMode === "sync" ? "release" : "succeed",
     candidacy: (record) => {
       if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };

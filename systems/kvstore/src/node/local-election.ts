@@ -1,7 +1,4 @@
-/**
- * Leader election for a server without Kubernetes. This process is the primary for as long as it
- * runs. The lock on the data folder excludes others.
- */
+/** Leader election without Kubernetes: this process is always the primary. The data folder's lock excludes others. */
 import {
   type Candidacy,
   type LeaderElection,
@@ -14,10 +11,7 @@ import { KvStoreError } from "../errors.ts";
 type State = { readonly observed: ObservedLease | undefined; readonly term: LeaderTerm | undefined };
 
 export interface LocalElection extends LeaderElection {
-  /**
-   * Makes this process the primary. Rejects with `bad-config` if its data belongs to a group and so must not be used
-   * alone.
-   */
+  /** Makes this process the primary. Rejects with `bad-config` if its data belongs to a replicated kvstore. */
   start(candidacy: (record: ObservedLease | undefined) => Candidacy): Promise<void>;
   stop(): Promise<void>;
 }

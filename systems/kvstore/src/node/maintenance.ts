@@ -1,4 +1,4 @@
-/** A member's regular tasks: it checks the disk and, as the primary, removes expired keys. */
+/** A member's background tasks: checking the disk, removing ("reaping") expired keys, handing over after a hang. */
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
@@ -18,13 +18,10 @@ const REAP_LIMIT = 1000;
  */
 const LATE_REAP_LIMIT = 5000;
 const LATE_MS = 1000;
-/** How often to look whether the store has room for more changes again. Clients' writes look as often. */
+/** How often to check whether the store's write buffer has room again. Clients' writes check as often. */
 const BACKPRESSURE_POLL_MS = 10;
 
-/**
- * Checks the disk regularly, and once before this resolves. Logs when writes begin to be refused, and when they are
- * accepted again.
- */
+/** Checks the disk at once and periodically, and logs when writes stop or resume. Resolves with a stop function. */
 export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<() => void> {
   let wasFull = false;
   const check = async (): Promise<void> => {
@@ -70,24 +67,23 @@ export function reapExpired(
   const scheduleNext = (hasReaped: boolean): void => {
     // The store may be closed by now.
     if (isStopped) return;
-    const due = log.status().role === "primary" ? store.nextReap() : undefined;
-    const hasMore = hasReaped && due !== undefined && due <= startedAt;
-    timer = setTimeout(reapOrWait, hasMore ? 0 : due === undefined ? IDLE_REAP_MS : REAP_MS).unref();
+    const nextDueAt = log.status().role === "primary" ? store.nextReap() : undefined;
+    const hasMore = hasReaped && nextDueAt !== undefined && nextDueAt <= startedAt;
+    timer = setTimeout(reapOrWait, hasMore ? 0 : nextDueAt === undefined ? IDLE_REAP_MS : REAP_MS).unref();
   };
-  /**
-   * Removals are changes too. If they accumulated faster than LMDB takes them, the serving thread would have to wait.
-   */
+  /** Back-pressure: if removals piled up faster than LMDB writes them, the serving thread would have to wait. */
   const reapOrWait = (): void => {
     if (store.fill >= 1) timer = setTimeout(reapOrWait, BACKPRESSURE_POLL_MS).unref();
     else void reap().then(scheduleNext);
   };
   /** Resolves with whether an entry was applied. */
   const reap = async (): Promise<boolean> => {
-    const due = store.nextReap();
+    const nextDueAt = store.nextReap();
     startedAt = Date.now();
-    if (isDataFrozen() || due === undefined || due > startedAt || log.status().role !== "primary") return false;
+    if (isDataFrozen() || nextDueAt === undefined || nextDueAt > startedAt || log.status().role !== "primary")
+      return false;
     // A disk that is nearly full takes only small entries.
-    const isLate = due < startedAt - LATE_MS && store.maxOperations >= LATE_REAP_LIMIT;
+    const isLate = nextDueAt < startedAt - LATE_MS && store.maxOperations >= LATE_REAP_LIMIT;
     try {
       await log.propose(encodeEntry(startedAt, [operation("reap", String(isLate ? LATE_REAP_LIMIT : REAP_LIMIT))]));
       return true;

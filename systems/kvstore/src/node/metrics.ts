@@ -1,6 +1,4 @@
-/**
- * Metrics for Prometheus. Gauges are read when Prometheus asks; counters and histograms are updated by the log's hooks.
- */
+/** Prometheus metrics. Gauges are read at each scrape; counters and histograms are updated by the log's hooks. */
 import type { LogMetrics, LogStatus } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
@@ -11,7 +9,6 @@ type Registry = HealthServer["metrics"];
 
 export interface Metrics {
   readonly log: LogMetrics;
-  /** Starts to report on this member. */
   observe(replica: Replica): void;
 }
 

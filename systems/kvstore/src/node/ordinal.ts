@@ -1,6 +1,4 @@
-/**
- * Reads MASTER_ORDINAL: the number of the pod that should be the primary, whenever that is possible without data loss.
- */
+/** Reads MASTER_ORDINAL: the number of the pod that should be the primary whenever that loses no data. */
 import { KvStoreError } from "../errors.ts";
 
 /**

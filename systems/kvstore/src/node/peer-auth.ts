@@ -16,7 +16,7 @@ const POLL_MS = 1000;
 
 type Proof = NonNullable<ReplicatedLogOptions["proof"]>;
 type SecretState = ReturnType<SharedSecret["state"]>;
-type AuthStatus = Pick<ObservedLease, "epoch" | "annotations"> | undefined;
+type LeaseState = Pick<ObservedLease, "epoch" | "annotations"> | undefined;
 
 export interface PeerAuthOptions {
   readonly id: string;
@@ -55,7 +55,7 @@ export class PeerAuthRollout {
     return state === "absent" && isProofRequired(state, record) ? STATUS_MESSAGES.shutOut : undefined;
   }
 
-  /** Adds the annotation to the candidacy if there is no Lease yet. */
+  /** A new kvstore requires proof from the start: adds the annotation to the bid for its first Lease. */
   annotate(record: ObservedLease | undefined, candidacy: Candidacy): Candidacy {
     if (this.#options.secret.state() !== "known" || hasLease(record) || "abstain" in candidacy) return candidacy;
     return { ...candidacy, annotations: { ...candidacy.annotations, [PROOF_ANNOTATION]: "required" } };
@@ -70,7 +70,7 @@ export class PeerAuthRollout {
     clearInterval(this.#timer);
   }
 
-  /** Checks the members once. Never rejects. */
+  /** Requires proof once all members have given it, and logs the state when it changes. Never rejects. */
   async check(): Promise<void> {
     const { secret, id, set, peers, firstOrdinal, logger } = this.#options;
     const election = this.#options.election();
@@ -79,7 +79,7 @@ export class PeerAuthRollout {
     const messageKey = statusMessageOf(secret.state(), election.observed, waitsFor);
     // Each member has its own view of the others. Only the primary's view counts.
     if (messageKey === undefined || ((messageKey === "open" || messageKey === "allProven") && !election.term)) return;
-    if (messageKey === "allProven" && !(await this.#demandProof())) return;
+    if (messageKey === "allProven" && !(await this.#requireProof())) return;
     if (STATUS_MESSAGES[messageKey] === this.#lastMessage) return;
     this.#lastMessage = STATUS_MESSAGES[messageKey];
     logger[messageKey === "allProven" ? "info" : "warn"](
@@ -88,17 +88,14 @@ export class PeerAuthRollout {
     );
   }
 
-  /**
-   * Demands proof from all members from now on. Returns false if the Lease could not be written; the next check will
-   * try again.
-   */
-  #demandProof(): Promise<boolean> {
-    const change = (now: Readonly<Record<string, string>>) => ({
-      [PROOF_ANNOTATION]: now[PROOF_ANNOTATION] ?? "required",
+  /** Records in the Lease that proof is required. Returns false if that failed; the next check tries again. */
+  #requireProof(): Promise<boolean> {
+    const requireUnlessSet = (annotations: Readonly<Record<string, string>>) => ({
+      [PROOF_ANNOTATION]: annotations[PROOF_ANNOTATION] ?? "required",
     });
     return this.#options
       .election()
-      .annotate(change)
+      .annotate(requireUnlessSet)
       .then(
         () => true,
         (error: unknown) => {
@@ -119,13 +116,13 @@ const STATUS_MESSAGES = {
   allProven: "All members have proven themselves: from now on nobody else is let in.",
 } as const;
 
-const hasLease = (record: AuthStatus): boolean => record !== undefined && record.epoch > 0;
+const hasLease = (record: LeaseState): boolean => record !== undefined && record.epoch > 0;
 
 /**
  * Without a Lease there can be no older primary, so proof can be demanded at once. Without a secret this member cannot
  * give proof, so it demands none unless the annotation does.
  */
-export function isProofRequired(secret: SecretState, record: AuthStatus): boolean {
+export function isProofRequired(secret: SecretState, record: LeaseState): boolean {
   const proof = record?.annotations[PROOF_ANNOTATION];
   if (proof !== undefined) return proof !== "optional";
   return secret !== "absent" && !hasLease(record);
@@ -134,7 +131,7 @@ export function isProofRequired(secret: SecretState, record: AuthStatus): boolea
 /** The message that describes the present state; undefined if everything is as it should be. */
 export function statusMessageOf(
   secret: SecretState,
-  record: AuthStatus,
+  record: LeaseState,
   waitsFor: readonly string[],
 ): keyof typeof STATUS_MESSAGES | undefined {
   const isRequired = isProofRequired(secret, record);
@@ -154,14 +151,16 @@ const MAX_NAMED = 10;
  */
 export function unprovenMembers(
   set: string,
-  shown: readonly string[],
+  visiblePods: readonly string[],
   isProven: (name: string) => boolean,
-  first = 0,
+  firstOrdinal = 0,
 ): readonly string[] {
-  const numbers = shown.filter((name) => name.startsWith(`${set}-`)).map((name) => Number(name.slice(set.length + 1)));
+  const numbers = visiblePods
+    .filter((name) => name.startsWith(`${set}-`))
+    .map((name) => Number(name.slice(set.length + 1)));
   const highest = Math.max(...numbers.filter(Number.isInteger), -1);
   const missing: string[] = [];
-  for (let n = first; n <= highest && missing.length < MAX_NAMED; n++)
+  for (let n = firstOrdinal; n <= highest && missing.length < MAX_NAMED; n++)
     if (!isProven(`${set}-${n}`)) missing.push(`${set}-${n}`);
   return missing;
 }

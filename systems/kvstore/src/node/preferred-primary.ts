@@ -31,7 +31,7 @@ export class PreferredPrimary {
   #masterOrdinal: number | undefined;
   #changedAt = 0;
   #hasHandedOver = false;
-  #notBefore = 0;
+  #retryAt = 0;
   #lastReason = "";
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -42,7 +42,6 @@ export class PreferredPrimary {
     this.#startedAt = this.#now();
   }
 
-  /** Reads the ordinal once, then checks it regularly. */
   async start(): Promise<void> {
     await this.#readOrdinal();
     const poll = (): void => {
@@ -70,13 +69,13 @@ export class PreferredPrimary {
     return headStart(this.#state(), facts, this.#now() - this.#startedAt);
   }
 
-  /** Checks once. Never rejects. */
+  /** Rereads the setting and, as the primary, acts on it. Never rejects. */
   async check(): Promise<void> {
     try {
       await this.#readOrdinal();
-      if (this.#now() >= this.#notBefore) await this.#reconcile();
+      if (this.#now() >= this.#retryAt) await this.#reconcile();
     } catch (error) {
-      this.#notBefore = this.#now() + RETRY_MS;
+      this.#retryAt = this.#now() + RETRY_MS;
       this.#options.logger.warn("the wanted primary can't take over yet", {
         reason: messageOf(error),
         retryMs: RETRY_MS,

@@ -15,7 +15,7 @@ export const SETTLE_MS = 120_000;
 export interface PreferredState {
   /** The value of MASTER_ORDINAL; undefined if it is not set. */
   readonly wanted: number | undefined;
-  /** The value of the annotation. */
+  /** The value of HONOURED_ANNOTATION: an ordinal such as "1", or "1 pending". */
   readonly honoured: string | undefined;
   /** This pod's name, and the StatefulSet's name, from which the members' names are made. */
   readonly id: string;

@@ -1,7 +1,4 @@
-/**
- * Starts one member of a kvstore: the store, the replicated log and the Redis server. The caller supplies the leader
- * election.
- */
+/** Starts one member of a kvstore: its store, replicated log and Redis server. The caller supplies the election. */
 import { join } from "node:path";
 import {
   type LeaderElection,
@@ -79,7 +76,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   let log: OpenReplicatedLog;
   /** Whether connected clients regard this member as the primary. On losing that role, it closes their connections. */
   let isServingAsPrimary = false;
-  let changedAt = performance.now();
+  let logChangedAt = performance.now();
   try {
     const gate = openTlsTerminator(settings, logger);
     closers.push(() => gate?.certificate.stop());
@@ -126,7 +123,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         },
         maxStalenessMs: settings.maxStalenessMs,
         get isSettling() {
-          return performance.now() - changedAt < SETTLING_MS;
+          return performance.now() - logChangedAt < SETTLING_MS;
         },
         clientAddress: options.clientAddress,
       },
@@ -143,14 +140,13 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       passwords,
       gate,
     });
-    // These are stopped in reverse order. So the server still runs while the log hands over, and can tell clients where
-    // the new primary is.
+    // Closers run in reverse, so the server still runs while the log hands over, and can redirect clients.
     let sentinel: Sentinel | undefined;
     closers.push(
       () => server.stop(),
       () => sentinel?.stop(),
       log.subscribe(({ role }) => {
-        changedAt = performance.now();
+        logChangedAt = performance.now();
         const isPrimary = role === "primary";
         if (isServingAsPrimary && !isPrimary) server.retireClients();
         isServingAsPrimary = isPrimary;
@@ -199,7 +195,6 @@ function limitsOf(settings: ServerSettings): RequestLimits {
   return { ...DEFAULT_REQUEST_LIMITS, maxBulkBytes, maxRequestBytes: 2 * maxBulkBytes };
 }
 
-/** Closes in reverse order of opening. */
 async function closeAll(closers: readonly (() => Promise<void> | void)[]): Promise<void> {
   for (const close of closers.toReversed()) await close();
 }

@@ -5,10 +5,7 @@
 import type { ReplicatedLog, Role } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 
-/**
- * Logs the first line once the role is known, that is, when this member or another one is the primary. Then logs every
- * change of the role or the primary.
- */
+/** Logs once a primary is first known, and then at every change of the role or the primary. */
 export function announceRoles(log: Pick<ReplicatedLog, "subscribe">, logger: Logger): () => void {
   let last: { role: Role; primary: string | undefined } | undefined;
   return log.subscribe(({ role, primary, epoch }) => {

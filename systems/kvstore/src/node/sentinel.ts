@@ -31,13 +31,13 @@ export async function startSentinel(options: ReplicaOptions, parts: MemberCompon
   // Sentinel's events separate their words by blanks, and its INFO by commas.
   if (!/^[\w.:-]+$/.test(settings.sentinelMasterName))
     throw new KvStoreError("bad-config", "SENTINEL_MASTER_NAME may have only letters, digits, and . : - _");
-  const alone: Locate = (member, port, { reachedHost }) =>
+  const locateSelf: Locate = (member, port, { reachedHost }) =>
     member === id ? { host: reachedHost, port: port === "client" ? parts.server.port : sentinel.port } : undefined;
   const group: Group = {
     masterName: settings.sentinelMasterName,
     log: parts.log,
     peers: parts.peers,
-    locate: options.locate ?? alone,
+    locate: options.locate ?? locateSelf,
     replicasAnswerReads: settings.readFromReplica !== "never",
     refusal: () => (parts.shards?.isOn ? HAS_SHARDS : undefined),
     switchover: () => switchover(options, parts),
@@ -55,7 +55,7 @@ export async function startSentinel(options: ReplicaOptions, parts: MemberCompon
   return sentinel;
 }
 
-/** A replica asks the primary, as a client with the members' own password and certificate. */
+/** SENTINEL FAILOVER. A replica sends FAILOVER to the primary, with the members' own password and certificate. */
 async function switchover({ clientAddress, settings }: ReplicaOptions, parts: MemberComponents): Promise<void> {
   const { log, gate, storePasswords } = parts;
   const { id, primary, inSync } = log.status();
@@ -66,9 +66,12 @@ async function switchover({ clientAddress, settings }: ReplicaOptions, parts: Me
   }
   const address = primary === undefined ? undefined : clientAddress(primary);
   if (address === undefined) throw new KvStoreError("refused", "there is no primary now; one is being elected");
-  const own = gate?.certificate.credentials;
+  const ownCredentials = gate?.certificate.credentials;
   // The server reads the CA only if it verifies clients.
-  const members = own && { ...tlsTargetOf({}, { KVSTORE_TLS_DIR: settings.tlsDir })?.members, ...own };
+  const members = ownCredentials && {
+    ...tlsTargetOf({}, { KVSTORE_TLS_DIR: settings.tlsDir })?.members,
+    ...ownCredentials,
+  };
   const login = { password: storePasswords()[0], tls: members && { members } };
   await callOnce({ ...split(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
 }

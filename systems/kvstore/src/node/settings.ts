@@ -1,6 +1,4 @@
-/**
- * All settings of `kvstore server`. A flag such as `--data-dir` has priority over the environment variable `DATA_DIR`.
- */
+/** All settings of `kvstore server`. A flag such as `--data-dir` overrides the environment variable `DATA_DIR`. */
 import { type ConfigOf, setting } from "@coracle/pod";
 import { MAX_SAMPLES, NO_EVICTION, POLICY_NAMES, parseBytes } from "../server/eviction/settings.ts";
 

@@ -13,14 +13,14 @@ const MAX_BYTES = 128 * 1024;
 
 export const bytesOf = (words: Words): number => words.reduce((sum, word) => sum + word.length, 0);
 
-/** Creates one key. Elements that follow each other share a command. */
+/** Builds the commands that create one key. Consecutive elements are batched into one command. */
 export class KeyCommands {
   readonly #key: Buffer;
   readonly #expiresAt: number | undefined;
   readonly #now: number;
   readonly #maxWordBytes: number;
   #pending: { readonly words: Word[]; elements: number; sizeBytes: number } | undefined;
-  /** The fields of the open command that expire, by their time. */
+  /** The hash fields in `#pending` that expire, by their expiry time. */
   readonly #expiring = new Map<number, Buffer[]>();
   #hasExpiry = false;
 
@@ -32,7 +32,7 @@ export class KeyCommands {
     this.#maxWordBytes = maxWordBytes;
   }
 
-  /** The commands that are complete with this element of the key's value. */
+  /** Adds an element of the key's value. Returns the commands that are ready to send, often none. */
   add(element: RdbElement): readonly Words[] {
     switch (element.kind) {
       case "string":

@@ -1,6 +1,6 @@
 /**
- * Reads the keys of a kvstore snapshot as values, for export to RDB: first strings and small collections, as they
- * arrive, then the large collections, whose rows come last.
+ * Turns a snapshot's rows into whole values, for export to RDB. Strings and small collections are one row each. A large
+ * collection is a "head" row under its key, and "parts" with its elements, which come after all keys.
  */
 import { readHash } from "../store/collections/hash-reader.ts";
 import { collectionIdIn, typeOf } from "../store/collections/head.ts";

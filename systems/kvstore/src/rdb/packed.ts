@@ -4,7 +4,7 @@ import { damaged } from "./format.ts";
 
 const unreadable = (): Error => damaged("a packed collection that can't be read");
 
-/** Reads values from a string. Throws at its end. */
+/** Reads from a buffer, and throws when reading past its end. */
 class Cursor {
   at: number;
   readonly #bytes: Buffer;
@@ -52,9 +52,7 @@ export function* listpackItems(bytes: Buffer): Generator<Buffer> {
 const backLengthBytes = (length: number): number =>
   length <= 127 ? 1 : length < 16_383 ? 2 : length < 2_097_151 ? 3 : length < 268_435_455 ? 4 : 5;
 
-/**
- * Skips the length after an item. If it just fills its bytes, some servers write a zero before them and others do not.
- */
+/** Skips an item's back-length, 7 bits per byte. If it just fills its bytes, some servers prepend a zero byte. */
 function skipBackLength(cursor: Cursor, length: number): void {
   const size = Math.ceil((32 - Math.clz32(length)) / 7);
   cursor.take(cursor.byte() === 0 ? size : size - 1);

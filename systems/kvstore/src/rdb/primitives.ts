@@ -1,8 +1,8 @@
 /**
  * Parses the primitives of the RDB format: lengths, strings and times.
  *
- * A parser is a generator. It yields how many bytes it needs, and continues when it receives them; and it yields each
- * element that it has read. So it is written as if all data were there, but holds only one element in memory.
+ * A parser is a generator. `yield n` asks for n bytes and evaluates to them (reader.ts supplies them); `yield element`
+ * emits a result. So it is written as if all data were there, but holds only one element in memory.
  */
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
 import { MAX_VALUE_BYTES } from "../store/operations.ts";
@@ -29,9 +29,7 @@ export function* readByte(): Parser<number> {
   return (yield 1)[0] as number;
 }
 
-/**
- * The top two bits of the first byte tell the form: 00 for 6 bits, 01 for 14 bits, 10 for 32 or 64 bits that follow.
- */
+/** The first byte's top two bits give the form: 00 for 6 bits, 01 for 14 bits, 10 for 32 or 64 bits that follow. */
 function* lengthFrom(first: number): Parser<number> {
   if (first < 0x40) return first;
   if (first < 0x80) return ((first & 63) << 8) | (yield* readByte());
@@ -63,7 +61,7 @@ export function* readTime(): Parser<number> {
 export const TOO_LONG = Buffer.alloc(0);
 const SKIP_BYTES = 64 * 1024;
 
-/** The string; or only its length, if it is longer than any value here. */
+/** Reads a string. One longer than MAX_VALUE_BYTES is skipped, and its length is returned instead. */
 function* stringOrLength(): Parser<Buffer | number> {
   const first = yield* readByte();
   chargeMemory(OBJECT_BYTES);
@@ -116,10 +114,7 @@ export function* readModuleName(): Parser<string> {
   return Array.from({ length: 9 }, (_, i) => NAME_LETTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]).join("");
 }
 
-/**
- * Modules tag all that they write, so others can skip it: 1 and 2 are integers, 3 a float, 4 a double, 5 a string, 0
- * the end.
- */
+/** Modules tag each value, so it can be skipped: 1 and 2 integers, 3 a float, 4 a double, 5 a string, 0 the end. */
 export function* skipModuleData(): Parser {
   for (let tag = yield* readLength(); tag !== 0; tag = yield* readLength()) {
     chargeSteps(1);

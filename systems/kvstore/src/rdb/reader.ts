@@ -87,7 +87,7 @@ const OPCODES: Readonly<Record<Dialect, Opcodes>> = {
   },
 };
 
-/** Returns the version. */
+/** Parses a whole dump, and returns its version. A byte that is no opcode is the type of a key's value. */
 function* readDump(): Parser<number> {
   const version = versionIn(yield HEADER_BYTES);
   if (version === undefined) throw badDump("does not begin as one of Redis does");
@@ -109,12 +109,11 @@ function* readKey(code: number, dialect: Dialect, state: ParserState): Parser {
   yield* readValue(code, dialect, templates);
 }
 
-/** The first version that ends with a checksum. */
-const HAS_CHECKSUM = 5;
+const FIRST_VERSION_WITH_CHECKSUM = 5;
 const CHECKSUM_BYTES = 8;
 /** The mark that ends a dump on its way to a replica. `redis-cli --rdb -` leaves it there. */
 const END_MARK = /^[0-9a-f]{40}$/;
-const TAIL_BYTES = 64;
+const MAX_TRAILING_BYTES = 64;
 /** Awaiting each element would take longer than reading it. */
 const MAX_ELEMENTS = 1024;
 
@@ -136,24 +135,24 @@ class DumpReader {
   readonly #parser = readDump();
   readonly #crc = new Crc64();
   readonly #input = new InputBuffer();
-  #next = this.#parser.next();
+  #parserStep = this.#parser.next();
   #readBytes = 0;
   #lastKey: Buffer | undefined;
 
-  /** Whether so much follows the end that the rest need not be read. */
+  /** Whether more bytes follow the dump's end than `end` needs to reject it, so that reading can stop. */
   get hasTail(): boolean {
-    return this.#next.done === true && this.#input.size > CHECKSUM_BYTES + TAIL_BYTES;
+    return this.#parserStep.done === true && this.#input.size > CHECKSUM_BYTES + MAX_TRAILING_BYTES;
   }
 
   push(chunk: Buffer): void {
     this.#input.push(chunk);
   }
 
-  /** Returns no elements if it needs more bytes. */
+  /** Drives the parser (see primitives.ts) with the buffered bytes. Returns no elements if it needs more. */
   read(): readonly RdbElement[] {
     const elements: RdbElement[] = [];
-    while (!this.#next.done && elements.length < MAX_ELEMENTS) {
-      const request = this.#next.value;
+    while (!this.#parserStep.done && elements.length < MAX_ELEMENTS) {
+      const request = this.#parserStep.value;
       if (typeof request === "number") {
         const bytes = this.#input.take(request);
         if (!bytes) break;
@@ -170,13 +169,13 @@ class DumpReader {
   }
 
   end(): void {
-    if (!this.#next.done) throw badDump(`is cut short${this.#where}`);
-    const sum = this.#input.take(this.#next.value >= HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
+    if (!this.#parserStep.done) throw badDump(`is cut short${this.#where}`);
+    const sum = this.#input.take(this.#parserStep.value >= FIRST_VERSION_WITH_CHECKSUM ? CHECKSUM_BYTES : 0);
     if (!sum) throw badDump("is cut short: its checksum is missing");
     // Redis writes zeros if checksums are turned off.
     if (sum.some((byte) => byte !== 0) && !sum.equals(this.#crc.bytes))
       throw badDump("is damaged: its checksum does not match");
-    const tail = this.#input.take(Math.min(TAIL_BYTES, this.#input.size))?.toString("latin1") ?? "";
+    const tail = this.#input.take(Math.min(MAX_TRAILING_BYTES, this.#input.size))?.toString("latin1") ?? "";
     if (/^[*#]/.test(tail)) throw badDump(`is an append-only file: commands follow the keys. ${AOF_ADVICE}`);
     if (tail !== "" && !END_MARK.test(tail))
       throw badDump("has more bytes after its end. If it was joined from several dumps, name each of them instead");
@@ -184,7 +183,7 @@ class DumpReader {
 
   #resume(bytes: Buffer): void {
     try {
-      this.#next = this.#parser.next(bytes);
+      this.#parserStep = this.#parser.next(bytes);
     } catch (error) {
       throw error instanceof KvStoreError ? badDump(`${error.message}${this.#where}`) : error;
     }

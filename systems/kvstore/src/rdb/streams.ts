@@ -125,7 +125,7 @@ function* readConsumers(group: Buffer, version: number): Parser {
     yield { kind: "consumer", group, name, seenAt, activeAt };
     yield* readOwned(name, yield* readLength());
   }
-  // What XNACK has released belongs to nobody. Here it gets a consumer without a name, from which others can claim it.
+  // Entries released by XNACK have no owner. They get a nameless consumer, from which others can claim them.
   const released = version >= HAS_RELEASED ? yield* readLength() : 0;
   if (released > 0) yield { kind: "consumer", group, name: NO_CONSUMER, seenAt: 0, activeAt: 0 };
   yield* readOwned(NO_CONSUMER, released);
@@ -157,7 +157,7 @@ class Deliveries {
   }
 }
 
-/** What XADD with IDMP remembers, to recognize an entry that is sent twice. */
+/** Skips the ids that XADD IDMP keeps to recognize an entry that is sent twice. */
 function* skipProducers(): Parser {
   yield* skipLengths(2);
   const producers = yield* readLength();

@@ -75,10 +75,7 @@ function* textScore(): Parser<number> {
   return [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY][length - 253] as number;
 }
 
-/**
- * A list that is stored as a chain of packed nodes. `hasKinds` is for the form of Redis 7, whose nodes say how they are
- * stored.
- */
+/** A list stored as a chain of packed nodes. With `hasKinds` (Redis 7), each node says how it is stored. */
 function* quicklist(hasKinds: boolean): Parser {
   for (let nodes = yield* readLength(); nodes > 0; nodes--) {
     // A long item is stored alone and unpacked, as a node of its own.
@@ -87,7 +84,7 @@ function* quicklist(hasKinds: boolean): Parser {
   }
 }
 
-/** The earliest expiry comes first. Each field has its distance from that plus 1, or 0 if it never expires. */
+/** Begins with the earliest expiry. Each field then has its offset from that time plus 1, or 0 for no expiry. */
 function* hashWithExpiries(): Parser {
   const earliest = yield* readTime();
   for (let left = yield* readLength(); left > 0; left--) {
@@ -131,10 +128,7 @@ function* skipModuleValue(): Parser {
   yield* skipModuleData();
 }
 
-/**
- * Reports an array as unsupported and reads past it. Each element is an index, a tag, and a number (tags 1 and 2) or a
- * string.
- */
+/** Skips an array, which is unsupported. Each element is an index, a tag, and a number (tags 1, 2) or a string. */
 function* skipArray(): Parser {
   yield unsupported("key", "holds an array, a type of Redis 8.8");
   const count = yield* readLength();

@@ -1,7 +1,4 @@
-/**
- * Writes RDB dumps for Redis and Valkey. Collections are written unpacked; the server packs them itself when it loads
- * them.
- */
+/** Writes RDB dumps for Redis and Valkey. Collections are written unpacked; the server packs them as it loads. */
 import { type Id, idBytes, msOf, numberOf } from "../store/collections/streams/ids.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
 import { bytesOf } from "./commands.ts";
@@ -22,8 +19,8 @@ const NODE_BYTES = 4096;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * What the target does not know is written all the same: function libraries as Redis 7.0 does, and expiries of fields as
- * Redis 7.4 does. An older server then refuses the file, instead of loading it without them.
+ * Encodes a dump. Function libraries (Redis 7.0) and field expiries (7.4) are written even for an older `target`, so
+ * that it refuses the file instead of loading it without them.
  */
 export async function* dumpOf(
   items: AsyncIterable<RdbKey | RdbLibrary>,
@@ -196,7 +193,7 @@ function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
   return [...stringParts(idBytes(firstId)), ...stringParts(listpackOf([entries.length, 0, 0, 0, ...items]))];
 }
 
-/** Stands for an unknown count. */
+/** -1 as an unsigned 64-bit length, which Redis reads as "unknown". */
 const MINUS_ONE = 2n ** 64n - 1n;
 
 function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer> {

@@ -1,6 +1,4 @@
-/**
- * Dispatches commands on the Redis Sentinel port: SENTINEL, and others that clients send there, such as AUTH and PING.
- */
+/** Dispatches commands on the Redis Sentinel port: SENTINEL, and others that clients send there, such as AUTH. */
 import {
   MultipleReplies,
   OK,

@@ -19,7 +19,7 @@ export interface SentinelOptions {
   readonly group: Group;
   /** If there are any, clients must log in before they ask. */
   readonly passwords: Passwords;
-  /** These are accepted too. */
+  /** The data port's passwords, which are accepted here too. */
   readonly storePasswords: Passwords;
   /** Called for each wrong password. `client` is in the format of CLIENT INFO. */
   readonly onDeniedLogIn: (client: string, user: string) => void;
@@ -45,7 +45,7 @@ export class Sentinel {
   port = 0;
   readonly #options: SentinelOptions;
   readonly #now: () => number;
-  /** The oldest comes first. */
+  /** In order of connection. */
   readonly #sessions = new Set<SentinelSession>();
   readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.#admit(socket));
   readonly #unsubscribe: (() => void)[] = [];

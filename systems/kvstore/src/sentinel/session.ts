@@ -35,7 +35,7 @@ export class SentinelSession {
   readonly patterns = new Map<string, readonly string[]>();
   name = "";
   respVersion: RespVersion = 2;
-  /** Whether it has given the password of Sentinel or of the store. */
+  /** Whether it has given a password (Sentinel's or the store's). `isAuthorized` also holds if none is required. */
   isLoggedIn = false;
   isAuthorized: boolean;
   /** Set this to end the connection after the reply. */

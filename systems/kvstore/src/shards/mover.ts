@@ -1,7 +1,8 @@
 /**
- * Runs slot migrations ("moves") on a shard's primary. Its clock, network and disk are injected (`MoverPorts`), so the
- * simulator runs the same code. Its durable state is the shard's replicated "record" (record.ts, which also describes a
- * move's stages); what is here is lost in a failover, and the next primary aborts a copy that it has not begun.
+ * Runs slot migrations ("moves") on a shard's primary, as source or target; shard 0's primary also orders them. Each
+ * `step` compares the shard's replicated "record" (record.ts, which describes a move's stages) with the statuses that
+ * the other shards broadcast, and commits at most one change. The fields here are lost in a failover, so a primary
+ * aborts any copy that it has not begun. All I/O is injected (`MoverPorts`), so the simulator runs the same code.
  */
 import { mayClaimAllSlots, sourceStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
@@ -41,9 +42,8 @@ export interface MoverPorts {
   record(): ShardRecord | undefined;
   /** Logs the change, and later tells `done` whether it is known to have been applied. */
   commit(change: RecordChange, rows: Uint8Array | undefined, done: (wasApplied: boolean) => void): void;
-  /** To the primary of another shard. */
+  /** Sends to the primary of another shard. */
   send(shard: number, message: Message, rows?: Uint8Array): void;
-  /** To all other members. */
   broadcast(message: Message): void;
   /** The number of shards that should own slots. */
   wanted(): number | undefined;
@@ -156,7 +156,7 @@ export class SlotMover {
     return order && obstacle === undefined ? commitOf(this.#begin(record, order)) : undefined;
   }
 
-  /** Clients' writes come before a copy, but not before the last batches, for which writers on the source wait. */
+  /** The next received batch to store. Batches yield to clients' writes, unless the source has frozen its writers. */
   #nextBatch(record: ShardRecord, canReceive: boolean): PendingCommit {
     const source = record.incoming && this.#ports.statuses.of(record.incoming.move.from)?.record;
     if (source?.outgoing?.stage === "copying" && this.#ports.isBacklogged()) return undefined;
@@ -170,6 +170,7 @@ export class SlotMover {
     return undefined;
   }
 
+  /** Creates the record. Shard 0 founds the store, with its term as the id; other shards take the id from shard 0. */
   #join(): RecordChange | undefined {
     const { shard, term, statuses } = this.#ports;
     const join = (storeId: string): RecordChange => ({ type: "join", storeId, shard, incarnation: term });
@@ -260,10 +261,11 @@ export class SlotMover {
     return isSilent || !canReceive ? { type: "withdraw", id: incoming.move.id } : undefined;
   }
 
-  /** Starts again after any other change of the record, and after a slice that was not logged. */
+  /** Deletes the next slice of keys whose slots are not ours. Restarts if the record changed or a slice failed. */
   #continueSweep(version: number): PendingCommit {
     if (this.#sweep?.version !== version) this.#sweep = { next: this.#ports.startSweep(), version };
     const { keys, isLast } = this.#sweep.next();
+    // Expect the version that committing this slice will produce.
     this.#sweep.version++;
     return { change: { type: "sweep", version, isLast }, rows: keys };
   }
@@ -272,7 +274,7 @@ export class SlotMover {
     if (!this.#isStopped && this.#ports.isCurrent()) this.#ports.send(from, this.#statusMessage());
   }
 
-  /** Tells all members at once of each step, but not of each batch. */
+  /** Broadcasts the status periodically, and at once when a move changes stage, but not for each copied batch. */
   #broadcastStatus(record: ShardRecord | undefined): void {
     const { outgoing, incoming, hasLeftovers } = record ?? {};
     const heardTerm = record ? "" : this.#ports.statuses.of(0)?.term;

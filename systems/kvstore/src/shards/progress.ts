@@ -1,6 +1,4 @@
-/**
- * Reports the progress of resharding to operators: each shard's slots, the running migrations, and what blocks them.
- */
+/** Reports resharding to operators: each shard's slots, the running migrations, and what blocks them. */
 import { type JoinedShardStatus, joinedTo, quotaOf, slotsAfterMoves } from "./plan.ts";
 import { isBusy, ownSlots } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
@@ -16,14 +14,14 @@ export function progressOf(
   wanted: number | undefined,
   present: readonly number[],
 ): ReshardProgress {
-  const joined = joinedTo(storeId, statuses);
-  const numbers = new Set([...Array(wanted ?? 0).keys(), ...present, ...joined.map(({ shard }) => shard)]);
-  const shards = [...numbers]
+  const joinedShards = joinedTo(storeId, statuses);
+  const shardNumbers = new Set([...Array(wanted ?? 0).keys(), ...present, ...joinedShards.map(({ shard }) => shard)]);
+  const shards = [...shardNumbers]
     .sort((a, b) => a - b)
-    .map((shard) => rowOf(shard, joined, statuses))
+    .map((shard) => rowOf(shard, joinedShards, statuses))
     .filter(({ shard, slots, isBusy }) => shard < (wanted ?? 0) || present.includes(shard) || slots > 0 || isBusy);
-  const moves = joined.flatMap(moveOf);
-  const counts = slotsAfterMoves(joined.map(({ record }) => record));
+  const moves = joinedShards.flatMap(moveOf);
+  const counts = slotsAfterMoves(joinedShards.map(({ record }) => record));
   const surplusOf = (shard: number): number =>
     wanted === undefined ? 0 : Math.max(0, (counts.get(shard) ?? 0) - quotaOf(shard, wanted));
   const slotsLeft = sum(shards.map(({ shard }) => surplusOf(shard))) + sum(moves.map(({ slots }) => slots));
@@ -39,7 +37,7 @@ export function progressOf(
   const unclaimedSlots = SLOTS - sum([...counts.values()]);
   const waitsFor = [
     ...shards.flatMap(({ shard }) => problemsOf(shard, storeId, statuses)),
-    ...(joined.length > 0 && unclaimedSlots > 0 && moves.length === 0
+    ...(joinedShards.length > 0 && unclaimedSlots > 0 && moves.length === 0
       ? [`no shard has said that it owns ${unclaimedSlots} slots`]
       : []),
   ];
@@ -47,14 +45,14 @@ export function progressOf(
     ...{ wanted: wanted ?? null, isBalanced, shards, moves, slotsLeft, keysLeft: sum(shards.map(keysLeftIn)) },
     slotsUnavailable: Math.max(0, SLOTS - served),
     waitsFor: isBalanced ? [] : waitsFor,
-    pausesMs: joined.flatMap(({ pausesMs }) => pausesMs),
+    pausesMs: joinedShards.flatMap(({ pausesMs }) => pausesMs),
   };
 }
 
-function rowOf(shard: number, joined: readonly JoinedShardStatus[], statuses: StatusTable): ShardProgress {
-  const status = joined.find((other) => other.shard === shard);
+function rowOf(shard: number, joinedShards: readonly JoinedShardStatus[], statuses: StatusTable): ShardProgress {
+  const status = joinedShards.find((other) => other.shard === shard);
   // A target that has stored all rows must wait for its source's decision.
-  const isNeeded = joined.some(({ record }) => record.incoming?.move.from === shard);
+  const isNeeded = joinedShards.some(({ record }) => record.incoming?.move.from === shard);
   return {
     shard,
     slots: status ? countSlots(ownSlots(status.record)) : 0,

@@ -19,9 +19,9 @@ export interface Move {
   readonly from: number;
   readonly to: number;
   readonly slots: SlotRanges;
-  /** The epoch that the slots have afterwards. */
+  /** The slots' epoch after the move. Of two claims to a slot, the higher epoch wins. */
   readonly epoch: number;
-  /** The incarnations of the two shards. */
+  /** The `incarnation` of each shard's record when the move began. */
   readonly source: string;
   readonly target: string;
   /** The first version of the source's record that has the move. */
@@ -55,7 +55,7 @@ export interface ShardRecord {
   readonly hasLeftovers: boolean;
   /** How many keys are incoming or left over. Not known after a restore. */
   readonly hiddenKeys: number;
-  /** About what their rows count towards `maxmemory`. */
+  /** The approximate size of those keys, as counted towards `maxmemory`. */
   readonly hiddenBytes: number;
 }
 
@@ -100,7 +100,7 @@ const latestEpoch = (claims: readonly SlotClaim[], slots: SlotRanges): number =>
     .filter(({ first, last }) => intersection([[first, last]], slots).length > 0)
     .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
 
-/** Returns undefined if the change does not fit. */
+/** Returns the next record, or undefined if the change does not apply in this state. */
 export function applyChange(record: ShardRecord | undefined, change: RecordChange): ShardRecord | undefined {
   if (change.type === "join") return record ? undefined : initialRecord(change);
   const fields = record && changedFields(record, change);

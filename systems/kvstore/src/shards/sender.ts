@@ -76,6 +76,7 @@ export class MoveSender {
     if (storedBatches === 0 && target?.record && isBusy(target.record)) return abort("was busy with another move");
     if (stage === "frozen") this.#frozen ??= { at: now, sentBatches };
     if (this.#frozen && now - this.#frozen.at > MAX_FROZEN_MS)
+      // If the target kept storing batches during the freeze, the data is too much; otherwise the target is silent.
       return storedBatches > this.#frozen.sentBatches + 1 ? { kind: "overrun" } : abort("did not answer");
     if (this.#unacked.length === 0 || storedBatches > sentBatches - this.#unacked.length) {
       this.#unacked = this.#unacked.filter(({ message }) => message.batch >= storedBatches);

@@ -30,7 +30,7 @@ interface OpenSnapshot extends AsyncDisposable {
   readonly content: AsyncIterable<SnapshotRows>;
 }
 
-/** The copies of the shards lie in the folder until the snapshot is disposed of. */
+/** Each shard's snapshot is kept in a temporary file in `options.dir` until the merged snapshot is disposed of. */
 export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot> {
   const prefix = join(options.dir, randomUUID());
   const files = new Set<string>();
@@ -109,7 +109,7 @@ async function openAt({ target, fromReplica }: BackupOptions, shard: ShardLayout
 
 const slotsIn = ({ slots }: SnapshotHeader): SlotRanges => slots?.claims.map(({ first, last }) => [first, last]) ?? [];
 
-/** The slots that none of the snapshots has; undefined if one is in two. */
+/** The slots that are in no snapshot; undefined if a slot is in two. */
 function missingIn(headers: readonly SnapshotHeader[]): SlotRanges | undefined {
   if (new Set(headers.map(({ slots }) => slots?.storeId)).size > 1)
     throw new KvStoreError("refused", "The shards belong to different stores. See: kvstore status");

@@ -64,7 +64,7 @@ async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boo
         yield { parts: part.parts.flatMap((row) => withCollectionId(newIds.get(collectionIdOf(row.key)), row)) };
 }
 
-/** The rows that the store keeps about its collections and its format, and that `keysIn` leaves out. */
+/** The store's bookkeeping rows, which `keysIn` leaves out: the last collection id (key 0), and the format mark. */
 export function systemRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
   return [
     ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(uint48Bytes(lastId)) }] : []),

@@ -1,4 +1,4 @@
-/** Finds this pod's shard before the member starts, and prepares its disk. placement.ts has the rules. */
+/** Finds this pod's shard from shard 0's Lease (`firstLease`), and prepares its disk. placement.ts has the rules. */
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -34,11 +34,12 @@ export interface JoinedShard {
 export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
   const { settings, health, logger } = options;
   let lastReason = "";
-  let renewedAt: string | undefined;
+  let previousRenewal: string | undefined;
   for (;;) {
     const lease = await readLease(options.firstLease);
-    const isRenewed = renewedAt !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== renewedAt;
-    renewedAt = lease?.renewedAt;
+    const isRenewed =
+      previousRenewal !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== previousRenewal;
+    previousRenewal = lease?.renewedAt;
     const dataId = await dataIdIn(join(settings.dataDir, "log"));
     const placement = await placementOf(options, { lease, isRenewed, dataId });
     if (placement.kind === "start-empty") {
@@ -56,14 +57,14 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
 
 async function placementOf(
   { set, ordinal, settings }: JoinOptions,
-  seen: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
+  observed: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {
   return placeMember({
     set,
     ordinal,
     settings: readShardSettings(settings),
     membership: await readMembership(settings.dataDir),
-    ...seen,
+    ...observed,
   });
 }
 

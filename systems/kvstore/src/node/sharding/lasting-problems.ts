@@ -1,7 +1,4 @@
-/**
- * Debounces warnings about shards: a problem is logged only once it has lasted, since pod starts and elections cause
- * transient ones.
- */
+/** Debounces warnings about shards, since pod starts and elections cause transient problems. */
 
 export const LASTING_MS = 10_000;
 

@@ -26,19 +26,19 @@ export function registerShardMetrics(
   report: () => ShardsReport,
 ): void {
   const registers = [registry];
-  const label = (): void => {
+  const setShardLabel = (): void => {
     if (topology.wanted() !== undefined) registry.setDefaultLabels({ shard: String(topology.shard) });
   };
-  topology.subscribe(label);
-  label();
+  topology.subscribe(setShardLabel);
+  setShardLabel();
   for (const [name, help, read] of GAUGES)
     new Gauge({
       name,
       help,
       registers,
       collect() {
-        const now = report();
-        const value = now.isCoordinator ? read(now) : undefined;
+        const current = report();
+        const value = current.isCoordinator ? read(current) : undefined;
         if (value === undefined) this.remove();
         else this.set(value);
       },

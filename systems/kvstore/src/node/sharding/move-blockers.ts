@@ -24,7 +24,7 @@ export function moveBlockersOf(
 const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
 const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
 
-/** Why this group can't become a shard yet. */
+/** Why this replica set can't be a shard yet. */
 export function whyNotSharded({ store, log }: ShardBackend, shard: number): string | undefined {
   const { ownership } = store;
   const isUnsharded = ownership.record === undefined;

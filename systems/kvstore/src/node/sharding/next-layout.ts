@@ -1,6 +1,4 @@
-/**
- * Decides, on shard 0's primary, whether the settings SHARDS and MEMBERS_PER_SHARD can take effect (layout.ts). Pure.
- */
+/** Decides, on shard 0's primary, whether SHARDS and MEMBERS_PER_SHARD can take effect as the layout. Pure. */
 import type { LogStatus } from "@coracle/lease-log";
 import { SLOTS } from "../../shards/slot.ts";
 import type { ReshardProgress } from "../../shards/types.ts";
@@ -27,7 +25,7 @@ export interface LayoutInputs {
 
 export interface NextLayout {
   readonly layout: Layout | undefined;
-  /** Why it is not what the settings say. */
+  /** Why the layout differs from the settings. */
   readonly waitsFor?: string;
 }
 
@@ -69,12 +67,12 @@ function blockerOf(inputs: LayoutInputs, shards: number, members: number): strin
  */
 export function neededReplicas(
   layout: Layout,
-  before: number | undefined,
+  recorded: number | undefined,
   progress: ReshardProgress | undefined,
 ): number | undefined {
   const wanted = layout.shards * layout.membersPerShard;
   if (progress?.isBalanced && progress.wanted === layout.shards) return wanted;
   const inUse = (progress?.shards ?? []).filter(({ slots, isBusy }) => slots > 0 || isBusy);
-  if (before === undefined && inUse.reduce((sum, { slots }) => sum + slots, 0) < SLOTS) return undefined;
-  return Math.max(wanted, before ?? 0, ...inUse.map(({ shard }) => (shard + 1) * layout.membersPerShard));
+  if (recorded === undefined && inUse.reduce((sum, { slots }) => sum + slots, 0) < SLOTS) return undefined;
+  return Math.max(wanted, recorded ?? 0, ...inUse.map(({ shard }) => (shard + 1) * layout.membersPerShard));
 }

@@ -8,10 +8,7 @@ import type { Endpoint, ShardGroup, ShardMember, Topology } from "../../shards/t
 import type { JoinedShard } from "./join.ts";
 import { type Annotations, type Layout, layoutIn, ordinalOf, SHARD_LABEL, shardOf } from "./layout.ts";
 
-/**
- * The values of the label `role` on a primary. One whose shard has no slots is `idle`, which keeps it out of the Service
- * `kvstore-master`: plain clients of a store with one shard must not be sent there.
- */
+/** A primary's `role` label. One without slots is `idle`, so that `kvstore-master` sends no plain clients there. */
 export const PRIMARY_ROLES = { serving: "master", idle: "idle" } as const;
 
 /** An annotation of a pod: where clients reach it, as HOST:PORT, if not at the pod's own address. */
@@ -29,8 +26,7 @@ export class PodTopology implements Topology {
   readonly shard: number;
   readonly #options: PodTopologyOptions;
   readonly #listeners = new Set<() => void>();
-  /** The pods that were labelled as primaries at the last update. */
-  readonly #labelled = new Set<string>();
+  readonly #labelledPrimaries = new Set<string>();
   #layout: Layout | undefined;
   #ownLease: Pick<LeaseRecord, "holder" | "annotations"> | undefined;
   #groups: readonly ShardGroup[] = [];
@@ -45,7 +41,7 @@ export class PodTopology implements Topology {
     this.#update();
   }
 
-  /** Undefined while the store has no shards, and never again afterwards. */
+  /** Undefined while the store has no shards. Once set, it stays set. */
   get layout(): Layout | undefined {
     return this.#layout;
   }
@@ -84,8 +80,9 @@ export class PodTopology implements Topology {
   }
 
   seeFirstLease(annotations: Annotations | undefined): void {
-    const seen = layoutIn(annotations);
-    if (seen) this.#layout = { ...(this.#layout ?? seen), shards: seen.shards };
+    const leaseLayout = layoutIn(annotations);
+    // The layout is in shard 0's Lease. Once it is known, only its number of shards may change.
+    if (leaseLayout) this.#layout = { ...(this.#layout ?? leaseLayout), shards: leaseLayout.shards };
     this.#update();
   }
 
@@ -102,9 +99,9 @@ export class PodTopology implements Topology {
     const peers = pods.filter(({ id }) => this.isOwn(id) || inSync.includes(id));
     const shards = new Set(pods.flatMap(({ id }) => this.#shardOf(id) ?? []));
     const groups = [...shards].sort((a, b) => a - b).map((shard) => this.#groupOf(shard, pods));
-    const text = JSON.stringify([this.#layout, groups, peers]);
-    if (text === this.#lastStateJson) return;
-    [this.#lastStateJson, this.#groups, this.#peers] = [text, groups, peers];
+    const stateJson = JSON.stringify([this.#layout, groups, peers]);
+    if (stateJson === this.#lastStateJson) return;
+    [this.#lastStateJson, this.#groups, this.#peers] = [stateJson, groups, peers];
     for (const listener of [...this.#listeners]) listener();
   }
 
@@ -114,12 +111,12 @@ export class PodTopology implements Topology {
     const members = pods.map((pod) => this.#memberOf(pod, hasJoined(pod)));
     if (shard === this.shard) return { shard, primary: this.#ownLease?.holder, members };
     // A new primary labels itself before it removes its predecessor's label.
-    const before = this.#groups.find((group) => group.shard === shard)?.primary;
+    const previousPrimary = this.#groups.find((group) => group.shard === shard)?.primary;
     const labelled = pods.filter((pod) => hasJoined(pod) && isLabelledPrimary(pod)).map(({ id }) => id);
-    const newcomer = labelled.find((id) => !this.#labelled.has(id));
-    for (const { id } of pods) this.#labelled.delete(id);
-    for (const id of labelled) this.#labelled.add(id);
-    return { shard, primary: newcomer ?? labelled.find((id) => id === before) ?? labelled[0], members };
+    const newcomer = labelled.find((id) => !this.#labelledPrimaries.has(id));
+    for (const { id } of pods) this.#labelledPrimaries.delete(id);
+    for (const id of labelled) this.#labelledPrimaries.add(id);
+    return { shard, primary: newcomer ?? labelled.find((id) => id === previousPrimary) ?? labelled[0], members };
   }
 
   #memberOf({ id, host, ready, terminating, annotations }: Peer, hasJoined: boolean): ShardMember {

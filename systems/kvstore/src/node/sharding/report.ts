@@ -63,12 +63,12 @@ export function reportOf(inputs: ReportInputs): ShardsReport {
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
 function rowsOf({ groups, progress }: ReportInputs): ShardRow[] {
-  const numbers = new Set([...groups, ...(progress?.shards ?? [])].map(({ shard }) => shard));
-  return [...numbers]
+  const shardNumbers = new Set([...groups, ...(progress?.shards ?? [])].map(({ shard }) => shard));
+  return [...shardNumbers]
     .sort((a, b) => a - b)
     .map((shard) => {
-      const group = groups.find((each) => each.shard === shard);
-      const { slots = 0, keys = 0 } = progress?.shards.find((each) => each.shard === shard) ?? {};
+      const group = groups.find((entry) => entry.shard === shard);
+      const { slots = 0, keys = 0 } = progress?.shards.find((entry) => entry.shard === shard) ?? {};
       const readyMembers = group?.members.filter(({ isReady }) => isReady).length ?? 0;
       return { shard, primary: group?.primary ?? null, readyMembers, slots, keys };
     });

@@ -1,6 +1,7 @@
 /**
- * A member's part in a sharded store: it tracks the status of all shards' primaries, and runs slot migrations
- * (shards/mover.ts) while it is a primary itself.
+ * A member's part in a sharded store. It collects the status that each shard's primary broadcasts on the bus, and
+ * routes slots by it. As a primary, it runs slot migrations (shards/mover.ts). A shard's "record" is its replicated
+ * state of slot ownership (shards/record.ts); a shard has none until it has joined the sharded store.
  */
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
@@ -46,16 +47,16 @@ export class MemberShards implements Shards {
   readonly #listeners = new Set<() => void>();
   readonly #slotsLeftListeners = new Set<(slots: SlotRanges) => void>();
   /** One callback for each `holdMoves` call, which resolves it once no slots are moving. */
-  readonly #holds = new Set<() => void>();
+  readonly #pauseWaiters = new Set<() => void>();
   #server: Server | undefined;
   #subscriptions: readonly (() => void)[] = [];
   #mover: SlotMover | undefined;
   #epoch = 0;
   #timer: NodeJS.Timeout | undefined;
-  #opening: Promise<void> | undefined;
+  #busOpening: Promise<void> | undefined;
   #isStopped = false;
   #wasOnlyShard = false;
-  #refusal: string | undefined;
+  #lastRefusal: string | undefined;
   /** Undefined while `isOn` is false. */
   #router: SlotRouter | undefined;
   #owned: SlotRanges = [];
@@ -67,7 +68,7 @@ export class MemberShards implements Shards {
     this.bus.onMessage(TOPIC, (_, body) => this.#receive(body));
     options.store.onRecord = () => {
       this.#refresh();
-      if (!this.#opening) queueMicrotask(() => this.#update());
+      if (!this.#busOpening) queueMicrotask(() => this.#update());
     };
     this.bus.onConnected = (member) => {
       const status = this.#mover && options.log.canRead() ? this.#statuses.of(this.topology.shard) : undefined;
@@ -82,7 +83,7 @@ export class MemberShards implements Shards {
     this.#server = server;
     this.#subscriptions = [this.topology.subscribe(update), this.#options.log.subscribe(update)];
     update();
-    await this.#opening;
+    await this.#busOpening;
   }
 
   #update(): void {
@@ -90,10 +91,10 @@ export class MemberShards implements Shards {
     this.#refresh();
     const isNeeded = this.isOn || this.topology.wanted() !== undefined;
     if (!isNeeded || !this.#server) return;
-    this.#opening ??= this.#open();
+    this.#busOpening ??= this.#openBus();
     this.bus.connectTo(this.topology.groups());
     const { role, epoch } = this.#options.log.status();
-    if (role !== "primary" || epoch !== this.#epoch) this.#endTerm();
+    if (role !== "primary" || epoch !== this.#epoch) this.#stopMover();
     this.#epoch = epoch;
     if (role !== "primary" || this.#mover) return;
     this.#mover = new SlotMover(this.#portsFor(this.#server));
@@ -105,8 +106,8 @@ export class MemberShards implements Shards {
     this.#isStopped = true;
     for (const unsubscribe of this.#subscriptions) unsubscribe();
     clearInterval(this.#timer);
-    this.#endTerm();
-    await this.#opening?.catch(() => {});
+    this.#stopMover();
+    await this.#busOpening?.catch(() => {});
     await this.bus.close();
   }
 
@@ -154,11 +155,11 @@ export class MemberShards implements Shards {
         if (!incoming && (outgoing?.stage ?? "released") === "released") resolve();
       };
       const end = (): void => {
-        this.#holds.delete(check);
+        this.#pauseWaiters.delete(check);
         reject(signal.reason);
       };
       signal.addEventListener("abort", end, { once: true });
-      this.#holds.add(check);
+      this.#pauseWaiters.add(check);
       this.#runMoverStep(() => this.#mover?.step());
     });
   }
@@ -177,7 +178,7 @@ export class MemberShards implements Shards {
     return this.#wasOnlyShard || this.#options.store.count().size > 0;
   }
 
-  #open(): Promise<void> {
+  #openBus(): Promise<void> {
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref();
     const opening = this.bus.open();
     opening.then(
@@ -202,13 +203,13 @@ export class MemberShards implements Shards {
       step();
     } catch (error) {
       this.#options.logger.error("a move of slots has failed", { reason: messageOf(error) });
-      this.#endTerm();
+      this.#stopMover();
       setTimeout(() => this.#update(), RESTART_MOVER_MS).unref();
     }
     this.#refresh();
   }
 
-  #endTerm(): void {
+  #stopMover(): void {
     this.#mover?.stop();
     this.#mover = undefined;
   }
@@ -225,7 +226,7 @@ export class MemberShards implements Shards {
   #refresh(): void {
     if (this.#options.store.isRestoring) return;
     const record = this.#record;
-    for (const check of this.#holds) check();
+    for (const check of this.#pauseWaiters) check();
     this.isOn = record !== undefined || this.#isOnWithoutRecord();
     this.#router = this.isOn ? (this.#router ?? new SlotRouter(this.topology.shard)) : undefined;
     const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
@@ -236,6 +237,7 @@ export class MemberShards implements Shards {
     queueMicrotask(() => this.#notify(lostSlots));
   }
 
+  /** Whether to use cluster mode before joining. Shard 0 does not while it serves as an unsharded store. */
   #isOnWithoutRecord(): boolean {
     const { topology } = this;
     if (topology.shard !== 0 || this.#storeId !== undefined) return true;
@@ -249,11 +251,12 @@ export class MemberShards implements Shards {
     for (const listener of [...this.#listeners]) listener();
   }
 
+  /** The shards that must confirm they own no slots before shard 0 takes all. Undefined while it may not. */
   #shardsToConsult(): readonly number[] | undefined {
     const refusal = whyNotSharded(this.#options, 0);
-    if (refusal !== undefined && refusal !== this.#refusal)
+    if (refusal !== undefined && refusal !== this.#lastRefusal)
       this.#options.logger.warn("SHARDS is set, but the store can't have shards yet", { reason: refusal });
-    this.#refusal = refusal;
+    this.#lastRefusal = refusal;
     const wanted = this.topology.wanted();
     if (refusal !== undefined || wanted === undefined) return undefined;
     const present = this.topology.groups().map(({ shard }) => shard);
@@ -286,7 +289,7 @@ export class MemberShards implements Shards {
       witnesses: () => this.#shardsToConsult(),
       blockers: () =>
         moveBlockersOf(this.#options, topology.shard, {
-          isHeld: this.#holds.size > 0,
+          isHeld: this.#pauseWaiters.size > 0,
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
         }),
       isBacklogged: () => store.fill >= THROTTLE_FILL,

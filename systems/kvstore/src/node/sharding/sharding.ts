@@ -36,7 +36,6 @@ const LABEL_TIMEOUT_MS = 3000;
 
 export class Sharding {
   readonly topology: PodTopology;
-  /** The Lease of this member's shard. */
   readonly leaseName: string;
   readonly #options: ShardingOptions;
   readonly #set: string;
@@ -52,6 +51,7 @@ export class Sharding {
     try {
       const joined = await joinShard({ set, ordinal, settings, firstLease, health, logger });
       health.hold("starting");
+      // Wait for the first list of pods.
       if (joined.layout) await pods?.[Symbol.asyncIterator]().next();
       return new Sharding(options, set, joined);
     } finally {
@@ -69,12 +69,11 @@ export class Sharding {
     this.leaseName = leaseOf(settings.leaseName, shard);
   }
 
-  /** The number of this shard's first pod. */
   get firstOrdinal(): number {
     return this.topology.shard * (this.topology.layout?.membersPerShard ?? 0);
   }
 
-  /** MASTER_ORDINAL names the same position in every shard. */
+  /** Maps MASTER_ORDINAL to the pod at the same position in this member's shard. */
   readonly inShard = (ordinal: number): number => {
     const { layout } = this.topology;
     return layout ? this.firstOrdinal + (ordinal % layout.membersPerShard) : ordinal;
@@ -130,7 +129,7 @@ export class Sharding {
     };
   }
 
-  /** The watch reconnects by itself. */
+  /** Watches shard 0's Lease, which holds the layout. The watch reconnects by itself. */
   async #followFirstLease(signal: AbortSignal): Promise<void> {
     const { kube, identity, settings, logger } = this.#options;
     const access = kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace });

@@ -37,7 +37,7 @@ export class ShardSupervisor {
   #stopPolling: () => void = () => undefined;
   #checking: Promise<void> | undefined;
   #isLabelled = false;
-  #stored: Layout | undefined;
+  #layoutOnDisk: Layout | undefined;
   readonly #problems = new LastingProblems();
   #lastFailure = "";
 
@@ -65,7 +65,7 @@ export class ShardSupervisor {
   /** Checks once, unless a check is under way. Never rejects. */
   check(): Promise<void> {
     this.#checking ??= Promise.all(
-      [this.#reconcileOwnPod(), this.#publishLayout()].map((work) => this.#logFailure(work)),
+      [this.#reconcileOwnPod(), this.#publishLayout()].map((task) => this.#logFailure(task)),
     ).then(() => {
       this.#checking = undefined;
     });
@@ -105,23 +105,26 @@ export class ShardSupervisor {
     if (!layout) return;
     if (!topology.isOwn(id)) {
       const inSync = inSyncOf(election.observed?.annotations)?.members ?? [];
+      // This pod may hold shard 0's only current data, so it stays while it is in sync and shard 0 is incomplete.
       if (!inSync.includes(id) || isFirstShardComplete(set, layout, inSync))
         this.#restart("the store has shards now, and this pod belongs to another one than shard 0");
       return;
     }
     if (!this.#isLabelled) await label({ [SHARD_LABEL]: String(shard) });
     this.#isLabelled = true;
-    if (this.#stored?.shards !== layout.shards) await writeMembership(settings.dataDir, { shard, ...layout });
-    this.#stored = layout;
+    if (this.#layoutOnDisk?.shards !== layout.shards) await writeMembership(settings.dataDir, { shard, ...layout });
+    this.#layoutOnDisk = layout;
   }
 
   async #publishLayout(): Promise<void> {
     const { election, logger } = this.#options;
     if (!this.#isCoordinator) return void this.#problems.update([], performance.now());
     const { layout } = this.#nextLayout(readShardSettings(this.#options.settings));
-    const now = election.observed?.annotations ?? {};
-    const next = layout ? annotationsOf(layout, neededReplicas(layout, minReplicasIn(now), this.#progress())) : {};
-    if (Object.entries(next).some(([key, value]) => now[key] !== value)) {
+    const annotations = election.observed?.annotations ?? {};
+    const next = layout
+      ? annotationsOf(layout, neededReplicas(layout, minReplicasIn(annotations), this.#progress()))
+      : {};
+    if (Object.entries(next).some(([key, value]) => annotations[key] !== value)) {
       await election.annotate(() => next);
       logger.info("the layout of the shards has changed", { ...layout, minReplicas: minReplicasIn(next) });
     }
@@ -137,8 +140,8 @@ export class ShardSupervisor {
     return nextLayout({ set, settings, layout, log: log.status(), minInSync, isReplicated, whyNotData, ready });
   }
 
-  async #logFailure(work: Promise<void>): Promise<void> {
-    await work.catch((error: unknown) => {
+  async #logFailure(task: Promise<void>): Promise<void> {
+    await task.catch((error: unknown) => {
       const reason = messageOf(error);
       if (reason !== this.#lastFailure) this.#options.logger.warn("could not record the shards; retrying", { reason });
       this.#lastFailure = reason;

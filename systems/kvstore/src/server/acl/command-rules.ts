@@ -1,6 +1,4 @@
-/**
- * An ACL selector's command rules, such as `+@read -keys +select|0`. The cost of adding one does not grow with them.
- */
+/** An ACL selector's command rules, such as `+@read -keys +select|0`. Adding one costs no more if there are many. */
 import type { CheckedCall } from "./access.ts";
 import type { CommandCatalog, CommandSet } from "./catalog.ts";
 import { CATEGORIES } from "./categories.ts";

@@ -1,7 +1,4 @@
-/**
- * An ACL user: whether it may log in, with which passwords, and what it may do. A user is stored as the rules that
- * create it.
- */
+/** An ACL user: whether it may log in, with which passwords, and what it may do. It is stored as its ACL rules. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { mapInSteps, type Steps } from "../../turns.ts";
 import type { Args, CommandSpec } from "../command.ts";

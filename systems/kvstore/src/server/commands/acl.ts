@@ -49,7 +49,7 @@ const DEFAULT_USER_IS_FIXED = new ReplyError(
   "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
 );
 
-/** Joins a rule in parentheses, such as `(~a` and `+get)`. `open` is the start of one that is never closed. */
+/** Rejoins selectors that were split into words, such as `(~a` and `+get)`. `open`: the start of an unclosed one. */
 function joinedRules(words: readonly string[]): {
   readonly rules: readonly string[];
   readonly open: string | undefined;
@@ -68,7 +68,7 @@ function joinedRules(words: readonly string[]): {
   return { rules, open: open?.[0] };
 }
 
-/** The shortest forms in which ACL LIST shows a password and a selector. */
+/** The least bytes in ACL LIST, by a rule's first character: a password shows as `#` and 64 hex digits. */
 const MIN_RULE_BYTES: Readonly<Record<string, number>> = { ">": 65, "<": 65, "(": "(&* -@all)".length };
 
 /** The length of the rules in ACL LIST, with the spaces between them. */
@@ -92,15 +92,15 @@ function* rulesIn(words: Args): Steps<readonly string[] | ReplyError> {
 }
 
 function* applyRules(user: User, rules: readonly string[]): Steps<ReplyError | undefined> {
-  let last = "";
+  let currentRule = "";
   try {
     yield* mapInSteps(rules, (rule) => {
-      last = rule;
+      currentRule = rule;
       user.apply(rule);
     });
     return undefined;
   } catch (error) {
-    return new ReplyError(`ERR Error in ACL SETUSER modifier '${last}': ${messageOf(error)}`);
+    return new ReplyError(`ERR Error in ACL SETUSER modifier '${currentRule}': ${messageOf(error)}`);
   }
 }
 
@@ -118,6 +118,7 @@ const planSetUser: Change = function* (session, args, context) {
   const rules = refuseName(name) ?? (yield* rulesIn(args.slice(2)));
   if (rules instanceof ReplyError) return asCommandResult(rules);
   const storedRules = storedUser(parts, name);
+  // A new user also adds its name to the total size, hence the negative start.
   const storedBytes = storedRules?.length ?? -name.length;
   const user = yield* users.stored.parse(name, storedRules);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
@@ -145,7 +146,9 @@ const planSetUser: Change = function* (session, args, context) {
  */
 function disconnectSubscribers(session: Session, user: User): void {
   const clients = session.server.sessions().filter(({ client }) => client.user === user.name);
-  const meter = checkMeterFor(clients.reduce((sum, one) => sum + countOf(one) + one.subscriptions.shard.size, 0));
+  const meter = checkMeterFor(
+    clients.reduce((sum, subscriber) => sum + countOf(subscriber) + subscriber.subscriptions.shard.size, 0),
+  );
   for (const other of clients) {
     const { channel, pattern, shard } = other.subscriptions;
     const isAllowed = checkWithin(

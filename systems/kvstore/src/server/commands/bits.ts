@@ -41,13 +41,13 @@ function countBits(space: ReadableKeyspace, args: Args): Reply {
   if (args.length === 2 || args.length > 4) return SYNTAX_ERROR;
   const [start, end] = args.length === 1 ? [0n, -1n] : [parseInteger(at(args, 1)), parseInteger(at(args, 2))];
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
-  const unit = args[3] ? { BYTE: 8, BIT: 1 }[keyword(args[3])] : 8;
-  if (unit === undefined) return SYNTAX_ERROR;
+  const bitsPerUnit = args[3] ? { BYTE: 8, BIT: 1 }[keyword(args[3])] : 8;
+  if (bitsPerUnit === undefined) return SYNTAX_ERROR;
   const value = valueAt(space, at(args, 0));
   if (!value || (start < 0n && end < 0n && start > end)) return 0;
-  const total = (value.length * 8) / unit;
+  const total = (value.length * 8) / bitsPerUnit;
   const position = (index: bigint): number => Math.max(0, Number(index < 0n ? index + BigInt(total) : index));
-  return countIn(value, position(start) * unit, Math.min(total, position(end) + 1) * unit);
+  return countIn(value, position(start) * bitsPerUnit, Math.min(total, position(end) + 1) * bitsPerUnit);
 }
 
 /** BITPOS key bit [start [end [BYTE|BIT]]] */
@@ -56,14 +56,14 @@ function findBit(space: ReadableKeyspace, [key, word, ...range]: Args): Reply {
   if (bit !== 0 && bit !== 1) throw refusal("The bit argument must be 1 or 0.");
   if (range.length > 3) throw refusal(SYNTAX_ERROR);
   const start = range[0] ? integer(range[0]) : 0;
-  const unit = range[2] ? { BYTE: 8, BIT: 1 }[keyword(range[2])] : 8;
-  if (unit === undefined) throw refusal(SYNTAX_ERROR);
+  const bitsPerUnit = range[2] ? { BYTE: 8, BIT: 1 }[keyword(range[2])] : 8;
+  if (bitsPerUnit === undefined) throw refusal(SYNTAX_ERROR);
   const end = range[1] ? integer(range[1]) : -1;
   const value = valueAt(space, key as Buffer);
   if (!value) return bit === 1 ? -1 : 0;
-  const total = (value.length * 8) / unit;
+  const total = (value.length * 8) / bitsPerUnit;
   const position = (index: number): number => Math.max(0, index < 0 ? index + total : index);
-  const [from, to] = [position(start) * unit, Math.min(total, position(end) + 1) * unit];
+  const [from, to] = [position(start) * bitsPerUnit, Math.min(total, position(end) + 1) * bitsPerUnit];
   if (from >= to) return -1;
   const found = firstBit(value, bit, from, to);
   // Without an explicit end, the string counts as followed by zeros.

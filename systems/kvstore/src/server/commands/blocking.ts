@@ -14,7 +14,6 @@ import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/co
 import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
-/** The parsed arguments of a blocking command. */
 export interface BlockingRequest {
   readonly keys: readonly Buffer[];
   /** 0: wait for ever. Negative: do not wait. */
@@ -68,6 +67,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
       const request = parse(args);
       if (request instanceof ReplyError) return request;
       const first = await firstAttempt(request, session, (context) => tryOnce(request, session, args, context));
+      // `timeoutReply` also means that the attempt found nothing.
       if (first !== request.timeoutReply || request.timeoutMs < 0 || session.hasLeft) return first;
       const tryServe = (context: ExecutionContext): CommandResult | undefined => {
         // The user may have lost its rights while it waited.
@@ -130,7 +130,7 @@ function timeoutIn(arg: Buffer): number | ReplyError {
   return seconds < 0 ? new ReplyError("ERR timeout is negative") : Math.min(2 ** 31 - 1, Math.ceil(seconds * 1000));
 }
 
-/** Runs a non-blocking write command, by its name. */
+/** Runs a blocking command's non-blocking counterpart, such as LPOP for BLPOP. */
 type Write = (session: Session, context: ExecutionContext, name: string, args: Args) => CommandResult;
 
 export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
@@ -141,8 +141,8 @@ export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
       : { reply: new ReplyError(`ERR unknown command '${name}'`), operations: [] };
   };
   return [
-    ...POPS.map((definition) => blockingPop(definition, write)),
-    ...TIMED.map((definition) => withTimeout(definition, write)),
+    ...BLOCKING_POPS.map((definition) => blockingPop(definition, write)),
+    ...COMMANDS_WITH_TIMEOUT.map((definition) => withTimeout(definition, write)),
   ];
 }
 
@@ -154,7 +154,7 @@ interface PopDefinition {
   readonly summary: string;
 }
 
-const POPS: readonly PopDefinition[] = [
+const BLOCKING_POPS: readonly PopDefinition[] = [
   { name: "blpop", baseCommand: "lpop", kind: "list", summary: "Takes the first item of a list, or waits for one." },
   { name: "brpop", baseCommand: "rpop", kind: "list", summary: "Takes the last item of a list, or waits for one." },
   {
@@ -255,7 +255,7 @@ const MULTI_POP = {
   argsForKey: (args: Args, key: Buffer): Args => [ONE, key, ...args.slice(1 + keysAfterNumkeys(args).length)],
 } as const;
 
-const TIMED: readonly TimedDefinition[] = [
+const COMMANDS_WITH_TIMEOUT: readonly TimedDefinition[] = [
   {
     ...MOVE,
     name: "blmove",

@@ -1,4 +1,4 @@
-/** CLUSTER, READONLY and related commands. Without the setting SHARDS, they answer like a Redis without cluster mode. */
+/** CLUSTER, READONLY and related commands. Without the setting SHARDS, they answer like a standalone Redis. */
 import {
   MAX_REPLY_BYTES,
   NOT_AN_INTEGER,

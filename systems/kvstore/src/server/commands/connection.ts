@@ -26,11 +26,10 @@ function logIn(session: Session, user: Buffer | undefined, password: Buffer): Re
   return WRONG_PASSWORD;
 }
 
-/** Undefined for a wrong password. */
+/** Logs in as the user `default`, whose passwords come from the settings. Undefined for a wrong password. */
 function logInDefault(session: Session, user: Buffer | undefined, password: Buffer): Reply | undefined {
   const expected = session.server.passwords();
-  // As in Redis: if no password is configured, `AUTH password` is an error, but `AUTH default password` accepts any
-  // password.
+  // As in Redis: with no password configured, `AUTH password` is an error, but `AUTH default anything` succeeds.
   if (expected.length === 0 && !user)
     return new ReplyError(
       "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?",

@@ -56,8 +56,7 @@ function conditionOf(options: readonly Buffer[]): string | ReplyError {
     return new ReplyError("ERR NX and XX, GT or LT options at the same time are not compatible");
   if (given.has("GT") && given.has("LT"))
     return new ReplyError("ERR GT and LT options at the same time are not compatible");
-  // GT implies XX. LT alone also accepts keys without an expiry, which XX excludes, so both together are a condition of
-  // their own.
+  // GT implies XX. LT alone also accepts keys without an expiry, so LT with XX is a condition of its own.
   if (given.has("LT")) return given.has("XX") ? "XXLT" : "LT";
   return given.has("GT") ? "GT" : ([...given][0] ?? "");
 }

@@ -1,7 +1,4 @@
-/**
- * FUNCTION and FCALL: libraries of Lua functions. They are part of the data, so they are replicated, backed up, and
- * still there after a failover.
- */
+/** FUNCTION and FCALL: libraries of Lua functions. They are part of the data, so they are replicated and backed up. */
 import { KvStoreError } from "../../errors.ts";
 import { MAX_NODES } from "../../lua/ast.ts";
 import { librariesIn, payloadOfLibraries } from "../../rdb/libraries.ts";
@@ -35,39 +32,36 @@ type Handler = (session: Session, args: Args, context: ExecutionContext) => Repl
 
 const librariesOf = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
-/** Replaces the present libraries by `libraries`. */
+/** Plans the writes that make `libraries` the complete set, within the limits on bytes and syntax-tree nodes. */
 function save(
   session: Session,
   context: ExecutionContext,
   libraries: readonly FunctionLibrary[],
   reply: Reply,
 ): CommandResult {
-  const before = librariesOf(session, context);
+  const current = librariesOf(session, context);
   const { metadata } = session.server;
   const refused = metadata.refusal();
   if (refused) return { reply: refused, operations: [] };
   const sizeBytes = libraries.reduce((sum, { code }) => sum + code.length, 0);
   if (sizeBytes > MAX_BYTES) throw refusal(`all libraries together may have ${MAX_BYTES / 1024 / 1024} MiB`);
   // Libraries from a version without this limit can still be deleted one by one.
-  if (nodesOf(libraries) > Math.max(MAX_NODES, nodesOf(before.libraries.values()))) throw refusal(TOO_MANY_NODES);
+  if (nodesOf(libraries) > Math.max(MAX_NODES, nodesOf(current.libraries.values()))) throw refusal(TOO_MANY_NODES);
   const after = new Map(libraries.map((library) => [library.name, library]));
-  const changes: MetadataChange[] = [...before.libraries.keys()].flatMap((name) =>
+  const changes: MetadataChange[] = [...current.libraries.keys()].flatMap((name) =>
     after.has(name) ? [] : [[name, undefined]],
   );
-  for (const [name, { code }] of after) if (before.libraries.get(name)?.code !== code) changes.push([name, code]);
+  for (const [name, { code }] of after) if (current.libraries.get(name)?.code !== code) changes.push([name, code]);
   return { reply, operations: metadata.changeNow("libraries", changes, context) };
 }
 
-/**
- * The present libraries plus the new ones, which replace those with the same name. Throws if a new library has a
- * function that another one also has.
- */
+/** Adds libraries, replacing those of the same name. Throws if two libraries would define the same function. */
 function mergeLibraries(
-  before: readonly FunctionLibrary[],
+  current: readonly FunctionLibrary[],
   added: readonly FunctionLibrary[],
 ): readonly FunctionLibrary[] {
   const replaced = new Set(added.map(({ name }) => name));
-  const kept = before.filter(({ name }) => !replaced.has(name));
+  const kept = current.filter(({ name }) => !replaced.has(name));
   const known = new LibrarySet(kept);
   const names = new Set<string>();
   for (const name of added.flatMap(({ functions }) => [...functions.keys()])) {
@@ -86,10 +80,10 @@ const load: Handler = (session, [, ...words], context) => {
   const unknown = options.find((word) => keyword(word) !== "REPLACE");
   if (unknown) throw refusal(`Unknown option given: ${unknown}`);
   const library = session.server.libraries.compile(words.at(-1) as Buffer);
-  const before = librariesOf(session, context);
-  if (options.length === 0 && before.libraries.has(library.name))
+  const current = librariesOf(session, context);
+  if (options.length === 0 && current.libraries.has(library.name))
     throw refusal(`Library '${library.name}' already exists`);
-  return save(session, context, mergeLibraries([...before.libraries.values()], [library]), library.name);
+  return save(session, context, mergeLibraries([...current.libraries.values()], [library]), library.name);
 };
 
 /** FUNCTION LOAD as a part of a restore, where no other libraries can conflict. */
@@ -102,10 +96,10 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
 }
 
 const remove: Handler = (session, args, context) => {
-  const before = librariesOf(session, context);
+  const current = librariesOf(session, context);
   const name = at(args, 1).toString("latin1");
-  if (!before.libraries.has(name)) throw refusal("Library not found");
-  const rest = [...before.libraries.values()].filter((library) => library.name !== name);
+  if (!current.libraries.has(name)) throw refusal("Library not found");
+  const rest = [...current.libraries.values()].filter((library) => library.name !== name);
   return save(session, context, rest, OK);
 };
 
@@ -195,11 +189,11 @@ const restore: Handler = (session, args, context) => {
     return library;
   });
   const added = mergeLibraries([], compiled);
-  const before = librariesOf(session, context);
+  const current = librariesOf(session, context);
   if (policy === "FLUSH") return save(session, context, added, OK);
-  const known = policy === "APPEND" && added.find(({ name }) => before.libraries.has(name));
+  const known = policy === "APPEND" && added.find(({ name }) => current.libraries.has(name));
   if (known) throw refusal(`Library ${known.name} already exists`);
-  return save(session, context, mergeLibraries([...before.libraries.values()], added), OK);
+  return save(session, context, mergeLibraries([...current.libraries.values()], added), OK);
 };
 
 const HANDLERS: Subcommands<Handler> = {
@@ -215,7 +209,6 @@ const HANDLERS: Subcommands<Handler> = {
 
 const { subcommands, run: runSubcommand } = container("function", HANDLERS);
 
-/** Returns the error if an argument is invalid. */
 const planFunction: PlanCommand = (session, args, context) => {
   try {
     return asCommandResult(runSubcommand(session, args, context));
@@ -271,7 +264,7 @@ function declaresReadonly({ server: { libraries, backend } }: Session, [name]: A
   return found?.callee.flags.includes("no-writes") === true;
 }
 
-/** `find` looks up any command, including these. */
+/** `find` is the command table's lookup, for `redis.call`. It is passed in because the table includes these. */
 export function functionCommands(find: (name: string) => Command | undefined): readonly SessionCommand[] {
   const call = (name: string, isReadonly: boolean, summary: string): SessionCommand => {
     const onlyReads = (session: Session, args: Args): boolean => isReadonly || declaresReadonly(session, args);

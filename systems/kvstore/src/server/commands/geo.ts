@@ -43,6 +43,7 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
       arity,
       flags: ["touch"],
       access: ["r", "w"],
+      // The options begin after the required arguments, whose number follows from the negative arity.
       keysIn: keysWith(STORE_OPTIONS, -arity - 1),
       summary,
       asRead: readUnless(STORE_OPTIONS, read),

@@ -38,7 +38,7 @@ const NO_RANK =
 
 /** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
 function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Reply {
-  let [rank, max, length]: [number, number | undefined, number] = [1, undefined, 0];
+  let [rank, count, maxLength]: [number, number | undefined, number] = [1, undefined, 0];
   readOptions(words, {
     RANK: [
       1,
@@ -47,20 +47,20 @@ function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Re
         if (rank === 0) throw refusal(NO_RANK);
       },
     ],
-    COUNT: [1, (word) => (max = integerFrom(0, word, "COUNT can't be negative"))],
-    MAXLEN: [1, (word) => (length = integerFrom(0, word, "MAXLEN can't be negative"))],
+    COUNT: [1, (word) => (count = integerFrom(0, word, "COUNT can't be negative"))],
+    MAXLEN: [1, (word) => (maxLength = integerFrom(0, word, "MAXLEN can't be negative"))],
   });
   const list = readList(space, key as Buffer);
   const isReverse = rank < 0;
   const indexes: number[] = [];
-  let skipped = Math.abs(rank) - 1;
+  let matchesToSkip = Math.abs(rank) - 1;
   let index = isReverse ? list.size - 1 : 0;
-  for (const other of upTo(length || list.size, withoutRetaining(list.from(index, isReverse)))) {
-    if (other.equals(item as Buffer) && skipped-- <= 0) indexes.push(index);
-    if (indexes.length >= (max === undefined ? 1 : max || Number.POSITIVE_INFINITY)) break;
+  for (const candidate of upTo(maxLength || list.size, withoutRetaining(list.from(index, isReverse)))) {
+    if (candidate.equals(item as Buffer) && matchesToSkip-- <= 0) indexes.push(index);
+    if (indexes.length >= (count === undefined ? 1 : count || Number.POSITIVE_INFINITY)) break;
     index += isReverse ? -1 : 1;
   }
-  return max === undefined ? (indexes[0] ?? null) : indexes;
+  return count === undefined ? (indexes[0] ?? null) : indexes;
 }
 
 const push = (name: string, summary: string) => edit({ name, arity: -3, flags: ["fast"], access: ["w"], summary });

@@ -20,6 +20,7 @@ import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takes
 
 /** Longer than other time slices, since exceeding it throws away the work done so far. */
 const FIRST_ATTEMPT_MS = 40;
+/** Never sent to a client: tells `run` that a script overran its time slice, so scripts need worker threads. */
 const RETRY_WITH_THREADS = new SimpleString("a script takes long");
 
 const isWatchedKeyUnchanged = ([key, digest, database]: WatchedKey, { space }: ExecutionContext): boolean =>
@@ -29,10 +30,7 @@ export class PlannedTransaction {
   readonly #session: Session;
   readonly #queued: readonly QueuedInDatabase[];
   readonly #watched: readonly WatchedKey[];
-  /**
-   * Whether `#planLong` runs each script on a worker thread. Starting one takes far longer than most scripts, so none
-   * is used if the transaction is only slow because it has many commands.
-   */
+  /** Whether `#planLong` runs scripts on worker threads, which start slowly. Not if there are just many commands. */
   #needsThreads = true;
 
   constructor(session: Session, queued: readonly QueuedInDatabase[], watched: readonly WatchedKey[]) {

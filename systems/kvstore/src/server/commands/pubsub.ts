@@ -20,7 +20,7 @@ const subscriptionCount = (session: Session, kind: ChannelKind): number =>
 const refuseOnReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
   activeShards(backend) ? undefined : refuseUnlessPrimary(backend);
 
-/** Calls `each` for every channel and returns its confirmations. With many channels, yields to other clients. */
+/** Calls `each` for every channel and returns the confirmations. With many channels, yields to other clients. */
 function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Reply): MaybePromise<Reply> {
   if (names.length <= FEW_CHANNELS) return new MultipleReplies(names.map(each));
   const { channels, connectionOf } = session.server;

@@ -60,7 +60,7 @@ function declaresReadonly({ server: { scripts, backend } }: Session, isBySha: bo
   return !(shebang instanceof ReplyError) && shebang.flags.has("no-writes");
 }
 
-/** `find` looks up any command, including these. */
+/** `find` is the command table's lookup, for `redis.call`. It is passed in because the table includes these. */
 export function scriptCommands(find: FindCommand): readonly Command[] {
   const resolve = resolver(find);
   const evalCommand = (name: string, summary: string): SessionCommand => {

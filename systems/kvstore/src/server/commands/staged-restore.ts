@@ -1,7 +1,7 @@
 /**
- * REPLACEMENT, kvstore's own command for restoring a backup: a client uploads new content for the whole store in parts.
- * Nobody sees it until the last step replaces the old content (store/staged-restore.ts). If the client disconnects
- * before, the parts are dropped.
+ * REPLACEMENT, kvstore's own command for restoring a backup. A client calls BEGIN, uploads new content for the whole
+ * store in numbered parts, and calls FINISH, which swaps it in atomically (store/staged-restore.ts). If the client
+ * disconnects before, the parts are dropped. SUBCOMMANDS below lists the arguments.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -69,7 +69,7 @@ async function begin(session: Session): Promise<Reply> {
   return reply instanceof ReplyError ? reply : [id, session.server.maxBulkBytes];
 }
 
-/** Arguments: `id number (key expiry value)*`. The expiry is in milliseconds since 1970, or empty. */
+/** PART id number (key expiry value)*: string keys. The expiry is in milliseconds since 1970, or empty. */
 function planPart([, id, number, ...triples]: Args): Operation | ReplyError {
   if (triples.length % 3 !== 0) return SYNTAX_ERROR;
   const pairs: Buffer[] = [];
@@ -83,7 +83,7 @@ function planPart([, id, number, ...triples]: Args): Operation | ReplyError {
   return restoreOperation("add", String(id), [String(number), ...pairs]);
 }
 
-/** The longest names of users and libraries leave no room for the index of expiries, so their rows must have none. */
+/** The longest allowed key of a row. Metadata may be longer if it never expires, as it needs no expiry index entry. */
 function maxKeyBytes(name: RowsOperation, key: Buffer, bytes: Buffer): number {
   if (name === "add") return MAX_KEY_BYTES;
   const neverExpires = name === "extendPart" || bytes[0] === NO_EXPIRY_TAG;
@@ -96,8 +96,8 @@ const planRows =
   (name: RowsOperation) =>
   ([, id, ...rest]: Args): Operation | ReplyError => {
     const isTooLong = (key: Buffer, i: number) => i % 2 === 1 && key.length > maxKeyBytes(name, key, at(rest, i + 1));
-    const isWrong = rest.length % 2 === 0 || rest.some(isTooLong);
-    return isWrong ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
+    const isInvalid = rest.length % 2 === 0 || rest.some(isTooLong);
+    return isInvalid ? SYNTAX_ERROR : restoreOperation(name, String(id), rest);
   };
 
 function runCommands(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
@@ -177,7 +177,7 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
 }
 
 const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
-  /** In cluster mode, this comes first. */
+  /** In cluster mode, this must precede BEGIN. */
   HOLD: { arity: 2, run: hold },
   BEGIN: { arity: 2, run: begin },
   PART: { arity: -4, run: committing(planPart) },

@@ -160,7 +160,7 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
       ["pending", entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveries])],
     ]);
   });
-  const waiting = firstOf(groups.pending(group.name), Math.min(limit, total));
+  const pendingEntries = firstOf(groups.pending(group.name), Math.min(limit, total));
   chargeMap();
   return new ReplyMap([
     ["name", group.name],
@@ -170,7 +170,12 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
     ["pel-count", total],
     [
       "pending",
-      waiting.map(({ id, consumer, deliveredAt, deliveries }) => [textOfId(id), consumer, deliveredAt, deliveries]),
+      pendingEntries.map(({ id, consumer, deliveredAt, deliveries }) => [
+        textOfId(id),
+        consumer,
+        deliveredAt,
+        deliveries,
+      ]),
     ],
     ["consumers", consumers],
   ]);
@@ -199,10 +204,10 @@ const infoConsumers: InfoHandler = (space, [, key, name]) => {
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
   if (!groups.get(name as Buffer)) throw noGroupOf(key, name);
-  return groups.consumers(name as Buffer).map(({ name: who, pending: owned, seenAt, activeAt }): Reply => {
+  return groups.consumers(name as Buffer).map(({ name: consumerName, pending: owned, seenAt, activeAt }): Reply => {
     chargeMap();
     return new ReplyMap([
-      ["name", who],
+      ["name", consumerName],
       ["pending", owned],
       ["idle", space.now - seenAt],
       ["inactive", activeAt ? space.now - activeAt : -1],

@@ -1,4 +1,4 @@
-/** Redis' stream commands, such as XADD and XRANGE. */
+/** Redis' stream commands, such as XADD and XRANGE. Most of this file is XREAD and XREADGROUP, which can block. */
 import { NO_LIST, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
@@ -146,10 +146,10 @@ function checkGroup(space: ReadableKeyspace, key: Buffer, group: Buffer | undefi
   if (String(id) !== ">") idIn(id);
 }
 
-/** The command is logged as one edit for each stream. */
+/** The internal write that XREADGROUP logs for each of its streams, since reading moves the group's position. */
 const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
 
-/** A read that finds nothing is logged only this often. Otherwise consumers that poll would keep the disks busy. */
+/** An empty read logs the consumer's seen-time only this often, or polling consumers would keep the disks busy. */
 const SEEN_EVERY_MS = 1000;
 /** Reading a consumer's history after this id returns nothing, but records that the consumer was seen. */
 const MAX_ID = Buffer.from(textOfId(LAST_ID));
@@ -182,7 +182,7 @@ function readForGroup(
   }) as MaybePromise<CommandResult>;
 }
 
-/** Joins the outcomes of the streams. An error is about the consumer or this member, so all of them have it. */
+/** Merges the streams' results. An error concerns the consumer or this member, so it applies to all streams. */
 function joinOutcomes(keys: Args, outcomes: readonly CommandResult[]): CommandResult {
   const found: [Reply, Reply][] = [];
   const operations: Operation[] = [];
@@ -228,12 +228,13 @@ const xreadgroup = blocking({
         });
         return joinOutcomes(parsed.keys, outcomes);
       };
-      const isNew = parsed.ids.every((id) => String(id) === ">");
-      const timeoutMs = isNew ? timeoutOf(parsed) : -1;
+      const readsOnlyNewEntries = parsed.ids.every((id) => String(id) === ">");
+      const timeoutMs = readsOnlyNewEntries ? timeoutOf(parsed) : -1;
       return { keys: parsed.keys, timeoutMs, timeoutReply: NO_LIST, wakesOnDelete: true, take, takeLong };
     }),
 });
 
+/** Only for arity, flags and HELP. `run` is never called: the store executes XGROUP as a write. */
 const GROUP_SUBCOMMANDS: Subcommands<() => Reply> = {
   CREATE: { arity: -5, access: ["w"], run: () => null },
   SETID: { arity: -5, flags: ["allow-oom"], access: ["w"], run: () => null },

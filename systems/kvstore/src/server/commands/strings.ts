@@ -45,7 +45,7 @@ function valuesAt(space: ReadableKeyspace, keys: Args): Reply {
   return values;
 }
 
-/** set-options.ts explains the letters that stand for the options. */
+/** "NXGK" are the options that SET allows: NX, XX, GET and KEEPTTL (set-options.ts). */
 function planSet(args: Args, now: number): Operation | ReplyError {
   const [key, value] = [at(args, 0), at(args, 1)];
   if (args.length === 2) return operationOn("put", [key, storedValue(value)]);
@@ -55,7 +55,7 @@ function planSet(args: Args, now: number): Operation | ReplyError {
   return options.flags === "" ? operation("put", key, stored) : operation("putIf", key, stored, options.flags);
 }
 
-/** One transaction that returns the value and changes the expiry. */
+/** Reads the value and changes the expiry atomically. "P" allows PERSIST; "STRING" skips keys of other types. */
 function planGetEx(args: Args, now: number): Operation | ReplyError {
   const key = at(args, 0);
   const options = setOptions("getex", "P", args.slice(1), now);
@@ -76,10 +76,7 @@ const GET = readCommand({
   run: (space, args) => valueAt(space, at(args, 0)),
 });
 
-/**
- * GETEX without options is a plain read. An invalid expiry is only reported if the key exists, so that case is a read
- * too.
- */
+/** GETEX is a read without options, or with an invalid expiry, which is an error only if the key exists. */
 function getExAsRead(args: Args): ReadCommand | undefined {
   if (args.length === 1) return GET;
   const options = setOptions("getex", "P", args.slice(1), Date.now());
@@ -142,7 +139,7 @@ const setexCommand = (name: string, unit: TimeUnit, summary: string): WriteComma
     },
   });
 
-const asCount = (reply: Reply): Reply => (reply === null ? 0 : reply === OK ? 1 : reply);
+const asOneOrZero = (reply: Reply): Reply => (reply === null ? 0 : reply === OK ? 1 : reply);
 
 export const STRING_COMMANDS: readonly Command[] = [
   GET,
@@ -180,7 +177,7 @@ export const STRING_COMMANDS: readonly Command[] = [
     access: ["w"],
     summary: "Sets a key that does not exist.",
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "N"),
-    answer: asCount,
+    answer: asOneOrZero,
   }),
   setexCommand("setex", TIME_OPTIONS.EX as TimeUnit, "Sets a key that expires after seconds."),
   setexCommand("psetex", TIME_OPTIONS.PX as TimeUnit, "Sets a key that expires after milliseconds."),

@@ -1,7 +1,8 @@
 /**
  * MULTI, EXEC, DISCARD, WATCH. A transaction with writes or watched keys is one operation in the log, so it is atomic
  * on every replica (`commit`). One that only reads needs no log entry (`readAll`). For those with scripts, see
- * planned-transactions.ts. Session commands, such as PUBLISH or CLIENT, touch no data and may run last (`finish`).
+ * planned-transactions.ts. Session commands, such as PUBLISH or CLIENT, touch no data and may run last (`finish`). Long
+ * work yields to other clients after each time slice (`Turn`); `LONG` means that an attempt overran its slice.
  */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
@@ -63,7 +64,7 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
   }
 }
 
-/** Returns false if the client watches too much. */
+/** Records a digest of the key's value, which EXEC compares. Returns false if the client watches too much. */
 function watchKey({ transaction, database }: Session, space: ReadableKeyspace, key: Buffer, meter: WorkMeter): boolean {
   // A key this long cannot exist, so it never changes.
   if (key.length > MAX_KEY_BYTES) return true;
@@ -170,14 +171,16 @@ async function readAll(session: Session, queued: readonly QueuedInDatabase[]): P
   if (replies !== LONG) return replies;
   const answers = (await answerLongReads(session, reads))?.values();
   if (!answers) return (await admitRead(session)) ?? readOnThisThread(session, queued);
-  const known = queued.map(({ command }) => (command.kind === "session" ? DEFERRED : (answers.next().value ?? null)));
-  return finish(session, queued, known, new ReplyBudget(session, queued));
+  const repliesSoFar = queued.map(({ command }) =>
+    command.kind === "session" ? DEFERRED : (answers.next().value ?? null),
+  );
+  return finish(session, queued, repliesSoFar, new ReplyBudget(session, queued));
 }
 
 /** These decide which of the later reads are tracked, so they can't be deferred. */
-const ABOUT_TRACKING = /^client\|(tracking|trackinginfo|caching|getredir)$/;
-const isAboutTracking = ({ command, args }: QueuedCommand): boolean =>
-  command.name === "client" && ABOUT_TRACKING.test(fullNameOf(command, args));
+const TRACKING_COMMANDS = /^client\|(tracking|trackinginfo|caching|getredir)$/;
+const isTrackingCommand = ({ command, args }: QueuedCommand): boolean =>
+  command.name === "client" && TRACKING_COMMANDS.test(fullNameOf(command, args));
 
 /** Runs all reads now, on this thread. Session commands are deferred once the time slice is used up. */
 function readOnThisThread(session: Session, queued: readonly QueuedInDatabase[]): Promise<Reply> {
@@ -189,7 +192,7 @@ function readOnThisThread(session: Session, queued: readonly QueuedInDatabase[])
     if (command.kind === "write") return null;
     if (command.kind === "read") return budget.read(() => session.runRead(command, args, database));
     isDeferring ||= turn.isOver() || takesTurns(session, item);
-    return isDeferring && !isAboutTracking(item) ? DEFERRED : runInSession(session, item, budget);
+    return isDeferring && !isTrackingCommand(item) ? DEFERRED : runInSession(session, item, budget);
   });
   return finish(session, queued, replies, budget, turn);
 }
@@ -270,9 +273,11 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
     await nextTurn();
     if (session.server.pause.holdsAny(session, queued)) return PAUSED;
   }
+  // Replies can be encoded in advance only if no HELLO changes the protocol midway.
   const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
   const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
   const outcome = await session.commit(transaction, { isCancelled, respVersion });
+  // A watched key has changed.
   if (outcome === null) return NO_LIST;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();

@@ -135,7 +135,7 @@ export class Evictor {
     return (this.#store.nextReap() ?? Number.POSITIVE_INFINITY) <= Date.now();
   }
 
-  /** Records that a client reads the key. */
+  /** Records a client's read, for LRU and LFU. A key that is not tracked yet is added only if it exists. */
   read(database: number, key: Uint8Array): void {
     if (this.#store.isRestoring) return;
     const id = idOf(this.#store.ownership.space, database, key);
@@ -154,7 +154,7 @@ export class Evictor {
     this.#sampler.added(database, key);
   }
 
-  /** Returns whether the key was evicted. */
+  /** Records a key's removal. Returns whether it was an eviction: those are the first operations of their entry. */
   removed(database: number, key: Uint8Array, operation: CurrentOperation | undefined): boolean {
     this.accesses.forget(idOf(this.#store.ownership.space, database, key));
     return operation?.code === OPERATIONS.remove.code && this.#store.place < this.#evictionsInFlight;
@@ -193,12 +193,12 @@ export class Evictor {
   }
 
   #planEvictions(excessBytes: number): Evictions {
-    // Deleted collections count until their rows are collected. Evicting more keys meanwhile would evict too many.
-    const hasLeftovers = this.#store.nextReap() === 0;
-    const evictions = hasLeftovers ? undefined : this.#chooseVictims(excessBytes);
+    // `nextReap() === 0`: deleted collections still take space. Evicting before they are collected would overshoot.
+    const hasUncollectedRows = this.#store.nextReap() === 0;
+    const evictions = hasUncollectedRows ? undefined : this.#chooseVictims(excessBytes);
     // An unfinished search for victims needs a batch too, so that writers wait and another batch follows.
     const isSearching = this.#victims?.mayFindMore ?? false;
-    this.#foundNoVictim = hasLeftovers ? this.#foundNoVictim : !evictions && !isSearching;
+    this.#foundNoVictim = hasUncollectedRows ? this.#foundNoVictim : !evictions && !isSearching;
     this.#isFullCache = undefined;
     return evictions ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
   }

@@ -31,7 +31,7 @@ const SPARSE_EXPIRY_RATIO = 8;
 const MEMBER_BYTES = 2 * ROW_BYTES;
 
 export class VictimPool {
-  /** Only for a volatile policy. */
+  /** The keys that have a TTL. Only set for the `volatile-*` policies. */
   readonly expiring: ExpiringKeys | undefined;
   readonly #store: Pick<Store, "ownership" | "reader" | "written">;
   readonly #accesses: AccessTracker;
@@ -106,7 +106,7 @@ export class VictimPool {
     return undefined;
   }
 
-  /** The lower, the sooner the key goes. Undefined if it may not be evicted. */
+  /** Lower ranks are evicted first. Undefined if the policy spares the key, or its slot is migrating or not ours. */
   #rankOf({ database, key }: FoundKey, known?: Buffer): number | undefined {
     const { isVolatile, order } = this.#policy;
     if (!this.#store.ownership.isOpen(key)) return undefined;
