@@ -58,7 +58,7 @@ export async function rpcMethods() {
     "Of mezo.",
     table(
       ["route", "parameters"],
-      comet.map(([name, { takes }]) => [code(name), Object.keys(takes).join(" ")]),
+      comet.map(([name, route]) => [code(name), Object.keys(route.parameters).join(" ")]),
     ),
   ];
 }
