@@ -138,6 +138,20 @@ describe("a validating webhook", () => {
     expect(asked[2]?.userInfo.username).toBe("system:serviceaccount:kube-system:some-controller");
   });
 
+  it("is told who writes in an older API version, or evicts a pod", async () => {
+    const pods = "/api/v1/namespaces/default/pods";
+    await post(pods, { metadata: { name: "p" }, spec: { containers: [{ name: "main", image: "none" }] } });
+    const resources = ["horizontalpodautoscalers", "pods"];
+    await register("Validating", { rules: [{ apiGroups: ["*"], apiVersions: ["*"], resources, operations: ["*"] }] });
+    const spec = { maxReplicas: 2, scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" } };
+    await post("/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers", { metadata: { name: "h" }, spec });
+    await post(`${pods}/p/eviction`, { metadata: { name: "p" } });
+    expect(asked.map(({ operation, userInfo }) => [operation, userInfo.username])).toEqual([
+      ["CREATE", "kubernetes-admin"],
+      ["DELETE", "kubernetes-admin"],
+    ]);
+  });
+
   it("is called again if the object changed during the call", async () => {
     await register("Validating");
     await post(configMaps, map("a", { n: "0" }));
@@ -269,6 +283,24 @@ describe("an admission policy", () => {
     expect((await post(configMaps, map("b", { a: "1" }))).status).toBe(201);
     expect((await erase(`${configMaps}/b`)).status).toBe(200);
   });
+
+  it.each([
+    ["Deny", "Fail", 422],
+    ["Deny", "Ignore", 201],
+    ["Allow", "Fail", 201],
+  ])(
+    "with missing params, parameterNotFoundAction %s and failurePolicy %s answers %i",
+    async (action, failurePolicy, code) => {
+      const fields = { failurePolicy, paramKind: { apiVersion: "v1", kind: "ConfigMap" } };
+      await enforce(policy({ expression: String(code === 422) }, fields), {
+        ...bind("Deny"),
+        spec: { ...bind("Deny").spec, paramRef: { name: "absent", parameterNotFoundAction: action } },
+      });
+      const { status, body } = await post(configMaps, map("a"));
+      expect(status).toBe(code);
+      if (code === 422) expect(body.message).toContain("failed to configure binding: no params found");
+    },
+  );
 
   it("mutates the object before a validating policy checks it", async () => {
     const mutate = async (name: string, mutations: ApiObject[], fields: ApiObject = {}) => {

@@ -1,5 +1,6 @@
 import type { Job } from "kubernetes-types/batch/v1.js";
 import { describe, expect, it } from "vitest";
+import { planJob } from "../../src/controllers/job/decide.ts";
 import { formatIndexes, parseIndexes } from "../../src/controllers/job/indexes.ts";
 import { template } from "./support/manifests.ts";
 import { type World, worldWith } from "./support/world.ts";
@@ -37,6 +38,13 @@ const edit = (world: World, change: (spec: Spec) => void) =>
   world.modify("jobs.batch", "default", "work", ({ spec }) => change(spec!));
 
 describe("Job", () => {
+  it("does not count a terminating pod when it scales down", () => {
+    const pod = (name: string, more = {}) => ({ metadata: { name, ...more }, status: { phase: "Running" } });
+    const pods = [pod("a"), pod("b"), pod("c", { deletionTimestamp: "2026-01-01T00:00:00Z" })];
+    const scaled = job({ parallelism: 2, completions: 9, podReplacementPolicy: "Failed" });
+    expect(planJob({ job: scaled, pods, now: 0 })).toEqual({ create: [], remove: [] });
+  });
+
   it("runs one pod to completion", async () => {
     const world = await worldWith(job());
     const [name] = active(world);

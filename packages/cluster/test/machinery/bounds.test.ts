@@ -12,3 +12,14 @@ it.each([
   const schema = { type: "object", properties: { size: { type: "integer", ...bounds } } };
   expect(violations({ size }, schema).map(({ body }) => body)).toEqual(errors);
 });
+
+it.each([
+  [{ type: "number", multipleOf: 0.1 }, 0.3, true],
+  [{ type: "number", multipleOf: 0.01 }, 4.35, true],
+  [{ type: "number", multipleOf: 0.1 }, 0.35, false],
+  [{ type: "integer", multipleOf: 2 }, 2 ** 52 + 1, false],
+  [{ type: "string", format: "ipv4" }, "1.2.3.4", true],
+  [{ type: "string", format: "ipv4" }, "1.2.3.4.", false],
+])("the schema %j accepts %j: %s", (schema, value, isValid) => {
+  expect(violations({ value }, { type: "object", properties: { value: schema } })).toHaveLength(isValid ? 0 : 1);
+});

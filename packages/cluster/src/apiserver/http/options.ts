@@ -4,6 +4,7 @@ import type { PageOptions, RequestOptions, WatchOptions } from "../../machinery/
 import { StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { DeleteOptions } from "../../machinery/types.ts";
+import type { ApiCall } from "../context.ts";
 import { isTrue } from "./request-info.ts";
 
 const MAX_MANAGER_LENGTH = 128;
@@ -51,11 +52,12 @@ export function integer(query: URLSearchParams, name: string): number | undefine
 }
 
 /** `kind` is the name of the options in error messages: CreateOptions, UpdateOptions or PatchOptions. */
-export function writeOptions(query: URLSearchParams, userAgent: string | undefined, kind: string): RequestOptions {
-  const fieldManager = (query.size > 0 && query.get("fieldManager")) || managerOf(userAgent);
-  if (query.size === 0) return { fieldManager };
+export function writeOptions({ info: { query }, request, user }: ApiCall, kind: string): RequestOptions {
+  const fieldManager = (query.size > 0 && query.get("fieldManager")) || managerOf(request.headers["user-agent"]);
+  if (query.size === 0) return { fieldManager, user };
   return withoutNullish<RequestOptions>({
     fieldManager,
+    user,
     dryRun: dryRun(query.getAll("dryRun"), kind),
     fieldValidation: oneOf(
       query.get("fieldValidation"),

@@ -28,8 +28,9 @@ export const bindings: VirtualResource = {
   },
 };
 
-async function bind({ registry }: ApiContext, { request, response, info }: ApiCall, name?: string): Promise<void> {
-  const options = writeOptions(info.query, request.headers["user-agent"], "CreateOptions");
+async function bind({ registry }: ApiContext, call: ApiCall, name?: string): Promise<void> {
+  const { request, response, info } = call;
+  const options = writeOptions(call, "CreateOptions");
   refuseTable(request.headers.accept);
   const bytes = await readBody(request);
   const body = (await parseBody(bytes, request.headers["content-type"], "Binding")) as ApiObject | null;

@@ -35,7 +35,7 @@ export const serveEviction: ResourceHandler = async (context, call, resource) =>
   const options = deleteOptions(info.query, body?.deleteOptions);
   if (!isExemptFromBudgets(pod)) await checkAndDecrementBudget(context, pod, options.dryRun === true);
   const deletionOptions = options.dryRun ? options : await markEvicted(context, pod, resource, options);
-  await context.registry.remove(resource, info.namespace, info.name, deletionOptions);
+  await context.registry.remove(resource, info.namespace, info.name, { ...deletionOptions, user: call.user });
   sendJson(response, 201, { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 });
 };
 

@@ -88,7 +88,7 @@ const patcher =
   ({ toServed, toStored }: Conversion): ResourceHandler =>
   async (context, call, resource) => {
     const { request, response, info } = call;
-    const options = writeOptions(info.query, request.headers["user-agent"], "PatchOptions");
+    const options = writeOptions(call, "PatchOptions");
     const { type, body } = await parsePatch(await readBody(request), request.headers["content-type"], info.query);
     const put = async (triesLeft: number): Promise<WriteResult> => {
       const old = requireObject(context, call, resource);
@@ -113,7 +113,7 @@ const writer =
   ({ kind }: Names, { toServed, toStored }: Conversion): ResourceHandler =>
   async ({ registry }, call, resource) => {
     const { request, response, info } = call;
-    const options = writeOptions(info.query, request.headers["user-agent"], "CreateOptions");
+    const options = writeOptions(call, "CreateOptions");
     const body = await parseBody(await readBody(request), request.headers["content-type"], kind);
     if (!isObject(body)) throw badRequest(`the object provided is unrecognized (must be of type ${kind})`);
     const object = toStored(body);

@@ -62,7 +62,7 @@ function watch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor)
 async function create(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info } = call;
   if (info.name !== "") throw methodNotAllowed();
-  const options = writeOptionsOf(call, "CreateOptions");
+  const options = writeOptions(call, "CreateOptions");
   const { body, duplicates } = await readObject(call, resource, options);
   refuseEscalation(context, call, resource, body);
   setCsrRequester(call.user, resource, body);
@@ -120,14 +120,9 @@ function withVersionPrecondition(type: PatchType, body: unknown, resourceVersion
   return { ...patch, metadata: { resourceVersion, ...patch.metadata } };
 }
 
-const writeOptionsOf = ({ info, request, user }: ApiCall, kind: string): RequestOptions => ({
-  ...writeOptions(info.query, request.headers["user-agent"], kind),
-  user,
-});
-
 function subresourceWriteOptionsOf(call: ApiCall, kind: string): RequestOptions {
   const { subresource } = call.info;
-  const options = writeOptionsOf(call, kind);
+  const options = writeOptions(call, kind);
   return subresource === "" ? options : { ...options, subresource };
 }
 

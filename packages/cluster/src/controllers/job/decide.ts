@@ -162,8 +162,9 @@ export function planJob(observed: ObservedJob): JobPlan {
   const verdict = recordedOutcome(job) ?? decideOutcome(observed);
   if (verdict) return { verdict, create: [], remove: active };
   const deadline = deadlineInMs(observed);
-  const missing = wantedActive(observed) - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
+  const wanted = Math.max(0, wantedActive(observed));
+  const missing = wanted - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
   const { create, wait } = missing > 0 ? choosePodsToCreate(observed, missing) : { create: [], wait: 0 };
   const againInMs = shortestDelay([deadline, wait < Number.MAX_SAFE_INTEGER ? wait : undefined]);
-  return { create, remove: missing < 0 ? active.slice(missing) : [], ...(againInMs !== undefined && { againInMs }) };
+  return { create, remove: active.slice(wanted), ...(againInMs !== undefined && { againInMs }) };
 }

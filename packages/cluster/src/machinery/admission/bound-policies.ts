@@ -3,6 +3,7 @@
 import { ruleBudget } from "../cel/budget.ts";
 import { loadCel } from "../cel/load.ts";
 import { items } from "../defaulting.ts";
+import { StatusError } from "../errors.ts";
 import { matchesSelector, selectorOf } from "../selectors.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
@@ -73,11 +74,11 @@ export class BoundPolicies {
     }
   }
 
-  /** `[undefined]` runs the policy once without parameters: it takes none, or missing ones do not mean Allow. */
+  /** `[undefined]` runs the policy once without parameters. Throws if missing parameters deny the request. */
   #paramsOf({ policy, binding }: BoundPolicy, { namespace }: AdmissionAttributes): readonly (ApiObject | undefined)[] {
     const { paramKind } = policy.spec;
-    if (!paramKind) return [undefined];
-    const { name, namespace: paramNamespace, selector, parameterNotFoundAction } = binding.spec?.paramRef ?? {};
+    if (!paramKind || !binding.spec?.paramRef) return [undefined];
+    const { name, namespace: paramNamespace, selector, parameterNotFoundAction } = binding.spec.paramRef;
     const key = this.#findKind(paramKind.apiVersion, paramKind.kind);
     const all = key === undefined ? [] : this.#storage.collection(key).list();
     const found = all.filter(
@@ -85,10 +86,15 @@ export class BoundPolicies {
         (metadata.namespace === undefined || metadata.namespace === (paramNamespace ?? namespace)) &&
         (name === undefined ? matchesSelector(selectorOf(selector), metadata.labels) : metadata.name === name),
     );
-    if (found.length > 0) return found;
-    return parameterNotFoundAction === "Allow" ? [] : [undefined];
+    if (found.length > 0 || parameterNotFoundAction === "Allow" || policy.spec.failurePolicy === "Ignore") return found;
+    const why = "failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction";
+    throw new StatusError("Invalid", `policy ${namesOf({ policy, binding })} denied request: ${why}`);
   }
 }
+
+/** Names a policy and its binding in messages. */
+export const namesOf = ({ policy, binding }: BoundPolicy): string =>
+  `'${policy.metadata?.name}' with binding '${binding.metadata?.name}'`;
 
 function bindingMatches({ policy, binding }: BoundPolicy, attributes: AdmissionAttributes): boolean {
   const { matchConstraints = {} } = policy.spec;

@@ -8,7 +8,7 @@ import { applyStrategicPatch } from "../patch/strategic.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
 import type { AdmissionAttributes } from "./attributes.ts";
-import { BoundPolicies, type FindKind, type MatchedPolicy } from "./bound-policies.ts";
+import { BoundPolicies, type FindKind, type MatchedPolicy, namesOf } from "./bound-policies.ts";
 
 export class MutatingPolicies {
   readonly #policies: BoundPolicies;
@@ -56,7 +56,7 @@ function applyPolicy(matched: MatchedPolicy, object: ApiObject, attributes: Admi
     );
   } catch (error) {
     if (policy.spec.failurePolicy === "Ignore") return object;
-    const names = `'${policy.metadata?.name}' with binding '${binding.metadata?.name}'`;
+    const names = namesOf({ policy, binding });
     const why = (error as Error).message.split("\n")[0];
     throw new StatusError("Invalid", `policy ${names} denied request: ${why}`);
   }

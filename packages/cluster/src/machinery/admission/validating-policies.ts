@@ -8,7 +8,7 @@ import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
 import { attempt } from "../validation/expressions.ts";
 import type { AdmissionAttributes } from "./attributes.ts";
-import { BoundPolicies, type FindKind, type MatchedPolicy } from "./bound-policies.ts";
+import { BoundPolicies, type FindKind, type MatchedPolicy, namesOf } from "./bound-policies.ts";
 
 export class ValidatingPolicies {
   readonly #policies: BoundPolicies;
@@ -41,7 +41,7 @@ function enforcePolicy(
   for (const validation of items(spec.validations)) {
     const problem = problemOf(validation, value, spec.failurePolicy === "Ignore");
     if (problem === undefined) continue;
-    const names = `'${policy.metadata?.name}' with binding '${binding.metadata?.name}'`;
+    const names = namesOf({ policy, binding });
     if (actions.includes("Warn")) warn(`Validation failed for ValidatingAdmissionPolicy ${names}: ${problem}`);
     if (actions.includes("Deny"))
       throw denied(attributes, `ValidatingAdmissionPolicy ${names} denied request: ${problem}`, validation.reason);

@@ -3,6 +3,7 @@
  * Kubernetes, a value that an update does not change is not checked again.
  */
 
+import { isIPv4 } from "node:net";
 import { lookup } from "@coracle/base";
 import { ruleBudget } from "../cel/budget.ts";
 import { isObject, type JsonObject, jsonEqual } from "../json.ts";
@@ -137,7 +138,7 @@ const rules: Readonly<Record<string, readonly [kind: string, test: Check]>> = {
   multipleOf: [
     "any",
     (value: unknown, factor: number, context) =>
-      numberError(value, (number) => Number.isInteger(number / factor), context, `be a multiple of ${factor}`),
+      numberError(value, (number) => isMultiple(number, factor), context, `be a multiple of ${factor}`),
   ],
   minLength: [
     "string",
@@ -205,6 +206,14 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
   "date-time": (text) => /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/.test(text),
   date: (text) => /^\d{4}-\d\d-\d\d$/.test(text),
   email: (text) => /^[^@\s]+@[^@\s]+$/.test(text),
-  ipv4: (text) => /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/.test(text),
+  // Kubernetes allows leading zeros.
+  ipv4: (text) => isIPv4(text.replace(/\b0+(?=\d)/g, "")),
   uuid: (text) => /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i.test(text),
 };
+
+/** A fractional factor gets a tolerance, since 0.3 / 0.1 is not 3 in floating point. */
+function isMultiple(number: number, factor: number): boolean {
+  const quotient = number / factor;
+  const tolerance = Number.isInteger(factor) ? 0 : 1e-9 * Math.abs(quotient);
+  return Math.abs(quotient - Math.round(quotient)) <= tolerance;
+}
