@@ -1,5 +1,9 @@
 /** Tests when a snapshot is written, and how it uses the disk meanwhile. */
-import { expect, it } from "vitest";
+import { spawnSync } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
 import type { Core } from "../src/core/core.ts";
 import { EMPTY_MEMBERSHIP } from "../src/core/membership.ts";
 import { writeSnapshot } from "../src/driver/snapshot-file.ts";
@@ -60,12 +64,23 @@ it("a large snapshot is synced incrementally while it is written", async () => {
     max = Math.max(max, unsynced);
   };
   const file = {
-    write: async (bytes: Buffer) => wrote(bytes.length),
-    writev: async (parts: readonly Buffer[]) => wrote(Buffer.concat(parts).length),
+    appendFile: async (bytes: Buffer) => wrote(bytes.length),
     datasync: async () => {
       unsynced = 0;
     },
   };
   await writeSnapshot(file as never, { clusterId: "blue", index: 1, term: 1, membership: EMPTY_MEMBERSHIP }, chunks());
   expect(max).toBeLessThan(5 << 20);
+});
+
+it("a snapshot fails if only a part of its last write fits on the disk", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "short-write-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  // 26 bytes come before the state, so 4 are left for the end mark, which needs 8.
+  const program = `import { open } from "node:fs/promises";
+    import { writeSnapshot } from "${new URL("../dist/driver/snapshot-file.js", import.meta.url)}";
+    const { bytesWritten: limit } = await (await open("probe", "w")).write(Buffer.alloc(4096));
+    await writeSnapshot(await open("snapshot", "w"), {}, [Buffer.alloc(limit - 30)]);`;
+  const limited = ["-c", 'ulimit -f 1 && exec "$0" "$@"', process.execPath, "--input-type=module", "-e", program];
+  expect(spawnSync("sh", limited, { cwd: dir, encoding: "utf8" }).stderr).toContain("EFBIG");
 });

@@ -26,7 +26,7 @@ export interface SnapshotHead extends SnapshotMeta {
 
 /** Writes the whole snapshot. It is synced only incrementally, so the caller must do the final fsync. */
 export async function writeSnapshot(
-  file: Pick<FileHandle, "write" | "writev" | "datasync">,
+  file: Pick<FileHandle, "appendFile" | "datasync">,
   head: SnapshotHead,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
@@ -35,7 +35,8 @@ export async function writeSnapshot(
   prefix.set(MAGIC);
   prefix.writeUInt32BE(json.length, MAGIC.length);
   prefix.writeUInt32BE(crc32(json), MAGIC.length + 4);
-  await file.writev([prefix, json]);
+  // `appendFile`, unlike `write`, never writes partially without an error.
+  await file.appendFile(Buffer.concat([prefix, json]));
   let checksum = 0;
   const syncIfDue = syncPiecewise(file);
   for await (const chunk of chunks) {
@@ -43,11 +44,11 @@ export async function writeSnapshot(
       const part = chunk.subarray(offset, offset + CHUNK_BYTES);
       const partHead = chunkHead(part.length, crc32(part));
       checksum = crc32(partHead.subarray(4), checksum);
-      await file.writev([partHead, part]);
+      await file.appendFile(Buffer.concat([partHead, part]));
       await syncIfDue(part.length);
     }
   }
-  await file.write(chunkHead(0, checksum));
+  await file.appendFile(chunkHead(0, checksum));
 }
 
 function chunkHead(length: number, checksum: number): Buffer {

@@ -82,7 +82,7 @@ export class SnapshotStore {
     let received = 0;
     try {
       for await (const chunk of chunks) {
-        await file.write(chunk);
+        await file.appendFile(chunk);
         received += chunk.length;
         await syncIfDue(chunk.length);
       }
