@@ -77,3 +77,12 @@ it("a switchover is reported as done even if the Service closes the connection t
   expect(result.from).toBe(first.id);
   expect(result.to).not.toBe(first.id);
 });
+
+it("FAILOVER with ABORT or a mistyped option leaves the primary in place", async () => {
+  const first = await group.settled();
+  const failover = (...args) => callOnce({ host: HOST, port: portOf(first), timeoutMs: 15_000 }, "FAILOVER", ...args);
+  await expect(failover("ABORT")).rejects.toThrow("ERR No failover in progress.");
+  for (const args of [["T0", "kvstore-1"], ["TO"], ["TIMEOUT"], ["TO", "kvstore-1", "TIMEOUT", "soon"]])
+    await expect(failover(...args)).rejects.toThrow("ERR syntax error");
+  expect((await group.primary()).id).toBe(first.id);
+});

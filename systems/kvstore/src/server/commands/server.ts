@@ -1,7 +1,7 @@
 /** Commands about the server, for clients that connect and for operators. */
 import type { LogStatus } from "@coracle/lease-log";
 import { messageOf } from "../../errors.ts";
-import { OK, type Reply, ReplyError, SimpleString, VerbatimString } from "../../reply.ts";
+import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
 import { split } from "../info/replication.ts";
@@ -36,9 +36,17 @@ async function snapshot(session: Session): Promise<Reply> {
   return new SimpleString(`SNAPSHOT ${position.epoch} ${position.index}`);
 }
 
-/** FAILOVER [TO id]: makes a replica that has caught up the primary. */
+/** FAILOVER [TO id] [FORCE] [TIMEOUT ms]: makes a replica that has caught up the primary. The last two are ignored. */
 async function failover({ server }: Session, args: Args): Promise<Reply> {
-  const to = keyword(args[0]) === "TO" ? args[1]?.toString() : firstInSync(server.backend.log.status());
+  if (args.length === 1 && keyword(args[0]) === "ABORT") return new ReplyError("ERR No failover in progress.");
+  let to = firstInSync(server.backend.log.status());
+  for (let at = 0; at < args.length; at++) {
+    const option = keyword(args[at]);
+    if (option === "FORCE") continue;
+    const value = args[++at]?.toString();
+    if (option === "TO" && value !== undefined) to = value;
+    else if (option !== "TIMEOUT" || !/^\d+$/.test(value ?? "")) return SYNTAX_ERROR;
+  }
   if (to === undefined) return new ReplyError("ERR there is no in-sync replica to hand over to");
   try {
     await server.backend.log.switchover(to);
