@@ -64,6 +64,7 @@ it("metrics report replica lag in entries, bytes and seconds, and commit latency
   expect(text).toContain('kvstore_replica_lag_seconds{replica="kvstore-1"} 1.5');
   expect(text).toMatch(/kvstore_commit_seconds_bucket\{le="0.025"\} 1/);
   expect(text).toMatch(/kvstore_commits_total 3/);
+  expect(text).not.toMatch(/^# TYPE kvstore_\w+_total gauge$/m);
   expect(text).toContain("kvstore_writes_blocked 1");
   expect(text).toMatch(/kvstore_promotions_total 1/);
 });

@@ -114,7 +114,17 @@ export function registerMetrics(registry: Registry): Metrics {
 }
 
 function observe(registers: Registry[], replica: Replica): void {
-  for (const [name, help, read] of [...GAUGES, ...TOTALS])
+  for (const [name, help, read] of TOTALS)
+    new Counter({
+      name,
+      help,
+      registers,
+      collect() {
+        this.reset();
+        this.inc(read(replica));
+      },
+    });
+  for (const [name, help, read] of GAUGES)
     new Gauge({
       name,
       help,
