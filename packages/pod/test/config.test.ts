@@ -52,6 +52,11 @@ test.each([
   [["--data-dir", "x=y"], { dataDir: "x=y" }],
 ])("parses the setting in %j", (argv, expected) => expect(load(argv)).toMatchObject(expected));
 
+test("a negated flag with a value is refused, and so is the key `constructor` in a file", () => {
+  expect(() => load(["--data-dir=x", "--no-verbose=true"])).toThrow("--no-verbose takes no value");
+  expect(() => load(["--data-dir=x"], {}, file("e.json", { constructor: 1 }))).toThrow("unknown key constructor");
+});
+
 test("a duration too long for a timer is refused", () => {
   const timed = { timeout: setting.durationMs({ help: "timeout", default: 1000, isTimer: true }) };
   expect(loadConfig(timed, { argv: ["--timeout=596h"], env: {} }).timeout).toBe(596 * 3_600_000);

@@ -1,4 +1,5 @@
 /** Loads a program's configuration from flags, environment variables and a file. */
+import { lookup } from "@coracle/base";
 import { nearest } from "@coracle/base/cli";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import { messageOf, PodError } from "../errors.ts";
@@ -64,6 +65,7 @@ function flagLayer(spec: ConfigSpec, argv: readonly string[], problems: string[]
       keyByFlag.get(flag) ??
       (negatedKey !== undefined && spec[negatedKey]?.type === "boolean" ? negatedKey : undefined);
     if (key === undefined) problems.push(unknownMessage("flag", flag, keyByFlag.keys()));
+    else if (inlineValue !== undefined && key === negatedKey) problems.push(`${flag} takes no value`);
     else if (inlineValue !== undefined) layer.set(key, { text: inlineValue, from: flag });
     else if (spec[key]?.type === "boolean") layer.set(key, { text: String(key !== negatedKey), from: flag });
     else if (argv[index + 1] === undefined) problems.push(`${flag}: a value is missing`);
@@ -99,7 +101,7 @@ function readSecret(from: string, path: string, problems: string[]): string | un
 function fileLayer(spec: ConfigSpec, path: string, problems: string[]): Layer {
   const layer = new Map<string, SourcedValue>();
   for (const [key, value] of Object.entries(readDocument(path, problems))) {
-    const setting = spec[key];
+    const setting = lookup(spec, key);
     if (!setting) problems.push(`${path}: ${unknownMessage("key", key, Object.keys(spec))}`);
     else if (setting.secret)
       problems.push(`${path}: ${key} is a secret; set ${setting.env ?? envName(key)}_FILE instead`);

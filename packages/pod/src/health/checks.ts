@@ -4,7 +4,6 @@ import type { HealthCheck, HealthReport } from "./types.ts";
 
 /** A check that takes longer fails, because probes have short timeouts themselves. */
 const CHECK_TIMEOUT_MS = 1000;
-const MAX_CHECKS = 100;
 
 /** Runs named checks together. */
 export class Checks {
@@ -12,7 +11,6 @@ export class Checks {
 
   /** Adds a check. It replaces an earlier one of the same name. */
   add(name: string, check: HealthCheck): () => void {
-    if (this.#checks.size >= MAX_CHECKS) this.#checks.delete(this.#checks.keys().next().value ?? "");
     this.#checks.set(name, check);
     return () => {
       if (this.#checks.get(name) === check) this.#checks.delete(name);
