@@ -110,11 +110,10 @@ async function remaining(kube: KubeClient, toDelete: readonly DeployedObject[]):
   const slowToDelete = toDelete.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
   const remainingNames = await Promise.all(
     slowToDelete.map((item) =>
-      kube.get(item.resource, item.object.metadata.name, { namespace: item.namespace }).then(
-        () => [itemName(item)],
-        () => [],
-      ),
+      kube
+        .get(item.resource, item.object.metadata.name, { namespace: item.namespace })
+        .then(() => itemName(item), ignoring("not-found")),
     ),
   );
-  return remainingNames.flat();
+  return remainingNames.filter((name) => name !== undefined);
 }
