@@ -1,5 +1,7 @@
 /** A JSON-RPC 2.0 client over HTTP. Every call is bounded in time and bytes. It never retries or follows a redirect. */
+
 import { setMaxListeners } from "node:events";
+import querystring from "node:querystring";
 import { JsonRpcError, messageOf } from "./errors.ts";
 
 export { JsonRpcError, type JsonRpcErrorCode } from "./errors.ts";
@@ -90,7 +92,7 @@ async function post(
 function authorized(url: string | URL, options: JsonRpcOptions): { target: URL; headers: Record<string, string> } {
   const target = new URL(url);
   const { username, password } = target;
-  const credentials = options.credentials ?? (username && decodeURIComponent(`${username}:${password}`));
+  const credentials = options.credentials ?? (username && querystring.unescape(`${username}:${password}`));
   target.username = "";
   target.password = "";
   const login = credentials && { authorization: `Basic ${Buffer.from(credentials).toString("base64")}` };

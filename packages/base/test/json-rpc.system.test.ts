@@ -27,6 +27,11 @@ it("a call sends the URL's credentials as Basic auth, and leaves no listener on 
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
+it("a percent sign in the URL's password that escapes nothing is sent as it is", async () => {
+  const [, authorization] = await jsonRpc(`http://me:100%@${await echo()}`).call("add");
+  expect(authorization).toBe(`Basic ${btoa("me:100%")}`);
+});
+
 it("a request body can be sent as a stream", async () => {
   const client = jsonRpc(`http://${await echo()}`, { headers: { authorization: "Bearer t" } });
   const { result } = await client.send(new Blob([encodeRequest("add")]).stream());

@@ -21,7 +21,7 @@ it.each(["0", "1", "off", "yes", "FALSE"])("a boolean option refuses %j", (text)
   expect(() => archiveOf("--archive", text)).toThrow("Expected true or false.");
 });
 
-it.each(["http://rpc:secret@bitcoin:8332", "http://rpc:secret@bitcoin:port"])(
+it.each(["http://rpc:secret@bitcoin:8332", "http://rpc:secret@bitcoin:port", "http://:secret@bitcoin:8332"])(
   "the Bitcoin URL %s is refused, and the error does not repeat its password",
   (url) => {
     const read = () => bitcoinAddress({ "bitcoin.url": url }, {});

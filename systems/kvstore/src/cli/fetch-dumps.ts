@@ -1,7 +1,9 @@
 /** Fetches an RDB dump from a running Redis or Valkey, which sends it as it would to a replica. */
+
 import { mkdir } from "node:fs/promises";
 import { connect, isIP, type Socket } from "node:net";
 import { join } from "node:path";
+import querystring from "node:querystring";
 import { TLSSocket } from "node:tls";
 import { replaceFile } from "@coracle/base/files";
 import { encodeRequest } from "../client/client.ts";
@@ -62,7 +64,10 @@ function parseUrl(text: string, tls: TlsTarget): RedisConnectionOptions {
     host: hostname.replace(/^\[|\]$/g, ""),
     port: Number(port || 6379),
     tls: protocol === "rediss:" ? tls : undefined,
-    login: password === "" ? [] : [["AUTH", ...[username, password].filter(Boolean).map(decodeURIComponent)]],
+    login:
+      password === ""
+        ? []
+        : [["AUTH", ...[username, password].filter(Boolean).map((text) => querystring.unescape(text))]],
   };
 }
 

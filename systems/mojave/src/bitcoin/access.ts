@@ -57,7 +57,7 @@ export function bitcoinAddress(settings: BitcoinSettings, env = process.env): Bi
   const { "bitcoin.url": url, "bitcoin.user": user = "", "bitcoin.cookie": cookie } = settings;
   if (!url) return undefined;
   // The message leaves out the URL, because it may contain a password.
-  if (!URL.canParse(url) || new URL(url).username)
+  if (!URL.canParse(url) || new URL(url).username || new URL(url).password)
     throw new MojaveError("config", "--bitcoin.url is not valid: expected http://HOST:PORT, without a user.");
   const { BITCOIN_PASSWORD: password = "", BITCOIN_PASSWORD_FILE: file } = env;
   const passwordNow = async () => (file ? await readSecret(file, "password") : password);

@@ -23,7 +23,7 @@ export const SIGNER_URLS = {
 
 function parseUrls(text: string): readonly string[] {
   const urls = [...new Set(text.split(",").map((url) => url.trim()))];
-  const isValid = (url: string) => /^https?:\/\//.test(url) && URL.canParse(url) && !new URL(url).username;
+  const isValid = (url: string) => /^https?:\/\/[^/@]+(\/|$)/.test(url) && URL.canParse(url);
   if (urls.length <= MAX_SIGNERS && urls.every(isValid)) return urls;
   throw new InvalidArgumentError(`Expected at most ${MAX_SIGNERS} addresses such as http://HOST:3910, without a user.`);
 }

@@ -1,6 +1,8 @@
 /** A minimal gRPC client for etcd, used to migrate its data. */
+
 import { readFileSync } from "node:fs";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from "node:http2";
+import querystring from "node:querystring";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { authenticateRequest, authenticateResponse } from "../proto/auth.ts";
 import type { Draft, Message } from "../proto/message.ts";
@@ -165,6 +167,6 @@ function statusOf(call: ClientHttp2Stream): () => IncomingHttpHeaders {
 function checkStatus(url: string, { "grpc-status": status, "grpc-message": message }: IncomingHttpHeaders): void {
   if (status === "0") return;
   if (status === undefined) throw new WhitewaterError("malformed", "it is not etcd's");
-  const why = decodeURIComponent(String(message ?? `status ${String(status)}`));
+  const why = querystring.unescape(String(message ?? `status ${String(status)}`));
   throw new WhitewaterError("refused", `${url} refuses: ${why}`);
 }

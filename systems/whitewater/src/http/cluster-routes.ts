@@ -1,4 +1,5 @@
 /** The cluster over HTTP: its members, its leader, and how to change them. */
+import querystring from "node:querystring";
 import type { Member, Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
 import { newDiskId } from "../membership/record-file.ts";
@@ -67,13 +68,13 @@ export async function addMember({ raft }: RunningMember, call: RouteRequest): Pr
 }
 
 export async function removeMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
-  const { id, name } = memberNamed(raft, decodeURIComponent(call.rest));
+  const { id, name } = memberNamed(raft, querystring.unescape(call.rest));
   await raft.changeMembers({ kind: "remove", id }, call.signal);
   return json({ removed: id, name });
 }
 
 export async function promoteMember({ raft }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
-  const { id, name } = memberNamed(raft, decodeURIComponent(call.rest));
+  const { id, name } = memberNamed(raft, querystring.unescape(call.rest));
   await raft.changeMembers({ kind: "promote", id }, call.signal);
   return json({ promoted: id, name });
 }
