@@ -5,6 +5,7 @@ import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import type { Header } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
+import { maxTransactionBlobs } from "../forks/rules.ts";
 import { PoolError } from "../pool/errors.ts";
 import type { PoolLimits } from "../pool/limits.ts";
 import { Pool } from "../pool/pool.ts";
@@ -220,6 +221,6 @@ function poolHeadAfter(head: Header, { forks }: Chain, now: bigint): PoolHead {
     gasLimit: head.gasLimit,
     baseFee: rules.isLondon ? nextBaseFee(head) : 0n,
     blobBaseFee: blobBaseFee(nextExcessBlobGas(head, rules), rules.blobs),
-    maxBlobs: rules.blobs?.max ?? 0,
+    maxBlobs: maxTransactionBlobs(rules, rules.blobs?.max ?? 0),
   };
 }

@@ -2,7 +2,7 @@
 import { areEqual } from "../bytes/bytes.ts";
 import { toChecksumAddress } from "../crypto/address.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
-import { GAS_PER_BLOB, MAX_INIT_CODE, MAX_TRANSACTION_GAS } from "../forks/rules.ts";
+import { GAS_PER_BLOB, MAX_INIT_CODE, MAX_TRANSACTION_GAS, maxTransactionBlobs } from "../forks/rules.ts";
 import type { Account, BlockContext, Bytes, Executable, ForkRules, Hash } from "../types.ts";
 import { InvalidTransaction } from "./errors.ts";
 import { floorGas, intrinsicGas } from "./intrinsic.ts";
@@ -85,8 +85,7 @@ function checkBlobs(transaction: Executable, { rules, block, unchecked }: Valida
   if (!rules.isCancun) throw new InvalidTransaction("TYPE_NOT_SUPPORTED");
   if (!to) throw new InvalidTransaction("BLOB_CREATE");
   if (hashes.length === 0) throw new InvalidTransaction("BLOBS_MISSING");
-  // EIP-7594 allows 6 blobs per transaction.
-  const max = Math.min(rules.blobs?.max ?? Number.POSITIVE_INFINITY, rules.isOsaka ? 6 : Number.POSITIVE_INFINITY);
+  const max = maxTransactionBlobs(rules, rules.blobs?.max ?? Number.POSITIVE_INFINITY);
   if (hashes.length > max) throw new InvalidTransaction("BLOBS_TOO_MANY", `have ${hashes.length}, at most ${max}`);
   if (hashes.some((hash) => hash[0] !== 1)) throw new InvalidTransaction("BLOB_HASH_VERSION");
   if (unchecked.fee && maxFeePerBlobGas === 0n) return;

@@ -28,6 +28,10 @@ export interface BlobParameters {
   readonly baseFeeUpdateFraction: number;
 }
 
+/** EIP-7594 allows 6 blobs since Osaka. Before it, a transaction may have all the blobs of a block. */
+export const maxTransactionBlobs = ({ isOsaka }: ForkRules, perBlock: number): number =>
+  isOsaka ? Math.min(perBlock, 6) : perBlock;
+
 /** In chronological order. `bpo1` to `bpo5` change only blob parameters. */
 export const forkNames = [
   "frontier",

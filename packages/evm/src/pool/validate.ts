@@ -13,7 +13,7 @@ export interface PoolHead {
   /** The next block's base fee. */
   readonly baseFee: bigint;
   readonly blobBaseFee: bigint;
-  /** The maximum per block; 0 before Cancun. */
+  /** The maximum per transaction; 0 before Cancun. */
   readonly maxBlobs: number;
 }
 

@@ -5,6 +5,7 @@ import { toHex } from "../../src/bytes/hex.ts";
 import { importBlocks } from "../../src/chain/import.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
+import { developmentGenesis } from "../../src/dev/genesis.ts";
 import { asRlpList, decodeRlp } from "../../src/rlp/decode.ts";
 import { encodeRlp } from "../../src/rlp/encode.ts";
 import { accounts, genesis, mineTransfers, openTestChain, testFolder, transfer } from "./support.ts";
@@ -135,6 +136,21 @@ describe("a chain", () => {
     expect(submit(blob)).toThrow("missing sidecar in blob transaction");
     submit({})();
     expect(submit({})).toThrow("already known");
+  });
+
+  it.each([
+    ["prague", 9],
+    ["osaka", 6],
+  ] as const)("lets a transaction of %s wait with at most %i blobs", async (fork, max) => {
+    const options = { chainId: 7n, accounts, balance: 10n ** 20n, gasLimit: 30_000_000n, timestamp: 1_000n, fork };
+    const node = new ChainNode(await openTestChain({ genesis: developmentGenesis(options) }));
+    const add = (length: number) => {
+      const blobVersionedHashes = Array.from({ length }, () => new Uint8Array(32).fill(1));
+      node.add(transfer(alice!, 0, { type: 3, maxFeePerBlobGas: 1n, blobVersionedHashes }), 500);
+    };
+    expect(() => add(max + 1)).toThrow(`it has ${max + 1} blobs; 1 to ${max} are permitted`);
+    add(max);
+    expect(node.mine({ timestamp: 2_000n }).block.transactions).toHaveLength(1);
   });
 
   it("refuses to open a folder that has another genesis", async () => {
