@@ -40,6 +40,17 @@ describe("filters", () => {
     ]);
   });
 
+  it.each([
+    [{ fromBlock: "0x2", toBlock: "0x3" }, ["0x2", "0x3"]],
+    [{ fromBlock: "0x3", toBlock: "latest" }, ["0x3", "0x4"]],
+    [{ fromBlock: "earliest", toBlock: "0x1" }, ["0x1"]],
+  ])("return only the logs of their range: %j", (range, numbers) => {
+    const { chain, filters } = start();
+    const id = filters.add({ type: "logs", query: logQuery.read(range) });
+    for (let i = 0; i < 4; i++) chain.extend([log(i)]);
+    expect(filters.changes(id)).toMatchObject(numbers.map((blockNumber) => ({ blockNumber })));
+  });
+
   it("split a large result across polls without losing logs", () => {
     const { chain, filters } = start();
     const id = filters.add({ type: "logs", query: logQuery.read({}) });
@@ -176,6 +187,19 @@ describe("subscriptions", () => {
     expect(chain.listeners).toBe(1);
     leave();
     expect(chain.listeners).toBe(0);
+  });
+
+  it("send each client only the logs of its own range", async () => {
+    const chain = new FakeChain();
+    const subscriptions = new Subscriptions({ subscribe: chain.subscribe } as never, { subscriptionCap: 1 });
+    const received = [{ fromBlock: "0x2", toBlock: "0x2" }, { fromBlock: "0x2" }, {}].map((range) => {
+      const { client, sent } = connect();
+      subscriptions.add(client as never, subscriptionSources.logs(chain as never, logQuery.read(range)));
+      return sent;
+    });
+    for (let i = 0; i < 3; i++) chain.extend([log(i)]);
+    await expect.poll(() => received[2]!.length).toBe(3);
+    expect(received.map(({ length }) => length)).toEqual([1, 2, 3]);
   });
 
   it("end the connection when an event can't be read, since nobody would notice the gap", async () => {

@@ -135,6 +135,15 @@ describe("calls", () => {
 });
 
 describe("traces", () => {
+  it("and simulations execute the lists of a call that has a gas price", async () => {
+    const lists = { accessList: [{ address: counter }], authorizationList: [{ address: counter }] };
+    const call = { from: sender, to: at("ee"), gas: "0x20000", gasPrice: "0x3b9aca00", ...lists };
+    const gas = 21_000 + 2_400 + 25_000;
+    expect(await ask("debug_traceCall", call, "latest")).toMatchObject({ gas });
+    const [block] = await ask("eth_simulateV1", { blockStateCalls: [{ calls: [call] }] });
+    expect(Number(block.calls[0].gasUsed)).toBe(gas);
+  });
+
   const hash = toHex(transaction.hash);
 
   it("report every instruction, with the storage values that it accessed", async () => {
@@ -171,6 +180,18 @@ describe("traces", () => {
 });
 
 describe("methods", () => {
+  it("refuse a log filter whose range is reversed", async () => {
+    await expect(ask("eth_newFilter", { fromBlock: "0x3", toBlock: "0x2" })).rejects.toMatchObject({
+      code: -32602,
+      message: "invalid block range params",
+    });
+  });
+
+  it("refuse a filter for full pending transactions, rather than answer with hashes", async () => {
+    await expect(ask("eth_newPendingTransactionFilter", true)).rejects.toThrow("only hashes");
+    expect(await ask("eth_getFilterChanges", await ask("eth_newPendingTransactionFilter", false))).toEqual([]);
+  });
+
   it("that are unknown or in a disabled namespace return an error", async () => {
     await expect(ask("eth_other")).rejects.toMatchObject({
       code: -32601,

@@ -6,7 +6,7 @@ import { ResponseBudget } from "../budget.ts";
 import { busy, failed, invalidParameters, OverLimitError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { HashLog } from "./hash-log.ts";
-import { countValues, type LogQuery, type LogTest, logTest, MAX_WATCHED_VALUES } from "./log-filter.ts";
+import { boundsOf, countValues, type LogQuery, type LogTest, logTest, MAX_WATCHED_VALUES } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** A filter is deleted if its owner has not polled it for this long, as in geth. */
@@ -145,8 +145,11 @@ export class Filters {
 /** Ids have the same form as geth's. They are random, so that clients can't guess those of others. */
 export const newId = (): string => `0x${randomBytes(16).toString("hex")}`;
 
-/** Throws if the query asks for pending logs, for which no filter or subscription exists. */
-export function requireFuture({ fromBlock, toBlock }: LogQuery): void {
+/** Throws if the query asks for pending logs, for which no filter or subscription exists, or its range is reversed. */
+export function requireFuture(query: LogQuery): void {
+  const { fromBlock, toBlock } = query;
   const isPending = [fromBlock, toBlock].some((id) => id !== undefined && "tag" in id && id.tag === "pending");
   if (isPending) throw invalidParameters("pending logs are not supported");
+  const [first = 0n, last = first] = boundsOf(query);
+  if (first > last) throw invalidParameters("invalid block range params");
 }

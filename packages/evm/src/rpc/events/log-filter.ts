@@ -83,9 +83,18 @@ export interface LogTest {
   isWanted(log: Log): boolean;
   /** Whether a block or transaction with this bloom filter may have matching logs. False is certain. */
   mayHave(bloom: Bytes): boolean;
+  isInRange(number: bigint): boolean;
 }
 
-export const logTest = (filter: LogFilter): LogTest => ({ isWanted: exactTest(filter), mayHave: bloomTest(filter) });
+/** Returns the first and last block, where they are numbers. As in geth, a tag does not limit which new logs match. */
+export const boundsOf = ({ fromBlock, toBlock }: LogQuery) =>
+  [fromBlock, toBlock].map((id) => (id && "number" in id ? id.number : undefined));
+
+export function logTest(query: LogQuery): LogTest {
+  const [first = 0n, last = Number.POSITIVE_INFINITY] = boundsOf(query);
+  const isInRange = (number: bigint) => first <= number && number <= last;
+  return { isWanted: exactTest(query), mayHave: bloomTest(query), isInRange };
+}
 
 function exactTest({ addresses, topics }: LogFilter): LogTest["isWanted"] {
   const wantedAddresses = new Set(addresses.map(toHex));

@@ -30,6 +30,7 @@ export function* logsOfBlock(
   const bloom = chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom;
   if (bloom && !(test.mayHave(bloom) && bloom.some((byte) => byte !== 0))) return;
   const header = chain.header(hash);
+  if (header && !test.isInRange(header.number)) return;
   const block = chain.block(hash);
   const receipts = chain.receipts(hash);
   if (!header || !block || !receipts) throw pruned();

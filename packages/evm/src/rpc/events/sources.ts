@@ -2,7 +2,7 @@ import type { Backend, ChainEvent, ChainReader } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatTransaction } from "../format/transaction.ts";
-import { countValues, type LogFilter, logTest } from "./log-filter.ts";
+import { boundsOf, countValues, type LogQuery, logTest } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** Converts events into the results that a subscription sends. */
@@ -14,11 +14,12 @@ export interface SubscriptionSource {
   readonly read: (event: ChainEvent) => Iterable<unknown> | Promise<Iterable<unknown>>;
 }
 
-function logsSource(chain: ChainReader, { addresses, topics }: LogFilter): SubscriptionSource {
-  const test = logTest({ addresses, topics });
+function logsSource(chain: ChainReader, query: LogQuery): SubscriptionSource {
+  const { addresses, topics } = query;
+  const test = logTest(query);
   return {
-    key: `logs ${JSON.stringify([addresses.map(toHex), topics.map((entry) => entry.map(toHex))])}`,
-    values: countValues({ addresses, topics }),
+    key: `logs ${boundsOf(query)} ${JSON.stringify([addresses.map(toHex), topics.map((entry) => entry.map(toHex))])}`,
+    values: countValues(query),
     *read(event) {
       if (event.type !== "head") return;
       for (const hash of event.disconnected) yield* logsOfBlock(chain, hash, test, { isRemoved: true });
