@@ -93,6 +93,15 @@ describe("accounts of this node", () => {
     await expect(ask("eth_signTransaction", { from, to })).rejects.toThrow("gas not specified");
   });
 
+  it.each(["eth_sendTransaction", "eth_signTransaction", "eth_fillTransaction"])(
+    "refuse authorizations with a gas price in %s, rather than drop them",
+    async (method) => {
+      const authorizationList = [{ address: to, r: "0x1", s: "0x1" }];
+      const fields = { from, to, gas: "0x20000", nonce: "0x9", gasPrice: "0x3b9aca00", authorizationList };
+      await expect(ask(method, fields)).rejects.toThrow("both gasPrice and authorizationList specified");
+    },
+  );
+
   it("resend a transaction with another gas price", async () => {
     const fields = { from, to, gas: "0x5208", nonce: "0x0", gasPrice: "0x3b9aca00" };
     await expect(ask("eth_resend", fields, "0x77359400")).rejects.toThrow(/^transaction 0x[0-9a-f]{64} not found$/);

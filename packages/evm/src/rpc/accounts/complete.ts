@@ -1,7 +1,7 @@
 import { blockStateAt, stateForEstimate } from "../block-state.ts";
 import { type CallArguments, dataOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import { estimateGas } from "../call/estimate.ts";
-import { fieldsOf } from "../call/transaction.ts";
+import { fieldsOf, requireSignable } from "../call/transaction.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { suggestTip } from "../fees.ts";
@@ -10,6 +10,7 @@ import { suggestTip } from "../fees.ts";
 export async function complete(context: Context, given: CallArguments) {
   const { backend, caller, chain } = context;
   requireChain(given, chain.chainId);
+  requireSignable(given);
   if (!given.to && dataOf(given).length === 0) throw failed("contract creation without any data provided");
   const tip = await suggestTip(chain, backend.pool);
   const base = blockStateAt(context);

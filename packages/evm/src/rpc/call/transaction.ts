@@ -3,6 +3,7 @@ import { encodeTyped } from "../../rlp/encode.ts";
 import { formats } from "../../transaction/formats.ts";
 import type { Transaction, TransactionFields, TransactionType } from "../../transaction/transaction.ts";
 import type { Address } from "../../types.ts";
+import { failed } from "../errors.ts";
 import { type CallArguments, feesOf, payloadOf } from "./arguments.ts";
 
 /** Creates an unsigned transaction of this sender. Its signature consists of zeros, and its hash includes them. */
@@ -32,6 +33,15 @@ export function fieldsOf(
     ...(given.maxFeePerBlobGas !== undefined && { maxFeePerBlobGas: given.maxFeePerBlobGas }),
     ...(authorizationList && { authorizationList }),
   };
+}
+
+/**
+ * Throws if signing would drop the authorizations, because a gas price makes a legacy transaction. Traces and
+ * simulations need no check: they execute the fields, whatever the type can encode.
+ */
+export function requireSignable({ gasPrice, authorizationList }: CallArguments): void {
+  if (gasPrice !== undefined && authorizationList?.length)
+    throw failed("both gasPrice and authorizationList specified");
 }
 
 function typeOf({ gasPrice, authorizationList, blobVersionedHashes }: CallArguments): TransactionType {
