@@ -25,7 +25,7 @@ import { withSignature } from "../transaction/codec.ts";
 import type { Transaction, TransactionType } from "../transaction/transaction.ts";
 import type { Address, Bytes, Log, StateChanges, StateReader } from "../types.ts";
 import { MAX_DUMP_BYTES } from "./dump.ts";
-import { number, word } from "./parameters.ts";
+import { number, unsignedOfBits, word } from "./parameters.ts";
 
 export interface Dump {
   readonly accounts: readonly (readonly [Address, ValueOf<typeof account>])[];
@@ -52,14 +52,6 @@ const object = <F extends Readonly<Record<string, Parameter<unknown>>>>(fields: 
       return Object.fromEntries(entries);
     },
   }) as Parameter<{ readonly [K in keyof F]: ValueOf<F[K]> }>;
-
-const unsignedOfBits = (count: bigint): Parameter<bigint> => ({
-  read(value) {
-    const read = number.read(value);
-    if (read >> count !== 0n) throw new ParameterTypeError(`${read} has more than ${count} bits`);
-    return read;
-  },
-});
 
 const account = object({
   nonce: unsignedOfBits(64n),

@@ -19,7 +19,11 @@ import {
 } from "../rpc/parameters.ts";
 import { readDump } from "./load.ts";
 import type { DevelopmentNode } from "./node.ts";
-import { number, transactionWithBlockIndex, word } from "./parameters.ts";
+import { number, transactionWithBlockIndex, unsignedOfBits, word } from "./parameters.ts";
+
+const uint64 = unsignedOfBits(64n);
+const uint256 = unsignedOfBits(256n);
+const MAX_BALANCE = (1n << 256n) - 1n;
 
 interface DevelopmentMethod {
   /** The full names of a method, which may have several. */
@@ -74,8 +78,9 @@ const methods: readonly DevelopmentMethod[] = [
       timestamp?: unknown;
       blocks?: unknown;
     };
-    if (timestamp !== undefined && timestamp !== null) node.setNextTime(number.read(timestamp));
-    await node.mine(blocks === undefined ? 1n : number.read(blocks));
+    const [time, count] = readParameters([timestamp, blocks], [optional(uint64), optional(number)]);
+    if (time !== undefined) node.setNextTime(time);
+    await node.mine(count);
     return "0x0";
   }),
   action("hardhat_mine", [optional(number), optional(number)], (node, blocks = 1n, seconds = 1n) =>
@@ -93,22 +98,23 @@ const methods: readonly DevelopmentMethod[] = [
   ),
   method("anvil_getIntervalMining", [], (node) => node.miningMode.intervalMs / 1000 || null),
 
-  method("evm_increaseTime anvil_increaseTime", [number], (node, seconds) => Number(node.clock.increase(seconds))),
-  action("evm_setNextBlockTimestamp anvil_setNextBlockTimestamp", [number], (node, time) => node.setNextTime(time)),
-  method("evm_setTime anvil_setTime", [number], (node, time) => {
+  method("evm_increaseTime anvil_increaseTime", [uint64], (node, seconds) => Number(node.clock.increase(seconds))),
+  action("evm_setNextBlockTimestamp anvil_setNextBlockTimestamp", [uint64], (node, time) => node.setNextTime(time)),
+  method("evm_setTime anvil_setTime", [uint64], (node, time) => {
     node.clock.set(time);
     return 0;
   }),
-  action("anvil_setBlockTimestampInterval", [number], (node, seconds) => node.clock.setInterval(seconds)),
+  action("anvil_setBlockTimestampInterval", [uint64], (node, seconds) => node.clock.setInterval(seconds)),
   action("anvil_removeBlockTimestampInterval", [], (node) => node.clock.setInterval(undefined)),
 
-  action(hardhatAndAnvil("setBalance"), [address, number], (node, account, balance) =>
+  action(hardhatAndAnvil("setBalance"), [address, uint256], (node, account, balance) =>
     node.setAccount(account, { balance }),
   ),
-  action("anvil_addBalance", [address, number], (node, account, amount) =>
-    node.setAccount(account, { balance: node.balance(account) + amount }),
-  ),
-  action(hardhatAndAnvil("setNonce"), [address, number], (node, account, nonce) => node.setAccount(account, { nonce })),
+  action("anvil_addBalance", [address, uint256], (node, account, amount) => {
+    const sum = node.balance(account) + amount;
+    node.setAccount(account, { balance: sum < MAX_BALANCE ? sum : MAX_BALANCE });
+  }),
+  action(hardhatAndAnvil("setNonce"), [address, uint64], (node, account, nonce) => node.setAccount(account, { nonce })),
   action(hardhatAndAnvil("setCode"), [address, bytes], (node, account, code) => node.setAccount(account, { code })),
   action(hardhatAndAnvil("setStorageAt"), [address, word, word], (node, account, key, value) =>
     node.setStorage(account, key, value),
@@ -119,9 +125,9 @@ const methods: readonly DevelopmentMethod[] = [
   action("anvil_autoImpersonateAccount", [boolean], (node, isOn) => node.setAutoImpersonation(isOn)),
 
   action(hardhatAndAnvil("setCoinbase"), [address], (node, coinbase) => node.setNext({ coinbase })),
-  action(hardhatAndAnvil("setNextBlockBaseFeePerGas"), [number], (node, baseFee) => node.setNext({ baseFee })),
+  action(hardhatAndAnvil("setNextBlockBaseFeePerGas"), [uint256], (node, baseFee) => node.setNext({ baseFee })),
   action(hardhatAndAnvil("setPrevRandao"), [word], (node, prevRandao) => node.setNext({ prevRandao })),
-  action("evm_setBlockGasLimit anvil_setBlockGasLimit", [number], (node, gasLimit) => node.setNext({ gasLimit })),
+  action("evm_setBlockGasLimit anvil_setBlockGasLimit", [uint64], (node, gasLimit) => node.setNext({ gasLimit })),
 
   method("eth_sendUnsignedTransaction", [callArguments], async (node, transaction) =>
     toHex(await node.sendUnsigned(transaction)),

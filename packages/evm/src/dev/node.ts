@@ -12,7 +12,7 @@ import { sign } from "../crypto/signature.ts";
 import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { PoolError } from "../pool/errors.ts";
 import type { CallArguments } from "../rpc/call/arguments.ts";
-import { fieldsOf } from "../rpc/call/transaction.ts";
+import { fieldsOf, requireSignable } from "../rpc/call/transaction.ts";
 import { failed, invalidParameters } from "../rpc/errors.ts";
 import { signTransaction, withSignature } from "../transaction/codec.ts";
 import type { Transaction } from "../transaction/transaction.ts";
@@ -134,6 +134,7 @@ export class DevelopmentNode {
   /** Returns the number of transactions in the new block. */
   #mineOne(): number {
     const timestamp = this.clock.take(this.#chain.head.timestamp);
+    if (timestamp >> 64n > 0n) throw failed(`the time ${timestamp} has more than 64 bits: set an earlier one`);
     const { block } = this.#node.mine({ ...this.#nextTemplate, timestamp });
     const { coinbase, gasLimit } = this.#nextTemplate;
     this.#nextTemplate = { ...(coinbase && { coinbase }), ...(gasLimit && { gasLimit }) };
@@ -206,6 +207,7 @@ export class DevelopmentNode {
   /** Sends a transaction in anybody's name. Fills in missing fields; as in anvil, the gas limit with the maximum. */
   sendUnsigned({ from, ...given }: CallArguments): Promise<Hash> {
     if (!from) throw failed("an unsigned transaction needs `from`");
+    requireSignable(given);
     const { baseFee, gasLimit: blockGasLimit } = this.#node.poolHead;
     const isPriced = given.gasPrice !== undefined || given.maxFeePerGas !== undefined;
     const filled = {

@@ -14,6 +14,14 @@ export const number: Parameter<bigint> = {
   },
 };
 
+export const unsignedOfBits = (count: bigint): Parameter<bigint> => ({
+  read(value) {
+    const read = number.read(value);
+    if (read >> count !== 0n) throw new ParameterTypeError(`${read} has more than ${count} bits`);
+    return read;
+  },
+});
+
 /** A slot's key or value. Leading zeros may be left out. */
 export const word: Parameter<Hash> = {
   read(value) {

@@ -82,6 +82,39 @@ describe("a development chain", () => {
     expect(chain.state.account(bob!.address)?.nonce).toBe(9n);
   });
 
+  it.each([
+    ["anvil_setNonce", [bobHex], 64n],
+    ["anvil_setBalance", [bobHex], 256n],
+    ["anvil_addBalance", [bobHex], 256n],
+    ["anvil_setNextBlockBaseFeePerGas", [], 256n],
+    ["evm_setBlockGasLimit", [], 64n],
+    ["evm_setNextBlockTimestamp", [], 64n],
+    ["evm_setTime", [], 64n],
+    ["evm_increaseTime", [], 64n],
+    ["anvil_setBlockTimestampInterval", [], 64n],
+    ["evm_mine", [], 64n],
+  ])("refuses a number that does not fit in %s, and goes on", async (method, first, bits) => {
+    for (const value of [String(1n << bits), -1])
+      await expect(call(method, ...first, value)).rejects.toMatchObject({ code: -32602 });
+    await send(0);
+    expect(chain.reader.header(chain.headHash)).toMatchObject({ number: 1n, timestamp: 2_000n });
+    expect(chain.state.account(bob!.address)).toMatchObject({ nonce: 0n, balance: 10n ** 20n + 1n });
+  });
+
+  it("adds to a balance only up to the maximum, as anvil does", async () => {
+    const max = (1n << 256n) - 1n;
+    await call("anvil_addBalance", bobHex, String(max));
+    expect(node.balance(bob!.address)).toBe(max);
+  });
+
+  it("mines no block whose time does not fit into a header", async () => {
+    await call("evm_increaseTime", String((1n << 64n) - 1n));
+    await expect(call("evm_mine")).rejects.toThrow("more than 64 bits");
+    await call("evm_setTime", 3_000);
+    await call("evm_mine");
+    expect(chain.reader.header(chain.headHash)).toMatchObject({ number: 1n, timestamp: 3_000n });
+  });
+
   it("sends from accounts without a key only if they are impersonated", async () => {
     const stranger = fromHex(`0x${"77".repeat(20)}`);
     await call("anvil_setBalance", toHex(stranger), "0xde0b6b3a7640000");
@@ -118,6 +151,8 @@ describe("a development chain", () => {
     const { block } = chain.reader.position(hash)!;
     expect(toHex(chain.reader.block(block)!.transactions[0]!.sender)).toBe(toHex(stranger));
     await expect(call("eth_sendUnsignedTransaction", { to: bobHex })).rejects.toThrow("needs `from`");
+    const legacy = { from: bobHex, to: bobHex, gasPrice: "0x3b9aca00", authorizationList: [{ address: bobHex }] };
+    await expect(call("eth_sendUnsignedTransaction", legacy)).rejects.toThrow("both gasPrice and authorizationList");
   });
 
   it("sets the next block's time and base fee, and refuses a time in the past", async () => {
