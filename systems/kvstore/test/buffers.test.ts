@@ -23,7 +23,7 @@ describe("copyInto", () => {
 });
 
 describe("copyRange", () => {
-  it.each([0, 1, 64, 65])("copies %i bytes from the middle to the middle", (length) => {
+  it.each([0, 1, 64, 65])("copies %i bytes between offsets inside two buffers", (length) => {
     const source = Buffer.from(Array.from({ length: 100 }, (_, i) => i + 1));
     const target = Buffer.alloc(length + 4);
     copyRange(target, 2, source, 5, 5 + length);
@@ -32,7 +32,7 @@ describe("copyRange", () => {
 });
 
 describe("fromLatin1", () => {
-  it.each([0, 1, 48, 49])("makes one byte of each of %i characters", (length) => {
+  it.each([0, 1, 48, 49])("encodes each of %i characters as one byte", (length) => {
     const bytes = Buffer.from(Array.from({ length }, (_, i) => (255 * (i + 1)) % 256));
     expect(fromLatin1(bytes.toString("latin1"))).toEqual(bytes);
   });

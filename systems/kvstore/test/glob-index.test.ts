@@ -16,7 +16,7 @@ function candidatesOf(index: GlobIndex<Entry>, text: string): Entry[] {
   return found;
 }
 
-it("after random additions and removals, the glob index finds a text's patterns by prefix, and knows its worst case", () => {
+it("after random additions and removals, the glob index finds patterns by prefix and reports its worst cost", () => {
   const random = new Random(1);
   const index = new GlobIndex<Entry>();
   const entries: Entry[] = [];

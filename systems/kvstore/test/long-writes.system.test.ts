@@ -224,7 +224,7 @@ it.each<[string, Words, () => unknown]>([
   expect(moved).toHaveBeenCalledOnce();
 });
 
-it("every member precomputes a slow write, and a primary whose worker thread hangs hands over", {
+it("every member precomputes a slow write, and a primary gives up its role if its worker thread hangs", {
   timeout: 120_000,
 }, async () => {
   await using group = await Group.create();

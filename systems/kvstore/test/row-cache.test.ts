@@ -38,13 +38,13 @@ describe("the row cache", () => {
     expect(String(cache.get(key, read))).toBe("row");
   });
 
-  it("does not take a key for missing after a search of the cache alone", () => {
+  it("does not cache a key as missing after a lookup that did not read LMDB", () => {
     const cache = new RowCache(100_000);
     expect(cache.get(bytes("key"), undefined)).toBeUndefined();
     expect(String(cache.get(bytes("key"), () => bytes("row")))).toBe("row");
   });
 
-  it.each([1_200_000, 3_000_000])("never returns an outdated row while %i bytes are filled again and again", (size) => {
+  it.each([1_200_000, 3_000_000])("never returns an outdated row as its %i bytes fill repeatedly", (size) => {
     const random = new Random(size);
     const cache = new RowCache(size);
     const disk = new Map<string, Buffer | undefined>();

@@ -229,7 +229,7 @@ describe("a Lua script", () => {
     ]);
   });
 
-  it("is known again if it runs right after SCRIPT FLUSH", async () => {
+  it("is cached again if it runs right after SCRIPT FLUSH", async () => {
     const source = "return 'again'";
     const exists = ["script", "exists", createHash("sha1").update(source).digest("hex")];
     const [, , unknown] = await here(evaluate(source), ["script", "flush"], exists);

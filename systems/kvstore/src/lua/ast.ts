@@ -1,6 +1,6 @@
 /**
- * The part of luaparse's syntax tree that is used here. The types depend on the options that `parse` passes: a string
- * has one character per byte.
+ * Parses Lua with luaparse, within a limit on the number of nodes, and types the nodes that compile.ts uses. The types
+ * depend on the options that `parse` passes: a string has one character per byte.
  */
 import luaparse from "luaparse";
 import { type ParsedNode, parenthesesMarker } from "./parentheses.ts";
@@ -113,8 +113,8 @@ const OPTIONS = {
 } as const;
 
 /**
- * The maximum number of syntax nodes in one script, in all cached scripts, and in all libraries. Compiled code takes
- * memory by its nodes, not by its bytes: these are about 2 MiB of dense code, and take up to 150 MiB once compiled.
+ * The limit on syntax nodes for one script, for all cached scripts, and for all libraries. The memory of compiled code
+ * depends on its nodes, not its bytes: this many are about 2 MiB of dense source, and up to 150 MiB once compiled.
  */
 export const MAX_NODES = 500_000;
 

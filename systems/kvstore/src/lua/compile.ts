@@ -1,6 +1,6 @@
 /**
- * Compiles Lua 5.1 to nested functions: each node of the syntax tree becomes a function that does what the node says.
- * No JavaScript source is generated from a script, so a script can only reach Lua values.
+ * Compiles Lua 5.1 to closures: each node of the syntax tree (ast.ts) becomes a function of the call's stack frame
+ * (frame.ts). No JavaScript source is generated from a script, so a script can only reach Lua values.
  */
 import {
   type Assignment,
@@ -111,14 +111,14 @@ class Compiler {
       case "ForGenericStatement":
         return genericFor(
           this.#machine,
-          this.#list(node.iterators),
+          this.#expressionList(node.iterators),
           node.variables.map((name) => setterOf(this.#scopes.variableOf(name))),
           this.#block(node.body),
         );
       case "DoStatement":
         return this.#block(node.body);
       case "ReturnStatement":
-        return this.#list(node.arguments);
+        return this.#expressionList(node.arguments);
       case "BreakStatement":
         return () => BREAK;
     }
@@ -134,7 +134,7 @@ class Compiler {
         return undefined;
       };
     }
-    const values = this.#list(init);
+    const values = this.#expressionList(init);
     return (frame) => {
       const found = values(frame);
       for (let i = 0; i < declare.length; i++) declare[i]?.(frame, found[i]);
@@ -147,11 +147,11 @@ class Compiler {
     if (only && variables.length === 1 && init.length === 1)
       return this.#assignOne(only, this.#expression(init[0] as Expression));
     const targets = variables.map((target) => this.#target(target));
-    const values = this.#list(init);
+    const values = this.#expressionList(init);
     return (frame) => {
-      const ready = targets.map((target) => target(frame));
+      const setters = targets.map((target) => target(frame));
       const found = values(frame);
-      for (let i = 0; i < ready.length; i++) ready[i]?.(found[i]);
+      for (let i = 0; i < setters.length; i++) setters[i]?.(found[i]);
       return undefined;
     };
   }
@@ -166,7 +166,7 @@ class Compiler {
     return (frame) => void assign(this.#machine, base(frame), key(frame), value(frame), what);
   }
 
-  /** One of several left sides, which are all evaluated before the right sides. */
+  /** Compiles one target of a multiple assignment. All targets are evaluated first, each to a setter for its value. */
   #target(node: Target) {
     if (node.type === "Identifier") {
       const set = this.#assigner(node);
@@ -179,6 +179,7 @@ class Compiler {
     };
   }
 
+  /** Compiles the `a` and `b` of `a[b]` or `a.b`. `what` describes `a` in error messages. */
   #field(node: Field): readonly [base: Evaluate, key: Evaluate, what: string] {
     const key = node.type === "MemberExpression" ? constant(node.identifier.name) : this.#expression(node.index);
     return [this.#expression(node.base), key, describe(node.base, this.#scopes.referenceOf)];
@@ -206,9 +207,9 @@ class Compiler {
       return (frame) => {
         // Declare the variable first, since the function may call itself.
         declare(frame, undefined);
-        const made = make(frame);
-        if (variable.isCaptured) (frame.slots[variable.slot] as Box).value = made;
-        else frame.slots[variable.slot] = made;
+        const closure = make(frame);
+        if (variable.isCaptured) (frame.slots[variable.slot] as Box).value = closure;
+        else frame.slots[variable.slot] = closure;
         return undefined;
       };
     }
@@ -232,14 +233,14 @@ class Compiler {
   }
 
   /** All values of a list of expressions. Only the last expression may have several. */
-  #list(nodes: readonly Expression[]): EvaluateAll {
+  #expressionList(nodes: readonly Expression[]): EvaluateAll {
     const last = nodes.at(-1);
-    const rest = last && isMultiValue(last) ? this.#many(last) : undefined;
+    const rest = last && isMultiValue(last) ? this.#multiValue(last) : undefined;
     const expressions = (rest ? nodes.slice(0, -1) : nodes).map((node) => this.#expression(node));
     return rest ? valuesAndRest(expressions, rest) : valuesOf(expressions);
   }
 
-  #many(node: Expression): EvaluateAll {
+  #multiValue(node: Expression): EvaluateAll {
     return node.type === "VarargLiteral" ? ({ rest }) => rest : this.#call(node as Call);
   }
 
@@ -274,10 +275,10 @@ class Compiler {
       }
       case "LogicalExpression": {
         const [left, right] = [this.#expression(node.left), this.#expression(node.right)];
-        const endsAt = node.operator === "or";
+        const shortCircuitsOn = node.operator === "or";
         return (frame) => {
           const value = left(frame);
-          return isTrue(value) === endsAt ? value : right(frame);
+          return isTrue(value) === shortCircuitsOn ? value : right(frame);
         };
       }
       default: {
@@ -306,16 +307,16 @@ class Compiler {
 
   #table({ fields }: TableNode): Evaluate {
     const last = fields.at(-1);
-    const rest = last?.type === "TableValue" && isMultiValue(last.value) ? this.#many(last.value) : undefined;
+    const rest = last?.type === "TableValue" && isMultiValue(last.value) ? this.#multiValue(last.value) : undefined;
     let position = 0;
-    const puts = (rest ? fields.slice(0, -1) : fields).map((field) => {
+    const initializers = (rest ? fields.slice(0, -1) : fields).map((field) => {
       const value = this.#expression(field.value);
       if (field.type === "TableKey") return { key: this.#expression(field.key), value };
       return { key: constant(field.type === "TableKeyString" ? field.key.name : ++position), value };
     });
     return (frame) => {
       const table = new LuaTable();
-      for (const { key, value } of puts) assign(this.#machine, table, key(frame), value(frame));
+      for (const { key, value } of initializers) assign(this.#machine, table, key(frame), value(frame));
       if (rest) for (const [i, value] of rest(frame).entries()) table.set(position + 1 + i, value);
       return table;
     };
@@ -326,14 +327,14 @@ class Compiler {
     const { line } = node.loc.start;
     const args =
       node.type === "CallExpression"
-        ? this.#list(node.arguments)
-        : this.#list([node.type === "TableCallExpression" ? node.arguments : node.argument]);
+        ? this.#expressionList(node.arguments)
+        : this.#expressionList([node.type === "TableCallExpression" ? node.arguments : node.argument]);
     const { base } = node;
     const what = describe(base, this.#scopes.referenceOf);
     const run = (callee: Value, values: readonly Value[]): readonly Value[] => {
       machine.line = line;
       const results = call(machine, callee, values, what);
-      // The call has changed the line.
+      // Restore the line number, which the callee has changed.
       machine.line = line;
       return results;
     };

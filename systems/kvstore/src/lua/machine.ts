@@ -14,7 +14,7 @@ const MAX_STRING_BYTES = 64 * 1024 * 1024;
 
 /** How much a run may allocate on the thread that serves clients, where a full heap would end the process. */
 const MAIN_THREAD_BYTES = 64 * 1024 * 1024;
-/** How much the steps between two checks may allocate, if each copies the longest string so far. */
+/** The most memory that may be allocated between two checks, assuming that each step copies the longest string. */
 const UNCHECKED_BYTES = 32 * 1024 * 1024;
 
 /** What a run may allocate on this thread. */
@@ -79,7 +79,7 @@ export class Machine {
     return this.isDirect ? "" : `${this.location}: `;
   }
 
-  /** Call this wherever a program could run for ever. */
+  /** Counts one step, and checks time and memory at intervals. Call this wherever a program could run for ever. */
   step(): void {
     if (--this.#steps > 0) return;
     this.#steps = this.#interval;
@@ -87,7 +87,7 @@ export class Machine {
     this.checkDeadline();
   }
 
-  /** Call this for a string that the program works on. The longer its strings, the more often it is checked. */
+  /** Call this with the length of each string in use. The longer the strings, the more often memory is checked. */
   trackAllocation(length: number): void {
     if (length * STEPS_PER_CHECK < UNCHECKED_BYTES) return;
     this.#interval = Math.min(this.#interval, Math.ceil(UNCHECKED_BYTES / length));
@@ -95,7 +95,7 @@ export class Machine {
     this.step();
   }
 
-  /** Throws ScriptLimitError if the run has no memory for so many more bytes. Garbage counts until it is collected. */
+  /** Throws ScriptLimitError if `bytes` more would exceed the memory limit. Garbage counts until it is collected. */
   checkMemory(bytes: number): void {
     const used = usedBytes();
     this.#firstBytes ??= used;

@@ -1,4 +1,4 @@
-/** Lua's operators for values of any type, including metatables. */
+/** Lua's operators, indexing, assignment and calls, with their metamethods ("events", such as `__add`). */
 import type { Machine } from "./machine.ts";
 import { LuaTable } from "./table.ts";
 import { isTrue, LuaError, toNumber, toText, typeOf, type Value } from "./values.ts";
@@ -100,7 +100,7 @@ export const UNARY: ReadonlyMap<string, (machine: Machine, value: Value) => Valu
   ],
 ]);
 
-const named = (value: Value, what: string): string =>
+const describeValue = (value: Value, what: string): string =>
   what ? `${what} (a ${typeOf(value)} value)` : `a ${typeOf(value)} value`;
 
 /** `what` names the value in error messages, such as `global 'x'`. */
@@ -114,7 +114,7 @@ export function index(machine: Machine, base: Value, key: Value, what = ""): Val
       if (typeof event === "function") return event([at, key])[0];
       at = event;
     } else if (typeof at === "string") return machine.strings?.get(key);
-    else throw machine.error(`attempt to index ${named(at, i === 0 ? what : "")}`);
+    else throw machine.error(`attempt to index ${describeValue(at, i === 0 ? what : "")}`);
   }
   throw machine.error("loop in gettable");
 }
@@ -122,7 +122,7 @@ export function index(machine: Machine, base: Value, key: Value, what = ""): Val
 export function assign(machine: Machine, base: Value, key: Value, value: Value, what = ""): void {
   let at = base;
   for (let i = 0; i < MAX_CHAIN; i++) {
-    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${named(at, i === 0 ? what : "")}`);
+    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${describeValue(at, i === 0 ? what : "")}`);
     const event = at.metatable && at.get(key) === undefined ? at.metatable.get("__newindex") : undefined;
     if (event === undefined) {
       put(machine, at, key, value);
@@ -149,5 +149,5 @@ export function call(machine: Machine, callee: Value, args: readonly Value[], wh
   if (typeof callee === "function") return callee(args);
   const run = metamethod(callee, "__call");
   if (typeof run === "function") return run([callee, ...args]);
-  throw machine.error(`attempt to call ${named(callee, what)}`);
+  throw machine.error(`attempt to call ${describeValue(callee, what)}`);
 }

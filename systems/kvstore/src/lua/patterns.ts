@@ -1,6 +1,7 @@
 /**
- * Lua's patterns. They resemble regular expressions, without alternatives and repeated groups, but with balanced pairs
- * and frontiers.
+ * A backtracking matcher for Lua's patterns (Lua 5.1 manual, 5.4.1). They resemble regular expressions without
+ * alternatives and repeated groups, but have balanced pairs (`%b`) and frontiers (`%f`). Throughout, `s` is an index
+ * into the text, `p` an index into the pattern, and an "item" is a pattern for one character, such as `%d` or `[a-z]`.
  */
 import type { Machine } from "./machine.ts";
 import type { Value } from "./values.ts";
@@ -12,6 +13,7 @@ const POSITION = -2;
 /** How deep the matcher may call itself. */
 const MAX_DEPTH = 200;
 
+/** The classes `%a`, `%d` and so on, by ASCII code. `c | 32` converts a letter to lower case. */
 const CLASSES: Readonly<Record<string, (code: number) => boolean>> = {
   a: (c) => isBetween(c | 32, 97, 122),
   c: (c) => c < 32 || c === 127,
@@ -90,8 +92,9 @@ class Matcher {
       if (p >= this.#pattern.length) return s;
       const letter = this.#pattern[p] as string;
       const next = this.#pattern[p + 1];
-      if (letter === "(") return next === ")" ? this.#open(s, p + 2, POSITION) : this.#open(s, p + 1, OPEN);
-      if (letter === ")") return this.#close(s, p + 1);
+      if (letter === "(")
+        return next === ")" ? this.#openCapture(s, p + 2, POSITION) : this.#openCapture(s, p + 1, OPEN);
+      if (letter === ")") return this.#closeCapture(s, p + 1);
       if (letter === "$" && next === undefined) return s === this.#text.length ? s : undefined;
       if (letter === "%" && next === "b") return this.#matchBalance(s, p);
       if (letter === "%" && next === "f") {
@@ -111,13 +114,14 @@ class Matcher {
       const end = this.#itemEnd(p);
       const quantifier = this.#pattern[end];
       if (quantifier === "?") {
-        const taken = this.#isItem(s, p, end) ? this.match(s + 1, end + 1) : undefined;
+        const taken = this.#matchesItem(s, p, end) ? this.match(s + 1, end + 1) : undefined;
         if (taken !== undefined) return taken;
         p = end + 1;
-      } else if (quantifier === "+") return this.#isItem(s, p, end) ? this.#maxExpand(s + 1, p, end) : undefined;
-      else if (quantifier === "*") return this.#maxExpand(s, p, end);
-      else if (quantifier === "-") return this.#minExpand(s, p, end);
-      else if (this.#isItem(s, p, end)) [s, p] = [s + 1, end];
+      } else if (quantifier === "+")
+        return this.#matchesItem(s, p, end) ? this.#repeatGreedy(s + 1, p, end) : undefined;
+      else if (quantifier === "*") return this.#repeatGreedy(s, p, end);
+      else if (quantifier === "-") return this.#repeatLazy(s, p, end);
+      else if (this.#matchesItem(s, p, end)) [s, p] = [s + 1, end];
       else return undefined;
     }
   }
@@ -135,9 +139,9 @@ class Matcher {
     return undefined;
   }
 
-  #maxExpand(s: number, p: number, end: number): number | undefined {
+  #repeatGreedy(s: number, p: number, end: number): number | undefined {
     let count = 0;
-    while (this.#isItem(s + count, p, end)) count++;
+    while (this.#matchesItem(s + count, p, end)) count++;
     for (; count >= 0; count--) {
       const found = this.match(s + count, end + 1);
       if (found !== undefined) return found;
@@ -145,15 +149,15 @@ class Matcher {
     return undefined;
   }
 
-  #minExpand(s: number, p: number, end: number): number | undefined {
+  #repeatLazy(s: number, p: number, end: number): number | undefined {
     for (let at = s; ; at++) {
       const found = this.match(at, end + 1);
       if (found !== undefined) return found;
-      if (!this.#isItem(at, p, end)) return undefined;
+      if (!this.#matchesItem(at, p, end)) return undefined;
     }
   }
 
-  #open(s: number, p: number, length: number): number | undefined {
+  #openCapture(s: number, p: number, length: number): number | undefined {
     if (this.#captures.length >= MAX_CAPTURES) throw this.#machine.error("too many captures");
     this.#captures.push({ start: s, length });
     const end = this.match(s, p);
@@ -161,7 +165,7 @@ class Matcher {
     return end;
   }
 
-  #close(s: number, p: number): number | undefined {
+  #closeCapture(s: number, p: number): number | undefined {
     const capture = this.#captures.findLast(({ length }) => length === OPEN);
     if (!capture) throw this.#machine.error("invalid pattern capture");
     capture.length = s - capture.start;
@@ -199,7 +203,7 @@ class Matcher {
     return s >= 0 && s < this.#text.length ? this.#text.charCodeAt(s) : 0;
   }
 
-  #isItem(s: number, p: number, end: number): boolean {
+  #matchesItem(s: number, p: number, end: number): boolean {
     if (s >= this.#text.length) return false;
     const code = this.#text.charCodeAt(s);
     const letter = this.#pattern[p] as string;

@@ -1,4 +1,7 @@
-/** Resolves each name in a Lua script to a local variable, an upvalue or a global. */
+/**
+ * Resolves each name in a Lua script to a local variable, an upvalue ("captured") or a global, for compile.ts. Each
+ * local gets a slot in its function's stack frame. `#blocks` is the stack of lexical scopes during the tree walk.
+ */
 import type { Clause, Expression, FunctionNode, Identifier, Statement } from "./ast.ts";
 
 export interface Variable {
@@ -29,7 +32,7 @@ export class Scopes {
   readonly #declared = new Map<Identifier | FunctionNode, Variable>();
   readonly #functions = new Map<FunctionNode, FunctionScope>();
   #blocks: Map<string, Variable>[] = [];
-  #owners = new Map<Map<string, Variable>, FunctionScope>();
+  #functionOfBlock = new Map<Map<string, Variable>, FunctionScope>();
   #scope = this.main;
 
   constructor(program: readonly Statement[]) {
@@ -41,10 +44,11 @@ export class Scopes {
   variableOf = (name: Identifier | FunctionNode): Variable => this.#declared.get(name) as Variable;
   scopeOf = (node: FunctionNode): FunctionScope => this.#functions.get(node) as FunctionScope;
 
+  /** `names` are parameters or loop variables. `last` is the `until` condition, which sees the block's locals. */
   #block(body: readonly Statement[], names: readonly Identifier[] = [], last?: Expression): void {
     const block = new Map<string, Variable>();
     this.#blocks.push(block);
-    this.#owners.set(block, this.#scope);
+    this.#functionOfBlock.set(block, this.#scope);
     for (const name of names) this.#declare(name, name.name);
     for (const statement of body) this.#statement(statement);
     if (last) this.#expression(last);
@@ -161,7 +165,7 @@ export class Scopes {
     this.#functions.set(node, this.#scope);
     const block = new Map<string, Variable>();
     this.#blocks.push(block);
-    this.#owners.set(block, this.#scope);
+    this.#functionOfBlock.set(block, this.#scope);
     if (isMethod(node)) this.#declare(node, "self");
     this.#block(
       node.body,
@@ -175,7 +179,7 @@ export class Scopes {
     const block = this.#blocks.findLast((names) => names.has(name));
     const variable = block?.get(name);
     if (!block || !variable) return GLOBAL;
-    return capture(this.#scope, this.#owners.get(block) as FunctionScope, variable);
+    return capture(this.#scope, this.#functionOfBlock.get(block) as FunctionScope, variable);
   }
 }
 

@@ -1,7 +1,6 @@
 /**
- * Lua's table. The items at 1, 2, 3 ... are in an array, all others in a map. The map's entries are linked in the order
- * in which they were added. Removed entries stay linked for a while, so that a program can remove entries during a loop
- * with `next`.
+ * Lua's table. The items at 1, 2, 3 ... are in an array, all others in a map whose entries are linked in insertion
+ * order. Removed entries stay linked until `#compact`, so that a program can remove entries while iterating by `next`.
  */
 import { LuaError, type Value } from "./values.ts";
 

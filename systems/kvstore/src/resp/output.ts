@@ -1,6 +1,4 @@
-/**
- * Collects output for a socket. Short pieces are copied together into pages, long ones are passed on without a copy.
- */
+/** Collects output for a socket. Short pieces are copied together into pages; long ones are passed on uncopied. */
 import { copyInto } from "../buffers.ts";
 import { Views } from "../store/views.ts";
 

@@ -10,16 +10,13 @@ import { KvStoreError } from "../errors.ts";
 import { Views } from "../store/views.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
 
-/**
- * An array request has a name (the first bulk string, as Latin-1) and arguments. An inline request is still a line,
- * without its line break.
- */
+/** An array request has a name (its first bulk string, as Latin-1) and arguments. An inline one is the bare line. */
 export type Request = { readonly name: string; readonly args: readonly Buffer[] } | { readonly line: Buffer };
 
 const CR = 13;
 const LF = 10;
-const ARRAY = 42;
-const BULK = 36;
+const ARRAY = 42; // *
+const BULK = 36; // $
 /** Longer than any header that ordinary clients send. */
 const SHORT_HEADER_BYTES = 16;
 const NO_INPUT = new Views(EMPTY);
@@ -31,7 +28,7 @@ export class RequestParser {
   #views = NO_INPUT;
   #at = 0;
   /** How many bulk strings of the present array are still missing; -1 between requests. */
-  #missing = -1;
+  #bulksLeft = -1;
   #name: string | undefined;
   #args: Buffer[] = [];
   #requestBytes = 0;
@@ -58,19 +55,17 @@ export class RequestParser {
     this.#at = 0;
   }
 
-  /**
-   * Returns the next complete request. Throws `protocol`, with Redis' error text, if the stream violates the protocol.
-   */
+  /** Returns the next complete request. Throws `protocol`, with Redis' error text, for invalid input. */
   next(): Request | undefined {
     for (;;) {
-      if (this.#missing >= 0) return this.#arguments() ? this.#finish() : undefined;
+      if (this.#bulksLeft >= 0) return this.#arguments() ? this.#finish() : undefined;
       if (this.#at >= this.#input.length) return undefined;
       if (this.#input[this.#at] !== ARRAY) return this.#inline();
       const count = this.#header("multibulk", "mbulk count string");
       if (count === undefined) return undefined;
       if (count > this.limits.maxArguments) throw this.#refused("multibulk");
       // As in Redis, an empty or null array is ignored.
-      if (count > 0) this.#missing = count;
+      if (count > 0) this.#bulksLeft = count;
     }
   }
 
@@ -78,14 +73,14 @@ export class RequestParser {
     const request = { name: this.#name ?? "", args: this.#args };
     this.#name = undefined;
     this.#args = [];
-    this.#missing = -1;
+    this.#bulksLeft = -1;
     this.#requestBytes = 0;
     return request;
   }
 
   /** Reads arguments. Returns whether all of them have arrived. */
   #arguments(): boolean {
-    while (this.#missing > 0) {
+    while (this.#bulksLeft > 0) {
       if (this.#bulkLength < 0 && !this.#bulkHeader()) return false;
       if (this.#name === undefined) {
         this.#name = this.#nameBulk();
@@ -93,12 +88,12 @@ export class RequestParser {
       } else {
         const bulk = this.#bulk();
         if (!bulk) return false;
-        // Most reads have one argument, and `push` would make room for seventeen.
-        if (this.#args.length === 0 && this.#missing === 1) this.#args = [bulk];
+        // Most reads have one argument, and V8's first `push` would allocate room for seventeen.
+        if (this.#args.length === 0 && this.#bulksLeft === 1) this.#args = [bulk];
         else this.#args.push(bulk);
       }
       this.#bulkLength = -1;
-      this.#missing--;
+      this.#bulksLeft--;
     }
     return true;
   }
@@ -202,7 +197,7 @@ export class RequestParser {
 
 /** Parses a decimal integer of at most ten digits in its shortest form. Undefined for anything else. */
 function integerIn(bytes: Buffer, start: number, end: number): number | undefined {
-  const isNegative = bytes[start] === 45;
+  const isNegative = bytes[start] === 45; // "-". The digits begin at 48.
   const first = isNegative ? start + 1 : start;
   const hasLeadingZero = bytes[first] === 48 && (isNegative || end - first > 1);
   if (end <= first || end - first > 10 || hasLeadingZero) return undefined;

@@ -24,7 +24,7 @@ export function callOf(request: Request, session: Session): Call | undefined {
   return resolve(name?.toString("latin1") ?? "", args, session, inline.isPlain);
 }
 
-/** The first words of a request line and of a header that every browser sends. */
+/** A line that begins with one of these is HTTP, as a browser sends it, and not a Redis command. */
 const HTTP_WORDS = new Set(["post", "host:"]);
 
 function resolve(name: string, args: Args, session: Session, isPlain: boolean): Call {
@@ -74,10 +74,7 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
   return command.kind === "write" && command.frees === undefined ? checkKeys(command, args) : undefined;
 }
 
-/**
- * Unknown subcommands are treated like unknown commands, as in Redis: they make a transaction fail, and the error is
- * returned even before log-in.
- */
+/** As in Redis, an unknown subcommand fails the transaction and is reported before log-in, like an unknown command. */
 function checkSubcommand({ name, subcommands }: Command, args: Args): ReplyError | undefined {
   if (!subcommands || !args[0]) return undefined;
   const found = subcommands[keyword(args[0])];

@@ -75,7 +75,7 @@ export const readCommand = (definition: Omit<ReadCommand, "kind">): ReadCommand 
   kind: "read",
 });
 
-/** The same for a write. */
+/** Defines a write command, with the same default. */
 export const writeCommand = (definition: Omit<WriteCommand, "kind">): WriteCommand => ({
   keys: [1, 1, 1],
   ...definition,
@@ -122,10 +122,10 @@ export const contextIn = (context: ExecutionContext, database: number | undefine
 export const asCommandResult = (result: Reply | CommandResult): CommandResult =>
   typeof result === "object" && result !== null && "operations" in result ? result : { reply: result, operations: [] };
 
-/** The part of a session command's definition that does not depend on `Session`. */
+/** The fields of a session command that do not depend on `Session`. session/command.ts adds the rest. */
 export interface SessionCommandSpec extends CommandBase {
   readonly kind: "session";
-  /** The read that `run` sends to the worker thread for slow reads, which looks it up by this command's name. */
+  /** The read command that the worker thread for slow reads runs under this command's name. */
   asRead?(args: Args): ReadCommand | undefined;
 }
 
@@ -143,7 +143,7 @@ export function answerRead(command: ReadCommand, space: ReadableKeyspace, args: 
   }
 }
 
-/** Like `answerRead`, on the current thread and within the work limits, which it shares with its transaction. */
+/** Like `answerRead`, within the work limits. The steps that its script or transaction took so far count too. */
 export function answerInPlace(
   command: ReadCommand,
   space: ReadableKeyspace,

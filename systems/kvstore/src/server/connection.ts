@@ -29,7 +29,7 @@ import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
 
 const MAX_GROUP_CALLS = 1024;
-/** Fewer, since scripts may have large replies, and more would not fit into one log entry anyway. */
+/** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
 const MAX_GROUP_SCRIPTS = 32;
 /** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
 const MAX_GROUP_ACL_STEPS = 5000;
@@ -50,8 +50,8 @@ const TURN_MS = 10;
 const READ_AHEAD_BYTES = 16 * 1024;
 
 /**
- * Without a reason, Node makes an error with a stack trace for each piece that a destroyed socket has not sent. That
- * takes seconds for some dozens of stalled subscribers.
+ * Passed to `socket.destroy`. Otherwise Node creates an error with a stack trace for each unsent write, which takes
+ * seconds for a few dozen stalled subscribers.
  */
 const DROPPED = new KvStoreError("closed", "The server has dropped the connection.");
 
@@ -66,7 +66,7 @@ export class Connection {
   readonly #parser: RequestParser;
   readonly #limits: RequestLimits;
   readonly #output = new OutputBuffer();
-  /** A stack of parsed calls that did not fit into the previous group, by their kind or the size of its replies. */
+  /** A stack of parsed calls left over from the previous group: they were of another kind, or it ended early. */
   #deferredCalls: Call[] = [];
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
   readonly #aheadChunks: Buffer[] = [];
@@ -107,9 +107,7 @@ export class Connection {
     return waiters.isWaiting(this.session) || pause.isWaiting(this.session);
   }
 
-  /**
-   * Closes the connection once all received requests are answered, so that the client reconnects to the new primary.
-   */
+  /** Closes the connection once all received requests are answered, so that the client reconnects to the primary. */
   retire(): void {
     this.#isRetiring = true;
     if (this.#isRunning) return;
@@ -138,7 +136,10 @@ export class Connection {
     else this.#sendSoon();
   }
 
-  /** A large message is in memory once for all subscribers. The unsent messages are taken to be like the last one. */
+  /**
+   * This client's share of the memory for its unsent output. Subscribers share one copy of a large message; all unsent
+   * messages are assumed to have as many recipients as the last one.
+   */
   get outputBytes(): number {
     const bytes = this.unsentBytes;
     return bytes === 0 || this.#socket.destroyed ? 0 : Math.ceil(bytes / this.#recipients);

@@ -95,8 +95,8 @@ export class GlobIndex<T extends { readonly glob: Glob }> {
   }
 
   /**
-   * Calls `test` for the entries whose prefix the text begins with, shorter prefixes first, until it returns true. The
-   * rest of their patterns is not compared.
+   * Calls `test` for each entry whose literal prefix begins the text, shorter prefixes first, until `test` returns
+   * true. The caller must match the rest of the pattern.
    */
   someCandidate(text: string, test: (entry: T) => boolean): boolean {
     let at = 0;

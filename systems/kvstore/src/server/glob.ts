@@ -47,6 +47,7 @@ export class Glob {
     if (!text.startsWith(prefix)) return false;
     if (this.scans > 0) return SCANNER.matches(rest, text, prefix.length);
     if (rest === "") return text.length === prefix.length;
+    // `rest` is a star and a literal suffix. The suffix must end the text, without overlapping the prefix.
     const offset = text.length - rest.length;
     if (offset + 1 < prefix.length) return false;
     for (let at = rest.length - 1; at > 0; at--) if (text.charCodeAt(offset + at) !== rest.charCodeAt(at)) return false;
@@ -54,19 +55,16 @@ export class Glob {
   }
 }
 
-/**
- * Pattern and texts are Latin-1 strings of bytes. A pattern that needs more characters after its prefix than a key can
- * have matches nothing.
- */
+/** Pattern and texts are Latin-1. A pattern that needs more than `MAX_KEY_BYTES` after its prefix matches nothing. */
 export const compileGlob = (pattern: string): Glob => new Glob(pattern);
 
 class Scanner {
   /** For each word and character, the bits that may be set after the character. */
-  readonly #reached = new Int32Array(MAX_WORDS * CHARACTERS);
-  /** Bits that may be set after any character. */
-  readonly #wild = new Int32Array(MAX_WORDS);
+  readonly #charMasks = new Int32Array(MAX_WORDS * CHARACTERS);
+  /** The bits of `?` tokens, which may be set after any character. */
+  readonly #anyMasks = new Int32Array(MAX_WORDS);
   /** Bits that stay set after any character, because a star follows. */
-  readonly #stays = new Int32Array(MAX_WORDS);
+  readonly #starMasks = new Int32Array(MAX_WORDS);
   readonly #state = new Int32Array(MAX_WORDS);
   readonly #classMembers = new Uint8Array(CHARACTERS);
   #pattern: string | undefined;
@@ -92,21 +90,21 @@ class Scanner {
     for (let at = 0; at < pattern.length; at++) {
       const character = pattern[at];
       if (character === "*") {
-        setBit(this.#stays, bit >>> 5, bit);
+        setBit(this.#starMasks, bit >>> 5, bit);
         continue;
       }
       if (++bit > MAX_KEY_BYTES) break;
       const word = bit >>> 5;
       if ((bit & 31) === 0) this.#clear(word);
-      if (character === "?") setBit(this.#wild, word, bit);
+      if (character === "?") setBit(this.#anyMasks, word, bit);
       else if (character === "[") {
         at = readClass(pattern, at + 1, this.#classMembers);
         for (let i = 0; i < CHARACTERS; i++)
-          if (this.#classMembers[i]) setBit(this.#reached, word * CHARACTERS + i, bit);
+          if (this.#classMembers[i]) setBit(this.#charMasks, word * CHARACTERS + i, bit);
         classes++;
       } else {
         if (character === "\\" && at + 1 < pattern.length) at++;
-        setBit(this.#reached, word * CHARACTERS + pattern.charCodeAt(at), bit);
+        setBit(this.#charMasks, word * CHARACTERS + pattern.charCodeAt(at), bit);
       }
     }
     this.#pattern = pattern;
@@ -115,25 +113,25 @@ class Scanner {
   }
 
   #clear(word: number): void {
-    this.#reached.fill(0, word * CHARACTERS, (word + 1) * CHARACTERS);
-    this.#wild[word] = 0;
-    this.#stays[word] = 0;
+    this.#charMasks.fill(0, word * CHARACTERS, (word + 1) * CHARACTERS);
+    this.#anyMasks[word] = 0;
+    this.#starMasks[word] = 0;
   }
 
   /** Like `#scanWords` for one word, which then stays in a register. */
   #scanWord(text: string, start: number): number {
-    const reached = this.#reached;
-    const wild = this.#wild[0] as number;
-    const stays = this.#stays[0] as number;
+    const charMasks = this.#charMasks;
+    const anyMask = this.#anyMasks[0] as number;
+    const starMask = this.#starMasks[0] as number;
     let state = 1;
     for (let at = start; at < text.length && state !== 0; at++)
-      state = ((state << 1) & ((reached[text.charCodeAt(at)] as number) | wild)) | (state & stays);
+      state = ((state << 1) & ((charMasks[text.charCodeAt(at)] as number) | anyMask)) | (state & starMask);
     return state;
   }
 
   /** Returns the last word of the state after the text. */
   #scanWords(text: string, start: number, words: number): number {
-    const [reached, wild, stays, state] = [this.#reached, this.#wild, this.#stays, this.#state];
+    const [charMasks, anyMasks, starMasks, state] = [this.#charMasks, this.#anyMasks, this.#starMasks, this.#state];
     state.fill(0, 1, words);
     state[0] = 1;
     for (let at = start, any = 1; at < text.length && any !== 0; at++) {
@@ -142,8 +140,8 @@ class Scanner {
       any = 0;
       for (let word = 0; word < words; word++) {
         const before = state[word] as number;
-        const allowed = (reached[word * CHARACTERS + character] as number) | (wild[word] as number);
-        const next = (((before << 1) | carry) & allowed) | (before & (stays[word] as number));
+        const allowed = (charMasks[word * CHARACTERS + character] as number) | (anyMasks[word] as number);
+        const next = (((before << 1) | carry) & allowed) | (before & (starMasks[word] as number));
         carry = before >>> 31;
         state[word] = next;
         any |= next;

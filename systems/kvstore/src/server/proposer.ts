@@ -1,9 +1,11 @@
 /**
  * Group commit: batches the writes of all clients into log entries, so that many writes share one checksum, one disk
- * write and one message per replica. A batch contains the writes that arrive in one turn of the event loop, or while
- * the previous entry is under way. So the busier the log is, the larger its entries are and the less each write costs.
- * Commands that read before they write ("plans", such as scripts) are dry-run first (planning.ts). A plan or write that
- * is too slow for the event loop ("long") runs asynchronously, in a batch of its own.
+ * write and one message per replica. One batch is in flight at a time, and writes queue up meanwhile. So the busier the
+ * log is, the larger its entries are and the less each write costs.
+ *
+ * A batch is dry-run first (planning.ts) if it may be costly, may unblock a client, or has a "plan": a command that
+ * reads before it writes, such as a script. A plan or write that is too slow for the event loop ("long") runs
+ * asynchronously, in a batch of its own. Between batches, the proposer pauses if LMDB falls behind.
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
@@ -95,7 +97,7 @@ export class Proposer {
     this.#now = () => Math.max(now(), store.timeMs);
   }
 
-  /** Whether the batch that is under way is a long write. Tell the blocked clients of its changes as it is applied. */
+  /** Whether the batch in flight is a long write. If so, the caller must report its changes to the blocked clients. */
   get hasLongWrite(): boolean {
     return this.#hasLongWrite;
   }
@@ -123,7 +125,7 @@ export class Proposer {
     this.#schedule();
   }
 
-  /** Lets other writes go first. If writes with many arguments filled the store's buffer, all would wait for LMDB. */
+  /** Holds back a write with many arguments. If such writes filled the store's buffer, everyone would wait for LMDB. */
   async #enqueueAfterFlush(queued: QueuedWrite): Promise<void> {
     this.#deferredBytes += queued.sizeBytes;
     await this.#store.flush().catch(() => {});
@@ -200,7 +202,7 @@ export class Proposer {
     this.#pendingLong = undefined;
     this.#batchesInFlight++;
     const now = this.#now();
-    // Stop expiry. Reads are ordered before this write, so none may see a key expire that the write then renews.
+    // Freeze the clock: reads are ordered before this write, so none may see a key expire whose TTL it extends.
     this.#store.freezeClock(now);
     if (typeof work === "function") this.#sendLongPlan(work, proposal, now);
     else this.#sendLongWrite({ operations: [work], proposal }, now, proposal.respVersion ?? "values");
@@ -275,7 +277,7 @@ export class Proposer {
     for (const item of batch) for (const operation of item.operations) operations.push(operation);
     this.#batchInFlight = batch;
     this.#batchStartedAt = performance.now();
-    // If the plans only read, the replies are valid if this member is still the primary.
+    // If the plans only read, nothing is logged. The read barrier confirms that this member is still the primary.
     const done =
       operations.length === 0 ? this.#log.readBarrier().then(() => []) : this.#append(encodeEntry(now, operations));
     this.#settleWhenDone(batch, done);

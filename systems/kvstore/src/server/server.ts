@@ -1,4 +1,7 @@
-/** The Redis server. It accepts clients, and limits their number, idle time and time to log in. */
+/**
+ * The Redis server. `startServer` listens, and `contextOf` wires up the state that all clients share. `accept` gives
+ * each client a `Session` and a `Connection`, and enforces the limits on clients, idle time and time to log in.
+ */
 import { randomBytes } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
@@ -87,10 +90,7 @@ export interface KvServer {
   readonly users: Pick<Users, "deniedLogInElsewhere">;
   /** For the member's own writes, which must not come between a batch's dry run and its log entry. */
   readonly proposer: Pick<Proposer, "propose">;
-  /**
-   * Whether no data may change now, not even by the removal of expired keys: a slow script or write runs, or CLIENT
-   * PAUSE.
-   */
+  /** Whether no data may change now, not even by expiry: during a slow script or write, or CLIENT PAUSE. */
   readonly isDataFrozen: boolean;
   /** @deprecated Use `isDataFrozen`. */
   readonly isHolding: boolean;
@@ -210,8 +210,7 @@ function contextOf(
   backend.store.onChange = (key, stored, operation, isNew, database) => {
     const isExpiry = operation?.code === OPERATIONS.reap.code;
     const isEvicted = eviction.changed(key, stored, operation, database);
-    // Waiting clients learn of other clients' writes earlier, in the batch's dry run, unless that ran on a worker
-    // thread.
+    // Blocked clients normally learn of writes in the batch's dry run. A long write has its dry run on a worker thread.
     if (proposer.hasLongWrite && !isExpiry) touched(key, stored, operation, isNew, database);
     else if (!key || isExpiry) waiters.changed(database, key, stored === undefined);
     if (!key || database === undefined) {
@@ -319,10 +318,7 @@ function accept(
   });
 }
 
-/**
- * Disconnects the client that has waited longest without logging in. So unauthenticated clients cannot keep out clients
- * that have the password.
- */
+/** Disconnects the oldest unauthenticated client, so that such clients cannot lock out those with the password. */
 function evictUnauthenticated(connections: Map<Session, Connection>): boolean {
   for (const [session, connection] of connections) {
     if (session.isAuthenticated) continue;

@@ -60,7 +60,7 @@ export class TlsTerminator {
   readonly #pending = new Map<string, PendingHandshake>();
   /** Sockets whose handshake has yet to begin. */
   readonly #queue = new Set<Socket>();
-  /** Ending a handshake makes it fail, which must not count again. */
+  /** Destroying a refused socket also raises a handshake error, which must not count as a second refusal. */
   readonly #refused = new WeakSet<Socket>();
   #isScheduled = false;
   #server: { readonly credentials: TlsCredentials; readonly tls: Server } | undefined;
@@ -108,7 +108,7 @@ export class TlsTerminator {
     return pending;
   }
 
-  /** Connection pools stay silent for long. So a silent client is accepted as plaintext, unless TLS is required. */
+  /** Pooled connections may stay silent for long, so a silent client counts as plaintext unless TLS is required. */
   #expire(id: string, reason: string): void {
     const { socket, accept, hasSentData } = this.#removePending(id) as PendingHandshake;
     if (!hasSentData && !this.certificate.policy.isRequired) accept(socket);
@@ -160,7 +160,7 @@ export class TlsTerminator {
       rejectUnauthorized: false,
       // No session tickets: resumption would skip the check of the client's certificate, even once it has expired.
       secureOptions: requestCert ? constants.SSL_OP_NO_TICKET : 0,
-      // Writes to a TLS socket never complete at once, so those that `OutputBudget` counts must end with a `drain`.
+      // TLS writes never complete at once. This mark ensures a `drain` event after each that `OutputBudget` counts.
       highWaterMark: MIN_COUNTED_BYTES,
     });
     tls.on("secureConnection", (socket) => this.#onHandshakeDone(socket));
@@ -188,7 +188,7 @@ export class TlsTerminator {
   }
 
   #refuse(socket: Socket, reason: string, reply?: string): void {
-    // A TLS socket that is closed no longer knows its client, but the socket below it does.
+    // A closed TLS socket has no remote address any more, but its underlying TCP socket does.
     const tcpSocket = (socket as { _parent?: Socket })._parent ?? socket;
     if (this.#refused.has(tcpSocket)) return;
     this.#refused.add(tcpSocket);

@@ -1,4 +1,4 @@
-/** Unsigned LEB128 lengths and length-prefixed byte strings, as log entries and snapshots use them. */
+/** Reads and writes varints (unsigned LEB128), big-endian integers, and length-prefixed ("sized") byte strings. */
 import { copyInto } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { Views } from "./views.ts";
@@ -92,10 +92,7 @@ export function writeSized(target: Buffer, bytes: Uint8Array, offset: number): n
   return at + bytes.length;
 }
 
-/**
- * Reads what the functions above wrote; byte strings are views of the source, not copies. Throws `corrupt` past the
- * end.
- */
+/** Reads values in sequence. Byte strings are views of the source, not copies. Throws `corrupt` past the end. */
 export class ByteReader {
   readonly #views: Views;
   readonly #source: Buffer;

@@ -57,8 +57,8 @@ const RESERVE_SHARE = 1 / 8;
 const CHANGE_BYTES = 64 * 1024;
 const MIN_CHANGES = 64;
 /**
- * Changes stay in the log until the data file has them. A transaction as large as the free space would fail, and then
- * the log could not be truncated either.
+ * The share of the free space that one transaction may write. If a transaction failed for lack of space, its changes
+ * would stay in the log, which then could not be truncated either.
  */
 const CHANGES_SHARE = 1 / 16;
 const MIN_CHANGE_BYTES = 256 * 1024;
@@ -74,10 +74,7 @@ interface DiskSample {
   readonly use: DiskUse;
 }
 
-/**
- * Keeps `reserveBytes` free, or an eighth of the disk if that is less. With 0, nothing is refused until the disk itself
- * is full.
- */
+/** Keeps `reserveBytes` free, but at most an eighth of the disk. With 0, only a full disk refuses writes. */
 export function createDiskGuard(
   dir: string,
   reserveBytes: number,
@@ -85,12 +82,13 @@ export function createDiskGuard(
   spaceOf: (dir: string) => Promise<DiskSpace> = diskSpace,
   now: () => number = () => performance.now(),
 ): DiskGuard {
-  let sample: DiskSample = UNKNOWN;
+  let sample: DiskSample = NO_SAMPLE;
   let lowSince: number | undefined;
   let reserveFactor = 1;
   /** The cached results of `refusal`, which every write calls. */
   let refusals: { readonly all: string | undefined; readonly frees: string | undefined } = NO_REFUSALS;
   const reserve = (): number => Math.min(reserveBytes, sample.space.totalBytes * RESERVE_SHARE);
+  // `isShort` shrinks the log early. `isLow`, below, is more severe: it makes writes wait for the log's truncation.
   const isShort = (): boolean => sample.space.freeBytes < 2 * reserve();
   const isRefused = (neededBytes: number): boolean =>
     roomIn(sample) < neededBytes || freeAfterFlush(sample) < neededBytes / 8;
@@ -131,7 +129,7 @@ export function createDiskGuard(
 
 const NO_REFUSALS = { all: undefined, frees: undefined };
 
-const UNKNOWN: DiskSample = {
+const NO_SAMPLE: DiskSample = {
   space: { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY },
   use: { reusableBytes: 0, pendingBytes: 0, logBytes: 0 },
 };

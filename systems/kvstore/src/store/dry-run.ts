@@ -68,8 +68,8 @@ export class DryRun implements OperationRunner {
   }
 
   /**
-   * Throws `too-large` if the command exceeds a limit. Returns whether `space` shows the data after the operation, which
-   * it does not for the steps of a staged restore.
+   * Runs the operation, and throws `too-large` if the command exceeds a limit. Returns false for a step of a staged
+   * restore, whose effect `space` does not show.
    */
   attempt(operation: Operation): boolean {
     const decoded = operation as DecodedOperation;
@@ -123,7 +123,7 @@ export class DryRun implements OperationRunner {
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
     const limited = this.#meterSoFar();
     limited.check();
-    // Elsewhere such an operation may need no dry run, so it is not refused for its own cost here either.
+    // Such an operation often skips the dry run (estimate.ts). For consistency, its own cost never refuses it here.
     const meter = isBoundedByRequest(operation) ? new WorkMeter(NO_LIMITS) : limited;
     const { steps } = meter;
     try {
@@ -143,7 +143,7 @@ export class DryRun implements OperationRunner {
     return meter;
   }
 
-  /** Changes count twice, as in overlay.ts. */
+  /** Changes count twice, since they are copied for the thread that writes to LMDB. */
   get #bytes(): number {
     return 2 * (this.space.changedBytes + (this.#staged?.changedBytes ?? 0)) + this.#replyBytes;
   }

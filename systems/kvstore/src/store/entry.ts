@@ -4,7 +4,7 @@
  *     version (1) | time in ms (48 bit) | operation*
  *     operation = [20 | 1 | 1 | database (8 bit)] | code (8 bit) | argument count (varint) | (length (varint) | bytes)*
  *
- * To earlier versions the database looks like an operation that they don't know, so they stop there.
+ * The optional prefix selects a database. It is encoded as operation 20, so earlier versions stop at it as unknown.
  *
  * Operations carry everything that decides their outcome, so every replica computes the same state and the same
  * answers.
@@ -22,7 +22,7 @@ export interface Operation {
   /** A row of the table in operations.ts. */
   readonly code: number;
   readonly args: readonly Uint8Array[];
-  /** Default: that of the transaction around it, or 0. */
+  /** Default: the database of the enclosing transaction, or 0. */
   readonly database?: number;
 }
 

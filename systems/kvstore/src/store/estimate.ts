@@ -1,7 +1,7 @@
 /**
- * Estimates the cost of write operations without running them. Most are cheap, and a dry run (dry-run.ts)
- * of each would double their cost on the primary. An operation that is not listed here gets a dry run, so a new one is
- * bounded from the start.
+ * Estimates the cost of write operations without running them. Most are cheap, and a dry run (dry-run.ts) of each would
+ * double their cost on the primary. The tables below say what bounds each operation's cost, and `CostEstimate` adds the
+ * costs up, in bytes. An operation that is not listed gets a dry run, so a new one is bounded from the start.
  */
 import { wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
@@ -20,8 +20,8 @@ import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
  * - `members`: the same, but a packed collection is searched and copied for each member that it names.
  * - `value`: the string at its key, which is looked up first.
  * - `items`: the items that it takes from a list, which are looked at first.
- * - `trimming`: how many entries a stream has too many.
- * - `dry-run`: nothing but the limits of its dry run.
+ * - `trimming`: the number of entries that it trims from a stream.
+ * - `dry-run`: unknown, so the operation needs a dry run.
  */
 export type CostBound = "request" | "members" | "value" | "items" | "trimming" | "dry-run";
 
@@ -68,7 +68,7 @@ const MAX_PACKED_BYTES = 64 * 1024;
 
 const text = (arg: Buffer | undefined): string => (arg ? wordOf(arg) : "");
 
-/** For a transaction, ask for each of its operations. */
+/** Does not look inside a transaction: call this for each of its operations. */
 export function boundOf({ code, args }: DecodedOperation): CostBound {
   if (code === OPERATIONS.query.code) return text(args[0]) === "get" ? "value" : "dry-run";
   if (code !== OPERATIONS.edit.code) return BOUNDS_BY_CODE[code] ?? "dry-run";
@@ -97,7 +97,7 @@ export class CostEstimate {
   /** Bytes added by single-member edits. They are not tracked by key, so they count for every collection. */
   #addedBytesToAnyKey = 0;
   #addedBytesByKey: Map<string, number> | undefined;
-  /** The items that are left to take, by database and end of the list, then by key. */
+  /** For each list, an iterator over the items not yet counted as popped. By `2 * database + isReverse`, then key. */
   readonly #popCursors: Map<string, Iterator<Buffer>>[] = [];
   /** How many entries of a stream are not counted as trimmed yet, by database, then by key. */
   readonly #untrimmedEntries: Map<string, number>[] = [];
@@ -156,7 +156,7 @@ export class CostEstimate {
     this.#longestStringBytes = Math.max(this.#longestStringBytes, length);
   }
 
-  /** An edit of one member is the most common, and costs no lookup here. */
+  /** Edits of one member are the most common, so they are rated as cheap without looking up the key. */
   #membersCost(space: ReadableDatabase, args: readonly Buffer[]): number {
     let bytes = 0;
     for (let i = 2; i < args.length; i++) bytes += 2 + (args[i] as Buffer).length;

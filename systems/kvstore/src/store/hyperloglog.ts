@@ -4,8 +4,8 @@
  *
  *     "HYLL" | encoding (8 bit) | 0 (24 bit) | count (64 bit, little endian; highest bit: not known) | registers
  *
- * Registers are dense, 6 bits each, or sparse: runs of zeros (00 | length - 1, or 01 | length - 1 of 14 bits) and of
- * equal values (1 | value - 1 (5 bit) | length - 1 (2 bit)).
+ * Dense registers take 6 bits each. Sparse registers are run-length encoded: `00xxxxxx` and `01xxxxxx xxxxxxxx` are x +
+ * 1 zeros, and `1vvvvvxx` is x + 1 registers of value v + 1. Each command decodes them into one byte per register.
  */
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
@@ -63,7 +63,7 @@ function fromSparse(bytes: Buffer): Uint8Array {
   return registers;
 }
 
-function stringOf(registers: Uint8Array): Buffer {
+function encodeRegisters(registers: Uint8Array): Buffer {
   const sparse = sparseBytes(registers);
   const header = Buffer.alloc(HEADER_BYTES);
   header.set(MAGIC);
@@ -82,6 +82,7 @@ function denseBytes(registers: Uint8Array): Buffer {
   return bytes;
 }
 
+/** Undefined if the registers need the dense form. */
 function sparseBytes(registers: Uint8Array): Buffer | undefined {
   const bytes: number[] = [];
   for (let start = 0; start < REGISTERS; ) {
@@ -147,6 +148,7 @@ function estimate(registers: Uint8Array): number {
   return Math.round((REGISTERS * REGISTERS) / (2 * Math.LN2 * sum));
 }
 
+/** `sigma` and `tau` are the paper's series, summed until the result stops changing. */
 function sigma(start: number): number {
   if (start === 1) return Number.POSITIVE_INFINITY;
   let [x, y, sum, before] = [start, 1, start, Number.NaN];
@@ -179,13 +181,13 @@ const add: Edit = (space, [key, ...elements]) => {
   const registers = registersAt(space, key as Buffer) ?? new Uint8Array(REGISTERS);
   const grown = elements.filter((element) => addElement(registers, element)).length;
   if (old && grown === 0) return 0;
-  space.put(key as Buffer, storedValue(stringOf(registers), old && expiryIn(old)));
+  space.put(key as Buffer, storedValue(encodeRegisters(registers), old && expiryIn(old)));
   return 1;
 };
 
 const merge: Edit = (space, keys) => {
   const old = space.get(keys[0] as Buffer);
-  space.put(keys[0] as Buffer, storedValue(stringOf(mergeRegisters(space, keys)), old && expiryIn(old)));
+  space.put(keys[0] as Buffer, storedValue(encodeRegisters(mergeRegisters(space, keys)), old && expiryIn(old)));
   return OK;
 };
 

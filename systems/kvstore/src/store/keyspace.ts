@@ -19,9 +19,9 @@ export interface RangeQuery {
   readonly limit?: number;
   /** Walks from the end to the start. */
   readonly isReverse?: boolean;
-  /** For parts whose keys alone matter. What is read from the disk then has no value, and is not checked. */
+  /** Reads only keys: rows that come from disk then have an empty value, and their checksums are not verified. */
   readonly keysOnly?: boolean;
-  /** The bytes of a row are then only valid until the next one is taken, which makes a long walk several times faster. */
+  /** Makes a long scan several times faster, but each row's bytes are only valid until the next row is read. */
   readonly reusesBuffers?: boolean;
   /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean;
@@ -41,7 +41,7 @@ export interface Row {
 export interface ReadablePartsTable {
   /** The string without its tag. */
   value(key: Uint8Array): Buffer | undefined;
-  /** Where that string is. */
+  /** Like `value`, but returns a span, which is cheaper than a view. */
   find(key: Uint8Array): Span | undefined;
   range(query: RangeQuery): Iterable<Row>;
 }
@@ -52,8 +52,8 @@ export interface PartsTable extends ReadablePartsTable {
   /** Where the string is, for changes in place. Views that were read before may or may not show the change. */
   findWritable(key: Uint8Array): Span | undefined;
   /**
-   * Replaces the string's bytes `from` (inclusive) to `to` (exclusive) by `length` others. Returns where the string is,
-   * and those bytes must be filled at once. Views that were read before may or may not show the change.
+   * Replaces the string's bytes `from` (inclusive) to `to` (exclusive) by a gap of `length` bytes, which the caller
+   * must fill at once. Returns the string's span. Views that were read before may or may not show the change.
    */
   splice(key: Uint8Array, from: number, to: number, length: number): Span;
   remove(key: Uint8Array): void;
@@ -81,13 +81,13 @@ export interface ReadableKeyspace {
 /** Tells the operator about a part of a log entry that had to be left out. */
 export type Warn = (message: string, fields: Readonly<Record<string, string | number>>) => void;
 
-/** Runs the operations on a keyspace. It sees those inside a transaction one by one, and not the transaction itself. */
+/** A hook around each operation (applier.ts, dry-run.ts). In a transaction, it wraps only the inner operations. */
 export interface OperationRunner {
   /** `perform` does what the operation says. */
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply;
   /**
-   * An operation calls this between its steps, as long as running it again from its start would still have the same
-   * result. What it has changed so far may then be written to the disk. No walk may be under way.
+   * Lets the store flush a long operation's changes so far. An operation may only call this while no iteration is open,
+   * and while running it again from its start would still give the same result.
    */
   checkpoint?(): void;
 }
@@ -134,7 +134,7 @@ export interface Keyspace extends ReadableDatabase {
 export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
   args.length > 0 && (space.index !== 0 || space.hasDatabases);
 
-/** What operations on many keys must tell `SlotOwnership`, which keeps them to this shard's slots. */
+/** The methods of `SlotOwnership` (slot-ownership.ts) that operations on all keys or on metadata must call. */
 export interface KeyspaceOwnership {
   endFreeze(): void;
   keepAcross(wipe: () => void, mayBringForeignKeys?: boolean): void;

@@ -1,7 +1,7 @@
 /**
- * An in-memory layer of changes over LMDB or over another layer. Expired keys are still visible here; the
- * keyspace on top hides them. Here, as in the overlay and LMDB, a hash's expiry is that of its first field if that
- * is earlier (`firstExpiryIn`).
+ * One level of the store: a memtable (`Overlay`) over LMDB or another layer. Each read tries the memtable first, and
+ * scans merge both. Expired keys are still visible here; the keyspace on top hides them. In all levels, a hash's expiry
+ * is that of its first field if that is earlier (`firstExpiryIn`).
  */
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
@@ -18,7 +18,7 @@ export interface ExpiringKey {
 /** Whether a key exists, and its expiry if it has one. */
 export type Presence = "absent" | { readonly expiresAt: number | undefined };
 
-/** See `RangeQuery.withRemoved`. */
+/** The value of a tombstone, in a scan with `RangeQuery.withRemoved`. */
 export const REMOVED = Buffer.alloc(0);
 
 export interface LowerLayer {
@@ -26,7 +26,7 @@ export interface LowerLayer {
   readonly expiring: number;
   /** `hash` is the key's hash from key-hash.ts. `skipped` bytes at the start of the stored value are left out. */
   get(key: Uint8Array, hash?: number, skipped?: number): Buffer | undefined;
-  /** Where the value that `get` would return is. */
+  /** Like `get`, but returns a span, which is cheaper than a view. */
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined;
   /** Like `get`, but a long string may be truncated after its expiry. It costs the same for any value. */
   getHeader(key: Uint8Array, hash: number): Buffer | undefined;
@@ -36,10 +36,7 @@ export interface LowerLayer {
   peek(key: Uint8Array): Presence;
   /** Rows in key order, or in reverse. */
   rows(query: RangeQuery): Iterable<Row>;
-  /**
-   * Keys that expire before `time`, the earliest first, and those with equal expiry in key order. Those up to `after`
-   * are left out.
-   */
+  /** The keys after `after` that expire before `time`, ordered by expiry, then by key. */
   expiringBefore(time: number, after?: ExpiringKey): Iterable<ExpiringKey>;
 }
 

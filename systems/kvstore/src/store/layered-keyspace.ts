@@ -1,6 +1,8 @@
 /**
- * The keyspace that commands use: in-memory layers of changes merged over the data in LMDB, without expired keys. It is
- * database 0, and does the work of the others too, which pass their index (database.ts).
+ * The keyspace that commands use: in-memory changes merged over the data in LMDB, without expired keys. It has two
+ * tables: the keys, and the `parts`, which are the rows of large collections (collections/parts.ts). Deleting such a
+ * collection only marks it as "disposed"; `reap` removes its parts later, along with expired keys. This object is
+ * database 0. The other databases (database.ts) call its methods with their index.
  */
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
@@ -39,10 +41,7 @@ import type { OverlayImage } from "./overlay.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
-/**
- * `stored` is the key's new value; undefined when it was removed. Without a `key`, all keys of the database were removed
- * or replaced at once; without a `database`, those of all. `isNew` is only set when `tellsNew` is.
- */
+/** `stored` is undefined for a removal. Without `key`, the whole database changed; without `database`, all did. */
 export type ChangeListener = (
   key: Uint8Array | undefined,
   stored: Buffer | undefined,
@@ -51,7 +50,7 @@ export type ChangeListener = (
   database?: number,
 ) => void;
 
-/** What has changed in a throwaway overlay (see `scratch`). `parts` are the rows of large collections. */
+/** The changes made in a throwaway overlay (see `scratch`). */
 export interface KeyspaceChanges {
   readonly rows: OverlayImage;
   readonly parts: OverlayImage;
@@ -68,7 +67,7 @@ export class LayeredKeyspace implements Keyspace {
   warn: Keyspace["warn"];
   /** Called for each key that changes, as it happens. */
   onChange: ChangeListener | undefined;
-  /** Whether to tell `onChange` which keys are new. This costs a lookup for each change. */
+  /** Whether `onChange` gets `isNew`, which is otherwise false. This costs a lookup for each change. */
   tellsNew = false;
   /** Whether there has been a collection since the keyspace was last empty. */
   hasCollections = false;
@@ -80,9 +79,9 @@ export class LayeredKeyspace implements Keyspace {
   #hasEverDisposed = false;
   /** The cursor of `reapDisposed`. Reset it whenever its collection id may be reused. */
   #lastReaped: Buffer | undefined;
-  /** Null until it is read. Database 0 needs it for every key, and must not pay a lookup for it. */
+  /** The database directory, cached because every key access needs it. Null: not read yet. Undefined: there is none. */
   #knownDirectory: DatabaseDirectory | undefined | null = null;
-  /** Whether a key may have parts, or fields that expire. Undefined until it is read. */
+  /** Whether any key may be a large collection or have fields that expire. Undefined until it is read. */
   #mayHaveDependents: boolean | undefined;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
@@ -103,7 +102,7 @@ export class LayeredKeyspace implements Keyspace {
     return this.#directory() !== undefined;
   }
 
-  /** Not a getter: V8 calls into its runtime for each use of a private one, and every command comes here. */
+  /** A method, because a private getter costs a call into V8's runtime, and every command uses this. */
   #directory(): DatabaseDirectory | undefined {
     if (this.#knownDirectory === null)
       this.#knownDirectory = this.parts.isUnused ? undefined : readDirectory(this.parts);
@@ -135,7 +134,7 @@ export class LayeredKeyspace implements Keyspace {
     return hashCountsOf(this.parts, this.physicalDbOf(database)).all;
   }
 
-  /** The keys of a database, or of all. `main` may stand in for the table of keys, which takes long to count. */
+  /** Counts the keys of one database, or of all. Counting the table of keys is slow, so `main` may give its counts. */
   count(database?: number, main: KeyCounts = this.#rows): KeyCounts {
     const physicalDbs = this.#directory()?.areas ?? [MAIN_DB];
     const tables = physicalDbs
@@ -190,7 +189,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#replace(database, key, stored as Buffer, before);
   }
 
-  /** For a key of another shard's slot, whose row header is `before` if it has one. `onChange` is not told. */
+  /** Writes a key of another shard's slot, without calling `onChange`. `before` is the header of its present row. */
   replaceHidden(key: Uint8Array, stored: Buffer | undefined, before: Buffer | undefined): void {
     this.#replace(0, key, stored, before, true);
   }
@@ -302,7 +301,7 @@ export class LayeredKeyspace implements Keyspace {
   restorePart(key: Uint8Array, stored: Uint8Array): void {
     this.#knownDirectory = null;
     this.#mayHaveDependents = true;
-    // The table of keys is restored by `put`, which counts, and without the keys that have expired since.
+    // Skip the backup's counts of hashes: `put` counts them again, without the keys that have expired since.
     if (!MAIN_COUNTS_KEY.equals(key)) this.parts.put(key, stored);
   }
 
@@ -314,7 +313,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#knownDirectory = undefined;
   }
 
-  /** Finds the same keys on every replica, whether a replica still has them in memory or in LMDB. */
+  /** Deletes the same keys on every replica, whether the replica has them in memory or in LMDB. */
   reap(limit: number): number {
     const directory = this.#directory();
     const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
@@ -368,8 +367,9 @@ export class LayeredKeyspace implements Keyspace {
   }
 
   /**
-   * Stores or removes the value, and disposes of the parts of a collection that it replaces. While no key has parts or
-   * fields that expire, the table of keys need not read the old value. The other databases need it to count their keys.
+   * Stores or removes the value, and disposes of the parts of a collection that it replaces. The old value is only read
+   * if it is needed: for its parts or field TTLs, for `onChange`, or to count the keys of a physical database other
+   * than 0.
    */
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);

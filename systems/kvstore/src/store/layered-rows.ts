@@ -1,4 +1,8 @@
-/** A merged view of one table: the newest in-memory layer of changes over the older layers and LMDB. */
+/**
+ * One table of rows, as in-memory layers over LMDB (layer.ts). Writes go to the newest layer. This class charges reads
+ * to the work limit, and reports writes to `onWrite` and `sizeCounter`. It serves both as the table of keys (`KeyRows`)
+ * and as the table for the rows of large collections (`PartsTable`, keyspace.ts).
+ */
 
 import { EMPTY } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
@@ -62,7 +66,7 @@ export class LayeredRows implements PartsTable, KeyRows {
     return this.#layer;
   }
 
-  /** Whether there has been no row since the start, or since all rows were removed. Reading this costs nothing. */
+  /** Whether the table has stayed empty since it was opened or cleared. Unlike `size`, this costs nothing. */
   get isUnused(): boolean {
     return this.#isUnused;
   }
@@ -96,7 +100,7 @@ export class LayeredRows implements PartsTable, KeyRows {
     return stored;
   }
 
-  /** Enough of the row for replacing or removing it: see `LowerLayer.getHeader`. */
+  /** Like `get`, but a long string may be truncated after its expiry. That suffices to replace or remove the row. */
   getHeader(key: Uint8Array): Buffer | undefined {
     chargeSteps(2);
     return this.#layer.getHeader(key, hashOf(key));

@@ -41,7 +41,7 @@ const ABORTABLE = 1;
 /** Every key is stored with this byte in front, because Redis allows empty keys and LMDB does not. */
 const KEY_PREFIX = 1;
 
-/** From this length on, `getHeader` cuts a string. */
+/** `getHeader` truncates strings that are longer than this. */
 const LONG_BYTES = 64 * 1024;
 
 /**
@@ -69,9 +69,9 @@ export interface RowTable {
   readonly data: Table;
   readonly expiries: Table;
   get(key: Uint8Array): Buffer | undefined;
-  /** Like `get`, but of a long string only the tag and the expiry, unchecked. The rest is not even read. */
+  /** Like `get`, but reads only the tag and expiry of a long string, and then does not verify its checksum. */
   getHeader(key: Uint8Array): Buffer | undefined;
-  /** The length of what `get` would return, unchecked. */
+  /** The length of what `get` would return. Does not verify the checksum. */
   lengthOf(key: Uint8Array): number | undefined;
   rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
   put(key: Uint8Array, stored: Uint8Array): void;
@@ -87,12 +87,9 @@ export interface LmdbFile {
   transact<T>(change: () => T): T;
   readonly tables: PerTable<RowTable>;
   readonly meta: Table;
-  /** The view from which `get` and `rows` read outside of transactions, once `renew` was called. */
+  /** The read transaction that `get` and `rows` use, once `renew` was called. */
   readonly view: ReadTransaction | undefined;
-  /**
-   * From now on, reads see the present data, whatever other threads write. This lasts until the next call, or until
-   * this thread writes.
-   */
+  /** Starts a new read transaction. Reads see its data until the next call, or until this thread writes. */
   renew(): void;
   /** Gives up the view of `renew`, which keeps old pages from being reused. */
   release(): void;
@@ -102,12 +99,9 @@ export interface LmdbFile {
     rows(tableIndex: TableIndex, query?: RangeQuery): Iterable<Row>;
     release(): void;
   };
-  /**
-   * The file's size, and the free room inside it that later writes use before the file grows. Read this right after
-   * `renew`.
-   */
+  /** The file's size, and the free space in it that later writes reuse. Read this right after `renew`. */
   readonly use: FileUse;
-  /** Whether hardly any room is left in the file and on the disk: just enough to empty the data file. */
+  /** Whether the file and the disk have so little room that it only suffices to empty the data file. */
   readonly isFull: boolean;
   /** Resolves when everything committed is on disk. */
   flush(): Promise<void>;
@@ -146,9 +140,9 @@ export function openLmdb(dir: string): LmdbFile {
       // These bytes belong to LMDB, and are valid until its next call.
       const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
       if (!bytes) return undefined;
-      const isCut = bytes.length > LONG_BYTES && !isCollection(bytes);
-      const row = Buffer.from(bytes.subarray(0, isCut ? MAX_HEADER_BYTES : bytes.length));
-      return isCut ? row : verified(key, row);
+      const isTruncated = bytes.length > LONG_BYTES && !isCollection(bytes);
+      const row = Buffer.from(bytes.subarray(0, isTruncated ? MAX_HEADER_BYTES : bytes.length));
+      return isTruncated ? row : verified(key, row);
     },
     lengthOf: (key) => {
       const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
@@ -251,7 +245,7 @@ const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptio
   ...(transaction && { transaction }),
 });
 
-/** lmdb throws for a bound that is too long for a row, too. Truncating the bound selects the same rows. */
+/** lmdb also throws for a range bound that is longer than any key. A truncated bound selects the same rows. */
 function withShortBounds(query: RangeQuery): RangeQuery {
   const { start = EMPTY, end = EMPTY } = query;
   if (start.length <= MAX_ROW_KEY_BYTES && end.length <= MAX_ROW_KEY_BYTES) return query;

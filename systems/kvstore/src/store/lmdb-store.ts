@@ -1,4 +1,9 @@
-/** Implements `Store` on LMDB: applies log entries in memory, and writes the changes to disk later. */
+/**
+ * Implements `Store` (store.ts, which documents its members) on LMDB. `apply` runs log entries against an in-memory
+ * keyspace (layered-keyspace.ts), and write-behind.ts flushes the changes to disk later. Two kinds of entry are
+ * special: a slow one may have been precomputed on a worker thread (prepared.ts), and a very large one is flushed
+ * ("spilled") midway, and resumed after a crash (applier.ts).
+ */
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
@@ -40,7 +45,7 @@ const ORIGIN: Position = { epoch: 0, index: 0 };
 /** How long an applied change may stay in memory before it is written to LMDB. */
 const WRITE_DELAY_MS = 500;
 
-/** Above what write-behind.ts lets accumulate between entries, so only a large entry is spilled (applier.ts). */
+/** Higher than write-behind.ts lets changes accumulate between entries, so that only a very large entry is spilled. */
 const SPILL_BYTES = 96 * 1024 * 1024;
 
 /** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
@@ -75,7 +80,7 @@ export class LmdbStore implements Store {
   readonly #disk: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
   readonly #applier: EntryApplier;
   #applied: Position;
-  /** How much of the entry after `#applied` LMDB had when it was opened. */
+  /** Set if the process crashed in a spilled entry: how much of that entry (the one after `#applied`) is in LMDB. */
   #resumed: EntryProgress | undefined;
   #timeMs: number;
   #frozenTimeMs: number | undefined;
@@ -257,7 +262,7 @@ export class LmdbStore implements Store {
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[] {
     if (entries.length === 0) return [];
     try {
-      // After a failed restore, the disk may even have been too full to empty the data file.
+      // A failed restore may have left rows behind, if the disk was too full even to empty the data file.
       if (this.#applied === ORIGIN && clearInterruptedRestore(this.#lmdb, this.#tables)) this.#space.renew(false);
       return entries.length === 1 ? entries.map(this.#applyEntry) : dropEarlierReplies(entries, this.#applyEntry);
     } catch (error) {
@@ -318,7 +323,7 @@ export class LmdbStore implements Store {
     return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
   }
 
-  /** In async mode, a primary may die in an entry that no other member has. What was spilled of it can't be undone. */
+  /** In async mode, a failover can lose an entry that is partly spilled here. Those changes can't be undone. */
   #failLostEntry(): never {
     this.#lmdb.transact(() => markRestoring(this.#lmdb.meta));
     throw new KvStoreError(
@@ -338,7 +343,7 @@ export class LmdbStore implements Store {
   async #takeSnapshot(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
-    // A large entry may have been applied meanwhile.
+    // Flush again while LMDB holds a partial entry: a large one may have been spilled during the wait.
     do await this.#writeBehind.drain();
     while (readProgress(this.#lmdb.meta));
     const { sizeBytes, reusableBytes } = this.#tables[0].use;

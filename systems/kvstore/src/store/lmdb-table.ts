@@ -31,7 +31,7 @@ export class LmdbTable implements LowerLayer {
     chargeSteps(READ_STEPS);
     return this.#content.get(key);
   };
-  /** How many rows the index of expiries has. While there are none, a write need not read the row that it replaces. */
+  /** The size of the expiry index. While it is 0, a write need not read the row that it replaces. */
   #expiring: number;
   /** How many rows the table has, as of the last `renew`. */
   #size: number;
@@ -120,10 +120,7 @@ export class LmdbTable implements LowerLayer {
       yield { key: key.subarray(TIME_BYTES), expiresAt: key.readUIntBE(0, TIME_BYTES) };
   }
 
-  /**
-   * Takes over changes that another thread has written. Until now a layer above has hidden them. If they began by
-   * removing everything, the whole cache is dropped first.
-   */
+  /** Caches the changes that the writer thread has just flushed. If they began with a clear, so does the cache. */
   adopt({ rows, hidesLower }: Pick<Overlay, "rows" | "hidesLower">): void {
     if (hidesLower) this.#cache.clear();
     this.#cache.adopt(rows);
@@ -140,9 +137,7 @@ export class LmdbTable implements LowerLayer {
     this.#size = countOf(this.#content.data);
   }
 
-  /**
-   * From now on, reads see what this thread or another has written. Call it after each transaction, even a failed one.
-   */
+  /** Makes all committed writes visible to reads. Call this after each transaction, even a failed one. */
   renew(): void {
     this.#lmdb.renew();
     this.recount();

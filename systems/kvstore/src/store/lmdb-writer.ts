@@ -3,10 +3,9 @@
  * spent waiting for the disk. On the main thread, no client would be answered meanwhile. The thread is started when it
  * is first needed.
  *
- * It has a low priority, so that it takes no time from the thread that serves clients. But bulk writes produce changes
- * faster than it flushes them. Then all writers wait for it, and on a busy machine the low priority makes that wait ten
- * times as long. A thread may not raise its own priority again, so `raisePriority` has it replaced by one of normal
- * priority for a while.
+ * The thread has a low priority, so that it takes no time from the thread that serves clients. But bulk writes can
+ * outpace it. Then all writers wait for it, ten times as long on a busy machine because of that priority. A thread may
+ * not raise its own priority, so `raisePriority` replaces it for a while with an "urgent" one of normal priority.
  */
 
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
@@ -71,14 +70,14 @@ interface Thread {
 
 type WriteCallback = (failure: KvStoreError | undefined) => void;
 
-const writing = new Set<LmdbWriter>();
+const busyWriters = new Set<LmdbWriter>();
 
 /**
- * `process.exit` ends all threads where they are. If one is in a transaction, lmdb's cleanup then waits for the lock that
- * this thread holds itself, and the process never ends. So the writes under way must end first.
+ * Waits for the writes under way. `process.exit` stops threads wherever they are, and if one is in a transaction,
+ * lmdb's cleanup deadlocks on that transaction's lock.
  */
 function finishAll(): void {
-  for (const writer of writing) writer.finishForExit();
+  for (const writer of busyWriters) writer.finishForExit();
 }
 
 export class LmdbWriter {
@@ -114,8 +113,8 @@ export class LmdbWriter {
     this.#thread.port.ref();
     this.#thread.worker.ref();
     this.#done = done;
-    if (writing.size === 0) process.prependListener("exit", finishAll);
-    writing.add(this);
+    if (busyWriters.size === 0) process.prependListener("exit", finishAll);
+    busyWriters.add(this);
     const arrays = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
     this.#thread.port.postMessage(
       task satisfies Task,
@@ -182,8 +181,8 @@ export class LmdbWriter {
     const done = this.#done;
     if (!done) return;
     this.#done = undefined;
-    writing.delete(this);
-    if (writing.size === 0) process.off("exit", finishAll);
+    busyWriters.delete(this);
+    if (busyWriters.size === 0) process.off("exit", finishAll);
     this.#thread?.port.unref();
     this.#thread?.worker.unref();
     done(failure);

@@ -27,10 +27,7 @@ const PREFIX_BYTES = 7;
 /** A name is a part of its row's key. Earlier versions stored names up to this length, so it must never shrink. */
 export const MAX_METADATA_NAME_BYTES = MAX_ROW_KEY_BYTES - PREFIX_BYTES;
 
-/**
- * The version token of this kind of metadata; undefined while there has never been one. As long as it stays the same,
- * texts that were read before are still valid.
- */
+/** The version token of this kind; undefined if it never changed. Cached texts are valid while it stays the same. */
 export const versionOf = (parts: ReadablePartsTable, kind: MetadataKind): Buffer | undefined =>
   new PartsReader(parts, SYSTEM_ID).get(KINDS[kind], EMPTY_BYTES);
 
@@ -67,7 +64,7 @@ export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
 export const isOf = (kind: MetadataKind, key: Buffer): boolean =>
   key.length >= PREFIX_BYTES && isSystemRow(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
 
-/** Whether the row of a text is the mark of its kind. */
+/** Whether a metadata row holds the version token of its kind, and not a text. */
 export const isVersionRow = (key: Buffer): boolean => key.length === PREFIX_BYTES;
 
 export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isOf(kind, key));
@@ -89,8 +86,8 @@ export const metadataArguments = (
 /**
  * Arguments: kind, mark, then names and texts in turn; an empty text removes the name.
  *
- * Earlier versions logged names of any length, and then could never write their data file again. No data file has such
- * a name, so every member can leave it out. The answer stays OK: an error would end a restore that was acknowledged.
+ * Names that are too long for LMDB are skipped. Earlier versions logged them but could never flush them, so no data
+ * file has one and all members agree. The answer stays OK: an error would end a restore that was acknowledged.
  */
 const note: Edit = (space, [kind, mark, ...changes]) => {
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
@@ -117,7 +114,7 @@ function warnOfLongName(space: Keyspace, table: number, name: Buffer): void {
   });
 }
 
-/** Removes all keys but keeps the texts. */
+/** FLUSHALL and FLUSHDB: removes the keys but keeps the metadata. */
 function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
   if (clearsOneDatabase(space, args)) {
     space.ownership.keepAcross(() => space.flush());

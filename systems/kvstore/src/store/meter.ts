@@ -75,7 +75,7 @@ export function chargeSteps(steps: number, bytes = 0): void {
   current.check();
 }
 
-/** Counts the steps of all meters. */
+/** The countdown of the innermost `everySteps`, across all meters. */
 let stepTimer = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, callback: (_takenSteps: number): void => {} };
 
 function advance(steps: number): void {
@@ -86,7 +86,7 @@ function advance(steps: number): void {
   stepTimer.callback(takenSteps);
 }
 
-/** Calls `callback` whenever `run` has taken so many more steps. An enclosing call does not count them. */
+/** Calls `callback` each time `run` has taken another `steps` steps. An enclosing `everySteps` does not count them. */
 export function everySteps<T>(steps: number, callback: (takenSteps: number) => void, run: () => T): T {
   const outer = stepTimer;
   stepTimer = { leftSteps: steps, steps, callback };
@@ -129,7 +129,7 @@ export function unlessLong<T>(
   }
 }
 
-/** The time counts from the first check. */
+/** A callback for `everySteps` that interrupts at either limit. The time counts from its first call. */
 function interruptAfter(maxSteps: number, maxCpuMs: number): (takenSteps: number) => void {
   let leftSteps = maxSteps;
   let turn: Turn | undefined;
@@ -142,7 +142,7 @@ function interruptAfter(maxSteps: number, maxCpuMs: number): (takenSteps: number
 
 const COMPARISON_STEPS = 0.1;
 
-/** For sorting many items, which touches no row. It counts for `everySteps`, but not towards the limits. */
+/** Wraps a comparator so that a long sort can be interrupted: it counts for `everySteps`, but not for the limits. */
 export const meteredCompare =
   <T>(compare: (a: T, b: T) => number) =>
   (a: T, b: T): number => {
@@ -157,12 +157,12 @@ export function chargeMemory(bytes: number): void {
   current.check();
 }
 
-/** Like `chargeMemory`, for what is in memory already. Only the next charge throws, so any single value can be read. */
+/** Like `chargeMemory`, for data that is loaded already. It never throws, so that any single value can be read. */
 export function chargeLoadedMemory(bytes: number): void {
   if (current !== UNMETERED) current.bytes += bytes;
 }
 
-/** The same items, for a walk that does not keep them: they cost steps, but no memory. */
+/** Yields the items and refunds their memory, for a loop that does not keep them. Their steps still count. */
 export function* withoutRetaining<T>(items: Iterable<T>): Generator<T> {
   let before = current.bytes;
   for (const item of items) {

@@ -1,7 +1,7 @@
 /**
- * The operations that log entries consist of. An operation's code is stored in every log and must never be reused for
- * another operation. An operation must return an answer for any arguments. The answer and the effect must depend on the
- * arguments and the keyspace alone.
+ * The operations that log entries consist of: one function each, listed in `OPERATIONS` and run by `runOperation`.
+ * Commands on collections share the operation `edit` (edits.ts). Codes are stored in logs and must never be reused. An
+ * operation must return an answer for any arguments. Answer and effect must depend only on arguments and keyspace.
  */
 
 import { EMPTY, wordOf } from "../buffers.ts";
@@ -51,10 +51,7 @@ function put(space: Keyspace, args: Args): Reply {
 
 const remove: Run = (space, args) => args.reduce((removed, key) => removed + (space.remove(key) ? 1 : 0), 0);
 
-/**
- * Arguments: key, stored value, and flags: N (only if absent), X (only if present), K (keep the expiry), G (answer the
- * old value).
- */
+/** SET. Arguments: key, stored value, and flags: N for NX, X for XX, K for KEEPTTL, G for GET. */
 function putIf(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const flags = wordOf(arg(args, 2));
@@ -156,6 +153,7 @@ function persist(space: Keyspace, args: Args): Reply {
   return 1;
 }
 
+/** GETDEL. */
 function take(space: Keyspace, args: Args): Reply {
   const old = space.get(arg(args, 0));
   const value = old ? valueIn(old) : null;
@@ -234,10 +232,7 @@ function transaction(space: Keyspace, args: Args, query: Query): Reply {
   return guards.every((some) => guardsHold(space, some)) ? runAll(space, inner.slice(guards.length), query) : null;
 }
 
-/**
- * Runs all writes. Queries are answered only until the answers together are too large. The limit is the same on every
- * replica.
- */
+/** Runs all writes, but refuses reads once the replies exceed a limit, which is the same on every replica. */
 function runAll(space: Keyspace, operations: readonly DecodedOperation[], query: Query): readonly Reply[] {
   let size = 0;
   return operations.map((operation) => {
@@ -288,7 +283,7 @@ export type OperationName = keyof typeof OPERATIONS;
 
 const BY_CODE = new Map<number, Run>(Object.values(OPERATIONS).map(({ code, run }) => [code, run]));
 
-/** Like `operation`, for any number of arguments: a call with spread arguments allows only some ten thousand. */
+/** Like `operation`, but takes an array, since spreading is limited to some ten thousand arguments. */
 export const operationOn = (name: OperationName, args: readonly Uint8Array[]): Operation => ({
   code: OPERATIONS[name].code,
   args,
@@ -330,10 +325,7 @@ function perform(space: Keyspace, operation: DecodedOperation, query: Query): Re
   }
 }
 
-/**
- * The error that a client receives when its operation or read is impossible on this data; undefined for a fault of the
- * server.
- */
+/** The client's error for a command that is impossible on this data; undefined if `error` is a fault of the server. */
 export function refusalOf(error: unknown): ReplyError | undefined {
   if (!(error instanceof KvStoreError)) return undefined;
   if (error.code === "wrong-type" || error.code === "bad-arguments" || error.code === "wrong-slot")

@@ -15,7 +15,7 @@ import { firstExpiryIn } from "./value.ts";
 
 /** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
 const CHANGE_BYTES = 120;
-/** New keys are inserted one by one while they are fewer than one in this many. */
+/** If more than one key in this many is new, all keys are sorted again instead of inserting each new one. */
 const RESORT_RATIO = 8;
 /** The cost (meter.ts) of finding out whether a changed key is new. */
 const PEEK_STEPS = 3;
@@ -31,7 +31,7 @@ export interface OverlayImage extends RowImage {
 
 export const copyOfOverlay = (image: OverlayImage): OverlayImage => ({ ...image, ...copyOfImage(image) });
 
-/** What can be transferred instead of being copied. */
+/** The images' buffers, for the transfer list of `postMessage`. */
 export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
   images
     .flatMap(({ parts, table }) => [table, ...parts.map(({ bytes }) => bytes)])
@@ -41,10 +41,10 @@ export class Overlay {
   /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
   shadowedUntil: ExpiringKey | undefined;
   #rows = new RowLog();
-  /** What was beneath changed keys, as far as it was looked up, by the key as text. */
+  /** Caches whether each changed key exists beneath, and its expiry there. Indexed by the key as text. */
   #beneath = new Map<string, Presence>();
   #expiryHeap: ExpiryHeap = this.#newExpiryHeap();
-  /** The changed keys as text in order, once they were needed. */
+  /** The changed keys as sorted text; undefined until a scan needs them. Newer keys wait in `#unsorted`. */
   #sorted: SortedIds | undefined;
   #unsorted: string[] = [];
   #expiring = 0;
@@ -52,8 +52,8 @@ export class Overlay {
   readonly #isScratch: boolean;
 
   /**
-   * Sorting a scratch overlay is never charged. It is not written to LMDB, so each later command of a script would move
-   * to another thread and sort it again.
+   * A scratch overlay serves a dry run, and sorting it is not charged to the work limit. It is never flushed, so the
+   * charge would send each later command of a script to a worker thread, which would sort the keys again.
    */
   constructor({ isScratch = false } = {}) {
     this.#isScratch = isScratch;
@@ -158,14 +158,11 @@ export class Overlay {
     const expiresAt = expiryOf(stored);
     if (expiresAt === undefined) return;
     this.#expiring++;
-    // INCR and others keep the expiry, which is there already.
+    // An unchanged expiry, as after INCR, is in the heap already.
     if (expiresAt !== oldExpiresAt) this.#expiryHeap.add({ id: keyTextOf(key), expiresAt }, this.#expiring);
   }
 
-  /**
-   * Stores a string that never expires under the key and returns its buffer, which must be filled at once. An older
-   * value must be such a string too.
-   */
+  /** Stores a string without expiry, and returns its buffer to fill at once. Any older value must be such a string. */
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
@@ -238,14 +235,11 @@ export class Overlay {
     return new ExpiryHeap((keyText, expiresAt) => expiryOf(this.#storedOf(keyFromText(keyText))) === expiresAt);
   }
 
-  /**
-   * Latin-1 strings sort as their bytes do. A few new keys are inserted one by one. Many are sorted behind the others,
-   * which `sort` finds in order and only merges with them.
-   */
+  /** Inserts a few new keys one by one. Many are appended and sorted, which is fast since the rest is in order. */
   #sortKeys(): SortedIds {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
-    // Charged first, so that a command moves to another thread before it sorts the rows of a bulk write.
+    // Charge before sorting, so that the command moves to a worker thread instead of sorting a bulk write here.
     const isLongSort = (!this.#sorted || areManyNew) && rows.count > MAX_FREE_SORT_ROWS;
     if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
     if (!this.#sorted)

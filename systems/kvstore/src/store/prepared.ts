@@ -24,7 +24,7 @@ const MARK_BYTES = encodeOperation(LONG_MARK);
 
 export const isLongEntry = (command: Uint8Array): boolean => startsWith(command, MARK_BYTES);
 
-/** What another thread needs beside the LMDB file to see the data of one moment. */
+/** The in-memory state that a worker thread needs, in addition to the LMDB file, to see the current data. */
 export interface BaseState {
   /** The store's `version` at that moment. */
   readonly version: number;
@@ -38,7 +38,7 @@ export interface BaseState {
 export interface PreparedEntry extends Pick<BaseState, "version" | "timeMs" | "tellsNew"> {
   readonly command: Uint8Array;
   readonly changes: KeyspaceChanges;
-  /** From `NotificationBuffer`. */
+  /** The chunks of a `NotificationBuffer`. */
   readonly notifications: readonly Uint8Array[];
   readonly replies: readonly Reply[];
 }
@@ -49,10 +49,10 @@ const CHUNK_BYTES = 256 * 1024;
 const NOTIFIED_BYTES = MAX_HEADER_BYTES + FIELD_TIMES_BYTES + 1;
 
 /**
- * What the listener to changes must be told once the entry is applied. As objects, a million of them would take the
- * serving thread a second to receive.
- *
- *     (OPERATION | event | operation), (DATABASE | its number, if any | nothing) or (other kind | key | start of the value)
+ * Records the calls of `onChange` on the worker thread, to replay them once the entry is applied. They are packed into
+ * buffers, since the main thread would need a second to receive a million objects. Each record is a kind and two
+ * length-prefixed fields. OPERATION: event name, encoded operation. DATABASE: its number, if any. Other kinds: the key,
+ * the start of its value.
  */
 export class NotificationBuffer {
   readonly #chunks: Buffer<ArrayBuffer>[] = [];
@@ -112,7 +112,7 @@ export function replayNotifications(notifications: readonly Uint8Array[], listen
   }
 }
 
-/** The arguments may be a million, and few listeners look at them. */
+/** Decodes the arguments lazily: there may be a million, and few listeners need them. */
 function currentOperationOf(encoded: Buffer, event: string): CurrentOperation {
   let decoded: DecodedOperation | undefined;
   return {

@@ -1,4 +1,4 @@
-/** Longer rows get a Buffer of their own, which costs little beside the work on their bytes. */
+/** The size of `ReusedBuffer`. A longer row gets its own Buffer, which costs little beside the work on its bytes. */
 const SHORT_BYTES = 256;
 
 /**

@@ -24,7 +24,7 @@ import { Views } from "./views.ts";
 /** Small, since most logs hold only a few rows. */
 const FIRST_CHUNK_BYTES = 4096;
 const FIRST_SLOTS = 64;
-/** As much as a leaf of a B-tree may hold (collections/runs.ts). */
+/** The room that a resizable row reserves: the capacity of a B-tree leaf (collections/runs.ts). */
 const RESIZABLE_BYTES = 2048;
 const PADDED_SIZE_BYTES = 3;
 /** A slot whose key was dropped by `forget`. It can't become free, since linear probing would stop there. */
@@ -34,7 +34,7 @@ const FREED_CHUNK: Chunk = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0
 
 export class RowLog {
   readonly #chunks: Chunk[] = [];
-  /** For each of `#chunks`. They are kept apart, since chunks are sent to other threads. */
+  /** One per chunk. They are not stored in the chunks, since chunks are sent to other threads. */
   readonly #views: Views[] = [];
   #activeChunk = 0;
   readonly #freeChunks: number[] = [];
@@ -69,11 +69,9 @@ export class RowLog {
     if (stored) copyInto(bytes, stored, usedBytes - stored.length);
   }
 
-  /**
-   * Adds a row with a string that never expires (value.ts), and returns the string's buffer, which must be filled at
-   * once.
-   */
+  /** Adds a row for a string without expiry, and returns its buffer. The caller must fill the buffer at once. */
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
+    // The 2 is one byte for the tag (value.ts), plus the 1 that every value size includes (row-format.ts).
     const { bytes, usedBytes } = this.#appendRow(key, length + 2, hash);
     bytes[usedBytes - length - 1] = NO_EXPIRY_TAG;
     return (this.#views[this.#activeChunk] as Views).of(usedBytes - length, length);
@@ -89,8 +87,8 @@ export class RowLog {
   }
 
   /**
-   * Replaces the bytes `from` (inclusive) to `to` (exclusive) of a resizable string by `length` others. Returns where
-   * the string is, and those bytes must be filled at once; undefined, with nothing changed, if the row has no room.
+   * Replaces the bytes `from` (inclusive) to `to` (exclusive) of a resizable string by a gap of `length` bytes, which
+   * the caller must fill at once. Returns the string's span; undefined, with nothing changed, if the row has no room.
    */
   splice(position: number, from: number, to: number, length: number): Span | undefined {
     const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
@@ -158,10 +156,7 @@ export class RowLog {
     }
   }
 
-  /**
-   * Copies the log for another thread, with a buffer for each chunk. It may include replaced rows; `positions` says
-   * which rows are the newest.
-   */
+  /** Copies the chunks for another thread. They may include replaced rows; `positions` lists the current ones. */
   copy(): RowCopy {
     if (2 * this.#staleBytes > this.#sizeBytes) return this.#withoutStale().copy();
     const chunks = this.#chunks.map(({ bytes, usedBytes }) => {
@@ -178,8 +173,8 @@ export class RowLog {
   }
 
   /**
-   * Takes over the buffers of a newer log, without copying any row. `onRow` is called with the position of each of
-   * those rows, and that of the row which it is about to replace, or -1.
+   * Takes over the buffers of a newer log, without copying any row. `onRow` receives each new row's position, and the
+   * position of the row that it replaces, or -1.
    */
   absorb({ parts: chunks, table, count }: RowImage, onRow?: (position: number, replacedAt: number) => void): void {
     const isEmpty = this.#chunks.length === 0;

@@ -20,10 +20,10 @@ const RECORD = 16;
 export const PIECES = 17;
 export const RECORD_KEY = Buffer.of(0, 0, 0, 0, 0, 0, RECORD);
 
-/** Whether the row of the parts is one of the above, which no backup has. */
+/** Whether this row of the parts table is the record or a piece. Backups leave both out. */
 export const isSlotsRow = (key: Buffer): boolean => (key[6] === RECORD || key[6] === PIECES) && isSystemRow(key);
 
-/** A slot is another shard's, or this shard's, or this shard's but write-blocked for the end of a migration. */
+/** FOREIGN: another shard owns the slot. OPEN: this one does. FROZEN: it does, but a migration blocks writes. */
 const [FOREIGN, OPEN, FROZEN] = [0, 1, 2];
 /** The search for expired keys skips at most this many foreign or frozen keys. Later keys wait until those are gone. */
 const MAX_SKIPPED_KEYS = 4096;
@@ -71,7 +71,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     return this.#cached;
   }
 
-  /** Call this after the parts were changed in another way than by `write`. */
+  /** Drops the cached record. Call this after anything but `write` may have changed its row. */
   invalidate(): void {
     this.#cached = null;
   }
@@ -126,8 +126,8 @@ export class SlotOwnership implements KeyspaceOwnership {
   }
 
   /**
-   * Like `checkRead`, before a write. The server holds back writes to a frozen slot. One that comes anyway can't be
-   * refused here, since it may have changed rows already. So it aborts the migration, whose target would miss it.
+   * Like `checkRead`, before a write. The server holds back writes to a frozen slot. A write that arrives anyway can't
+   * be refused, since it may have changed rows already. It aborts the migration instead, whose target would miss it.
    */
   checkWrite(key: Uint8Array, database: number): void {
     const record = this.record;
@@ -138,7 +138,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     if (state === FROZEN) this.endFreeze();
   }
 
-  /** Aborts a frozen migration. Call this for a change that its target may need, and would not get any more. */
+  /** Aborts a migration that is in its frozen stage. Call this for a change that would no longer reach the target. */
   endFreeze(): void {
     const { record } = this;
     if (record?.outgoing?.stage !== "frozen") return;
@@ -162,10 +162,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     }
   }
 
-  /**
-   * Calls `wipe`, which removes or replaces all keys, and keeps the record. Throws `wrong-slot` instead during a handover
-   * to this shard.
-   */
+  /** Calls `wipe` to remove or replace all keys, but keeps the record. Throws `wrong-slot` in an incoming handover. */
   keepAcross(wipe: () => void, mayBringForeignKeys = false): void {
     const before = this.record;
     const after = before && afterFlush(before, mayBringForeignKeys);
@@ -174,7 +171,7 @@ export class SlotOwnership implements KeyspaceOwnership {
     if (after) this.write(after);
   }
 
-  /** Why this data can't become that shard's. */
+  /** The reason why this store can't become the given shard; undefined if it can. */
   whyNotJoin(shard: number): string | undefined {
     const { space } = this;
     if (shard !== 0 && space.count().size > 0)

@@ -1,6 +1,6 @@
 /**
- * The format of snapshots and backups. They consist of frames with a checksum each, so that damage is located and found
- * before the data is used:
+ * Encodes and decodes snapshots and backups. Each frame has a checksum, so that damage is found before the data is
+ * used. "Parts" are the rows of large collections; "staged" rows belong to an unfinished restore (staged-restore.ts).
  *
  *     frame = payload length (32 bit) | CRC-32 of the payload (32 bit) | payload
  *     payload = "H" magic, version, epoch, index, time (48 bit each)      first
@@ -42,19 +42,16 @@ export interface SnapshotHeader {
   readonly index: number;
   /** The time of the last entry included. Expiry is judged by it. */
   readonly timeMs: number;
-  /** Only in snapshots between members. */
+  /** The state of staged restores. Only in snapshots between members. */
   readonly replacement?: StagedRestoreState | undefined;
-  /**
-   * Only with databases other than 0: the physical database of each. Physical database 0 has the `rows`; the others are
-   * among the `parts`.
-   */
+  /** Maps each database to its physical one (databases/directory.ts). Absent if only database 0 was used. */
   readonly areas?: readonly number[] | undefined;
   readonly hasShardsFormat?: boolean;
   /** Only in the backup of a shard. It is the header's last JSON. */
   readonly slots?: SnapshotSlots | undefined;
 }
 
-/** Not a row: it ends the frame, so that other work runs while many rows are left out. */
+/** A sentinel that ends the frame. A producer that skips many rows yields it, so that other work can run. */
 export const PAUSE: Row = { key: Buffer.alloc(0), stored: Buffer.alloc(0) };
 
 /** The keys and the parts of their collections. */
@@ -63,10 +60,7 @@ export interface SnapshotContent {
   readonly parts: Iterable<Row>;
 }
 
-/**
- * Yields one frame at a time, so that a slow reader also slows the walk through the rows. `staged` is the content of a
- * restore that is under way.
- */
+/** Yields one frame at a time, so that a slow reader also slows the scan of the rows. */
 export function* encodeSnapshot(
   header: SnapshotHeader,
   { rows, parts }: SnapshotContent,
@@ -148,7 +142,7 @@ function headerFrame({
   ];
   const jsonItems = items.map((value) => Buffer.from(JSON.stringify(value)));
   const frame = Buffer.alloc(
-    PREFIX_BYTES + 1 + MAGIC.length + 18 + jsonItems.reduce((sum, text) => sum + sizedLength(text), 0),
+    PREFIX_BYTES + 1 + MAGIC.length + 3 * 6 + jsonItems.reduce((sum, text) => sum + sizedLength(text), 0),
   );
   frame[PREFIX_BYTES] = TAG.header;
   let at = PREFIX_BYTES + 1 + magic.copy(frame, PREFIX_BYTES + 1);

@@ -1,11 +1,11 @@
 /**
  * Replaces the whole content of the store atomically, for a restore. LMDB holds two sets of tables. The new content is
- * first uploaded ("staged") in numbered batches, counted in `staged.parts`, into the table set that nobody reads; then
- * that table set becomes the live one. Every step is an entry of the log. So all members switch at the same entry, even
- * if some crash meanwhile. The old content is removed later, bit by bit.
+ * uploaded ("staged") in numbered batches into the set that nobody reads; then that set becomes the live one.
+ * `staged.parts` counts the batches. Every step is a log entry, so all members switch at the same entry, even if some
+ * crash meanwhile. The old content is deleted later, incrementally.
  *
- * A staged restore belongs to one client of one primary. It is abandoned without a trace when that client disconnects (the
- * primary records this in the log), when another staged restore begins, and at the first entry of the next primary.
+ * A staged restore belongs to one client of one primary. It is discarded when that client disconnects (the primary logs
+ * this), when another staged restore begins, and at the first entry of the next primary.
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import type { Args } from "./collections/arguments.ts";
@@ -17,6 +17,7 @@ import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
 import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slot-ownership.ts";
 import { valueIn } from "./value.ts";
 
+/** How many finished restores are remembered, so that a client that missed the reply can repeat `finish`. */
 const MAX_FINISHED_RESTORES = 4;
 
 export const otherTableSet = (tableSet: TableSet): TableSet => (tableSet === 0 ? 1 : 0);
@@ -36,10 +37,7 @@ export const RESTORE_OPERATIONS = {
   begin: { code: 32, run: (restore, id) => restore.begin(id) },
   /** Arguments: the batch's number, from 0, then keys and stored values in turn. */
   add: { code: 33, run: (restore, id, [batch, ...rows]) => restore.add(id, Number(batch), rows) },
-  /**
-   * Appends to a value, which may be longer than a request. Arguments: the batch's number, a key of an earlier one, and
-   * the bytes to append.
-   */
+  /** Appends to a value that is too long for one request. Arguments: the batch's number, a staged key, the bytes. */
   extend: { code: 34, run: (restore, id, [batch, ...row]) => restore.extend(id, Number(batch), row) },
   /** Argument: how many batches there must be. Answers how many keys there are now. */
   finish: { code: 35, run: (restore, id, [batches]) => restore.finish(id, Number(batches)) },
@@ -48,10 +46,7 @@ export const RESTORE_OPERATIONS = {
   /** Like `add` and `extend`, for the rows of large collections (collections/parts.ts). */
   addParts: { code: 37, run: (restore, id, [batch, ...rows]) => restore.addParts(id, Number(batch), rows) },
   extendPart: { code: 38, run: (restore, id, [batch, ...row]) => restore.extendPart(id, Number(batch), row) },
-  /**
-   * Runs encoded operations of operations.ts on the content staged so far. Arguments: the batch's number, then the
-   * operations.
-   */
+  /** Runs operations (operations.ts) on the staged content. Arguments: the batch's number, then encoded operations. */
   perform: { code: 39, run: (restore, id, [batch, ...rest]) => restore.perform(id, Number(batch), rest) },
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
@@ -91,13 +86,13 @@ export class StagedRestore {
     this.#state = state;
   }
 
-  /** Call this before the operations of each entry. */
+  /** Call this before each entry. Discards a restore that began under an earlier primary. */
   enter(epoch: number): void {
     this.#epoch = epoch;
     if (this.#state.staged && this.#state.staged.epoch !== epoch) this.#discardStaged();
   }
 
-  /** The answer to an operation of the table above; undefined for any other operation. */
+  /** Runs an operation of `RESTORE_OPERATIONS`. Returns undefined for any other operation. */
   run({ code, args }: DecodedOperation): Reply | undefined {
     return BY_CODE.get(code)?.(this, String(args[0]), args.slice(1));
   }

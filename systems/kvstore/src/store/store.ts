@@ -28,15 +28,15 @@ export type ScratchKeyspace = Omit<Keyspace, "runner"> &
  */
 export interface Store extends StateMachine {
   readonly dir: string;
-  /** Returns the answers to the operations of each entry, in order. Of several very large ones, only the last is kept. */
+  /** Returns each entry's replies, in order. If they are very large, earlier entries' are dropped (reply-limit.ts). */
   apply(entries: readonly Entry[]): readonly (readonly Reply[])[];
   /** Database 0, for reads. Valid until the next await. */
   reader(): ReadableDatabase;
   /** Stops the clock of reads at this time, until it is called without one. */
   freezeClock(timeMs?: number): void;
-  /** The data for trying changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
+  /** An overlay for changes that are not kept. Valid until the next await. `now` is the time of the next entry. */
   scratch(now: number): ScratchKeyspace;
-  /** The same for the new content of a staged restore. */
+  /** Like `scratch`, over the content that a restore is uploading (staged-restore.ts). */
   stagedScratch(): ScratchKeyspace;
   /** Grows whenever the data may have changed. */
   readonly version: number;
@@ -66,22 +66,19 @@ export interface Store extends StateMachine {
   expiries(limit: number, database?: number): readonly number[];
   /** The time at which the background cleanup (`reap`) has something to do; undefined if it never will. */
   nextReap(): number | undefined;
-  /**
-   * The keys of a database, or of all, for reports. It never takes long: while very many changes are in memory, it leaves
-   * them out as `written` does.
-   */
+  /** Key counts of one or all databases, for reports. To stay fast, it omits unflushed changes if there are many. */
   count(database?: number): KeyCounts;
   /** How many hashes of a database have fields that expire. */
   countExpiringHashes(database: number): number;
   /** Whether the data has had databases other than 0 at any time since the store was opened. */
   readonly hasHadDatabases: boolean;
-  /** The same for shards or hash field TTLs (format-mark.ts). */
+  /** Like `hasHadDatabases`, for shards or hash field TTLs (format-mark.ts). */
   readonly hasHadShardsFormat: boolean;
   /** The number of keys with an expiry, in all databases. */
   readonly expiring: number;
   /** Why changes can't be written to LMDB at present, if so. They are safe in the log and kept in memory. */
   readonly problem: KvStoreError | undefined;
-  /** The keys of all databases without the newest changes. Costs next to nothing, whereas `reader().size` looks at every change. */
+  /** The key counts of all databases without unflushed changes. Far cheaper than `reader().size`. */
   readonly written: KeyCounts;
   /** How full the buffer of unwritten changes is. Slow down new writes from 0.5 on, and hold them back at 1. */
   readonly fill: number;

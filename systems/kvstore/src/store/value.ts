@@ -69,9 +69,7 @@ function allocateStored(tag: number, length: number, expiresAt: number | undefin
   return stored;
 }
 
-/**
- * A view of the string inside its stored form. Throws `wrong-type` for a collection; the client receives that error.
- */
+/** A view of the string inside its stored form. Throws `wrong-type` for a collection. */
 export function valueIn(stored: Buffer): Buffer {
   if (isCollection(stored)) throw WRONG_TYPE;
   return bodyOf(stored);

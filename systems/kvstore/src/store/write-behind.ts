@@ -1,10 +1,9 @@
 /**
- * A write-behind buffer: writes applied changes from memory to LMDB in batches ("generations"): a separate
- * thread writes one generation while the next one accumulates. Writing a page costs the same for one change as for
- * many. The more changes a generation holds, the more of them share a page, which decides what a change to a random key
- * costs. A generation's position, time and changes go in one transaction, so LMDB holds the state at exactly one
- * entry, or says how far it has the next one (applier.ts). After a crash the log replays the rest, since every entry
- * was durable before it was applied.
+ * A write-behind buffer: flushes applied changes from memory to LMDB in batches ("generations"). A worker thread writes
+ * one generation (the `middle` layer) while the next accumulates (`top`). Large generations are cheaper, since more of
+ * their changes share a page. One transaction stores a generation with its log position and time, so LMDB holds the
+ * state at exactly one entry, or records how much of the next one it has (applier.ts). After a crash the log replays
+ * the rest, since every entry was durable before it was applied.
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `FLUSH_COUNT` or `FLUSH_BYTES`,
@@ -52,7 +51,7 @@ export interface AppliedState {
   readonly features: FormatFeatures;
   /** Given if the changes include a part of the entry after `position`. */
   readonly progress?: EntryProgress | undefined;
-  /** The number of the `advance` call with this state. */
+  /** Numbers the calls of `advance` and `spill`, so that `drain` can tell when a state is on disk. */
   readonly sequence: number;
 }
 
@@ -105,7 +104,7 @@ export class WriteBehind {
     return this.#problem;
   }
 
-  /** How full the room is for changes that must wait for the current write: 0 for empty, 1 for full. */
+  /** How full the top layers are while a flush is under way: 0 for empty, 1 for full. */
   get fill(): number {
     if (!this.#middleState) return 0;
     const { count, sizeBytes } = this.#topSize;
@@ -117,15 +116,12 @@ export class WriteBehind {
     return this.#topSize.sizeBytes + sizeOf(this.#layers.map(({ middle }) => middle)).sizeBytes;
   }
 
-  /**
-   * Call this when the top layers have reached a new entry. Throws the disk's error when memory cannot hold more
-   * changes.
-   */
+  /** Call this after each applied entry. Throws the disk's error, unless the disk is only full and memory has room. */
   advance(state: Omit<AppliedState, "sequence">): void {
     this.#topState = { sequence: ++this.#appliedSequence, ...state };
     if (this.#isOverThreshold) this.#flushIfIdle();
     while (this.#topSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
-      // A member that replays a long log serves nobody meanwhile, not even its probes.
+      // This wait blocks the main thread, so not even health probes are answered. Keep it short.
       this.#writer.raisePriority();
       this.#writer.finish();
     }
@@ -157,10 +153,7 @@ export class WriteBehind {
     }
   }
 
-  /**
-   * Drops all changes that were not written, because the content is about to be replaced. Resolves once no write is
-   * under way.
-   */
+  /** Drops all unwritten changes, before the content is replaced. Resolves once no write is under way. */
   async discard(): Promise<void> {
     this.#topState = undefined;
     while (this.#writer.isBusy) await this.#nextWriteDone();

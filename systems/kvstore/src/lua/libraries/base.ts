@@ -6,9 +6,9 @@ import { call } from "../operators.ts";
 import { LuaTable } from "../table.ts";
 import { isTrue, LuaError, type LuaFunction, numberIn, toText, typeOf, type Value } from "../values.ts";
 
-/** Numbers that identify objects in texts, in place of the addresses that Lua prints. */
-const numbers = new WeakMap<object, number>();
-let lastNumber = 0;
+/** Serial numbers that `tostring` prints in place of the memory addresses of tables and functions. */
+const fakeAddresses = new WeakMap<object, number>();
+let lastAddress = 0;
 
 export function textOf(machine: Machine, value: Value): string {
   const text = toText(value);
@@ -18,8 +18,8 @@ export function textOf(machine: Machine, value: Value): string {
   const run = value instanceof LuaTable ? value.metatable?.get("__tostring") : undefined;
   if (run !== undefined) return toText(call(machine, run, [value])[0]) ?? "";
   const object = value as object;
-  if (!numbers.has(object)) numbers.set(object, ++lastNumber);
-  return `${typeOf(value)}: 0x${(numbers.get(object) as number).toString(16).padStart(14, "0")}`;
+  if (!fakeAddresses.has(object)) fakeAddresses.set(object, ++lastAddress);
+  return `${typeOf(value)}: 0x${(fakeAddresses.get(object) as number).toString(16).padStart(14, "0")}`;
 }
 
 /** The value that `pcall` returns for a thrown error. Rethrows errors that it must not catch. */

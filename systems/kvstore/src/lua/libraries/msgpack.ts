@@ -1,4 +1,4 @@
-/** `cmsgpack`: converts values to and from MessagePack. Strings are treated as bytes. */
+/** Lua's `cmsgpack`. Strings are treated as bytes. The hex numbers are MessagePack's format tags (msgpack.org). */
 import type { Arguments, Library } from "../arguments.ts";
 import { LuaTable } from "../table.ts";
 import type { Value } from "../values.ts";
@@ -6,10 +6,10 @@ import type { Value } from "../values.ts";
 /** Deeper tables are written as nil, as in Redis. */
 const MAX_DEPTH = 16;
 
-/** The first byte of a value whose length takes 8, 16 or 32 bits; 0 if there is no form with 8 bits. */
-const TEXT = [0xd9, 0xda, 0xdb] as const;
-const LIST = [0, 0xdc, 0xdd] as const;
-const MAP = [0, 0xde, 0xdf] as const;
+/** The tags of a string, array or map whose length takes 8, 16 or 32 bits; 0 where there is no 8-bit form. */
+const STRING_TAGS = [0xd9, 0xda, 0xdb] as const;
+const ARRAY_TAGS = [0, 0xdc, 0xdd] as const;
+const MAP_TAGS = [0, 0xde, 0xdf] as const;
 
 class Writer {
   #bytes = Buffer.allocUnsafe(256);
@@ -22,7 +22,7 @@ class Writer {
   value(args: Arguments, value: Value, depth: number): void {
     args.machine.step();
     if (typeof value === "string") {
-      this.#head(value.length, 0xa0, 32, TEXT);
+      this.#head(value.length, 0xa0, 32, STRING_TAGS);
       const at = this.#reserve(value.length);
       this.#bytes.write(value, at, "latin1");
     } else if (typeof value === "number") this.#number(value);
@@ -52,21 +52,26 @@ class Writer {
     const entries: (readonly [Value, Value])[] = [];
     for (let entry = table.next(undefined); entry; entry = table.next(entry[0])) entries.push(entry);
     if (entries.length === table.length) {
-      this.#head(entries.length, 0x90, 16, LIST);
+      this.#head(entries.length, 0x90, 16, ARRAY_TAGS);
       for (const [, item] of entries) this.value(args, item, depth + 1);
       return;
     }
-    this.#head(entries.length, 0x80, 16, MAP);
+    this.#head(entries.length, 0x80, 16, MAP_TAGS);
     for (const [key, item] of entries) {
       this.value(args, key, depth + 1);
       this.value(args, item, depth + 1);
     }
   }
 
-  #head(length: number, short: number, shortLimit: number, [byte, two, four]: readonly [number, number, number]): void {
-    if (length < shortLimit) this.#byte(short | length);
-    else if (byte !== 0 && length < 0x100) this.#unsigned(byte, length, 1);
-    else this.#unsigned(length < 0x10000 ? two : four, length, length < 0x10000 ? 2 : 4);
+  #head(
+    length: number,
+    fixTag: number,
+    fixLimit: number,
+    [tag8, tag16, tag32]: readonly [number, number, number],
+  ): void {
+    if (length < fixLimit) this.#byte(fixTag | length);
+    else if (tag8 !== 0 && length < 0x100) this.#unsigned(tag8, length, 1);
+    else this.#unsigned(length < 0x10000 ? tag16 : tag32, length, length < 0x10000 ? 2 : 4);
   }
 
   #unsigned(tag: number, value: number, size: number): void {
@@ -130,6 +135,7 @@ class Reader {
   value(depth = 0): Value {
     this.#args.machine.step();
     const tag = this.#unsigned(1);
+    // The "fix" formats hold a small integer or a length in the tag itself.
     if (tag < 0x80) return tag;
     if (tag < 0x90) return this.#map(tag & 15, depth);
     if (tag < 0xa0) return this.#list(tag & 15, depth);
@@ -185,6 +191,7 @@ class Reader {
   }
 }
 
+/** By tag, from 0xc0 on: nil, booleans, binary, floats, unsigned and signed integers, strings, arrays and maps. */
 const READERS: Readonly<Record<number, (reader: Reader, depth: number) => Value>> = {
   192: () => undefined,
   194: () => false,

@@ -1,4 +1,4 @@
-/** Lua's standard library `string`. */
+/** Lua's standard library `string`. patterns.ts matches its patterns, and format.ts implements `string.format`. */
 import type { Arguments, Library } from "../arguments.ts";
 import { format } from "../format.ts";
 import { call, index } from "../operators.ts";
@@ -11,9 +11,9 @@ const positionIn = (position: number, length: number): number =>
   position >= 0 ? position : Math.max(0, length + position + 1);
 
 /** Converts two positions, which count from 1 and are both included, to arguments of `slice`. */
-function span(args: Arguments, length: number, first: number, otherwise: readonly [number, number]): [number, number] {
-  const from = Math.max(1, positionIn(args.integer(first, otherwise[0]), length));
-  const to = Math.min(length, positionIn(args.integer(first + 1, otherwise[1]), length));
+function bounds(args: Arguments, length: number, first: number, defaults: readonly [number, number]): [number, number] {
+  const from = Math.max(1, positionIn(args.integer(first, defaults[0]), length));
+  const to = Math.min(length, positionIn(args.integer(first + 1, defaults[1]), length));
   return [from - 1, Math.max(from - 1, to)];
 }
 
@@ -82,7 +82,7 @@ function substitution(args: Arguments, by: Value): (match: Match, old: string) =
 
 const LETTERS = 26;
 
-/** Adds `by` to the letters from `first` on. A regular expression would take tens of bytes for each match. */
+/** Changes case by adding `by` to the 26 codes from `first` on. A regular expression would need far more memory. */
 function shiftLetters(text: string, first: number, by: number): string {
   const bytes = Buffer.from(text, "latin1");
   for (let i = 0; i < bytes.length; i++) {
@@ -92,7 +92,7 @@ function shiftLetters(text: string, first: number, by: number): string {
   return bytes.toString("latin1");
 }
 
-/** How compiled code begins. Redis refuses to load it, so the rest does not matter. */
+/** The signature of Lua bytecode, and all that `string.dump` returns: Redis refuses to load bytecode anyway. */
 const COMPILED = "\x1bLua";
 
 export const STRING_LIBRARY: Library = {
@@ -103,7 +103,7 @@ export const STRING_LIBRARY: Library = {
   len: (args) => [args.text(1).length],
   sub: (args) => {
     const text = args.text(1);
-    return [text.slice(...span(args, text.length, 2, [1, -1]))];
+    return [text.slice(...bounds(args, text.length, 2, [1, -1]))];
   },
   upper: (args) => [shiftLetters(args.text(1), 0x61, -0x20)],
   lower: (args) => [shiftLetters(args.text(1), 0x41, 0x20)],

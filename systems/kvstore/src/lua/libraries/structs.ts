@@ -1,8 +1,13 @@
-/** `struct`: converts values to and from the bytes of C types, according to a format such as `>I4`. */
+/**
+ * Lua's `struct`: converts values to and from the bytes of C types, according to a format such as `>I4`.
+ *
+ * `b h l i` are signed integers, `B H L I T` unsigned ones, and `f d` floats. `c` is a string of fixed length, `s` a
+ * zero-terminated one, and `x` a padding byte. `<`, `=` and `>` set the byte order, and `!` sets the alignment.
+ */
 import type { Arguments, Library } from "../arguments.ts";
 import type { Value } from "../values.ts";
 
-interface Item {
+interface Field {
   readonly letter: string;
   readonly size: number;
   readonly isBig: boolean;
@@ -12,7 +17,7 @@ interface Item {
 const SIZES: Readonly<Record<string, number>> = { b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1 };
 const MAX_INTEGER_BYTES = 32;
 
-function* itemsOf(args: Arguments, format: string): Generator<Item> {
+function* parseFormat(args: Arguments, format: string): Generator<Field> {
   let [isBig, alignment] = [false, 1];
   for (const [whole, letter = "", digits = ""] of format.matchAll(/([\s\S])(\d*)/g)) {
     const given = digits === "" ? undefined : Number(digits);
@@ -36,33 +41,33 @@ function* itemsOf(args: Arguments, format: string): Generator<Item> {
   }
 }
 
-/** How many bytes of padding precede an item, so that it is aligned. */
-function paddingAt(offset: number, { letter, size, alignment }: Item): number {
+/** How many bytes of padding precede a field, so that it is aligned. */
+function paddingAt(offset: number, { letter, size, alignment }: Field): number {
   const to = "csx".includes(letter) ? 1 : Math.min(size, alignment);
   return to > 1 ? (to - (offset % to)) % to : 0;
 }
 
-function integerBytes(value: number, { size, isBig }: Item): Buffer {
+function integerBytes(value: number, { size, isBig }: Field): Buffer {
   const bytes = Buffer.alloc(size);
   let rest = BigInt.asUintN(size * 8, BigInt(Math.trunc(value)));
   for (let i = 0; i < size; i++, rest >>= 8n) bytes[isBig ? size - 1 - i : i] = Number(rest & 255n);
   return bytes;
 }
 
-function integerIn(bytes: Buffer, { letter, size, isBig }: Item): number {
+function integerIn(bytes: Buffer, { letter, size, isBig }: Field): number {
   let value = 0n;
   for (let i = 0; i < size; i++) value = (value << 8n) | BigInt(bytes[isBig ? i : size - 1 - i] ?? 0);
   return Number("bhli".includes(letter) ? BigInt.asIntN(size * 8, value) : value);
 }
 
-function floatBytes(value: number, { size, isBig }: Item): Buffer {
+function floatBytes(value: number, { size, isBig }: Field): Buffer {
   const bytes = Buffer.alloc(size);
   if (size === 4) bytes.writeFloatBE(value);
   else bytes.writeDoubleBE(value);
   return isBig ? bytes : bytes.reverse();
 }
 
-function textBytes(args: Arguments, position: number, { letter, size }: Item): Buffer {
+function textBytes(args: Arguments, position: number, { letter, size }: Field): Buffer {
   const text = args.text(position);
   if (letter === "s") return Buffer.from(`${text}\0`, "latin1");
   const length = size === 0 ? text.length : size;
@@ -73,17 +78,17 @@ function textBytes(args: Arguments, position: number, { letter, size }: Item): B
 function pack(args: Arguments): readonly Value[] {
   const parts: Buffer[] = [];
   let [position, offset] = [1, 0];
-  for (const item of itemsOf(args, args.text(1))) {
-    const { letter } = item;
+  for (const field of parseFormat(args, args.text(1))) {
+    const { letter } = field;
     const bytes =
       letter === "x"
         ? Buffer.alloc(1)
         : "cs".includes(letter)
-          ? textBytes(args, ++position, item)
+          ? textBytes(args, ++position, field)
           : "fd".includes(letter)
-            ? floatBytes(args.number(++position), item)
-            : integerBytes(args.number(++position), item);
-    const padding = paddingAt(offset, item);
+            ? floatBytes(args.number(++position), field)
+            : integerBytes(args.number(++position), field);
+    const padding = paddingAt(offset, field);
     offset += padding + bytes.length;
     args.machine.checkStringLength(offset);
     parts.push(Buffer.alloc(padding), bytes);
@@ -96,20 +101,24 @@ function unpack(args: Arguments): readonly Value[] {
   const values: Value[] = [];
   let at = args.integer(3, 1) - 1;
   if (at < 0) throw args.error(3, "offset must be 1 or greater");
-  for (const item of itemsOf(args, args.text(1))) {
-    const { letter } = item;
-    at += paddingAt(at, item);
+  for (const field of parseFormat(args, args.text(1))) {
+    const { letter } = field;
+    at += paddingAt(at, field);
     const size =
-      letter === "s" ? bytes.indexOf(0, at) - at : letter === "c" && item.size === 0 ? Number(values.pop()) : item.size;
+      letter === "s"
+        ? bytes.indexOf(0, at) - at
+        : letter === "c" && field.size === 0
+          ? Number(values.pop())
+          : field.size;
     if (!(size >= 0 && at + size <= bytes.length)) throw args.machine.error("data string too short");
     const part = bytes.subarray(at, at + size);
     at += letter === "s" ? size + 1 : size;
     if (letter === "x") continue;
     if ("cs".includes(letter)) values.push(part.toString("latin1"));
     else if ("fd".includes(letter)) {
-      const ordered = item.isBig ? part : Buffer.from(part).reverse();
+      const ordered = field.isBig ? part : Buffer.from(part).reverse();
       values.push(size === 4 ? ordered.readFloatBE() : ordered.readDoubleBE());
-    } else values.push(integerIn(part, item));
+    } else values.push(integerIn(part, field));
   }
   return [...values, at + 1];
 }
@@ -119,10 +128,10 @@ export const STRUCT_LIBRARY: Library = {
   unpack,
   size: (args) => {
     let size = 0;
-    for (const item of itemsOf(args, args.text(1))) {
-      if (item.letter === "s" || (item.letter === "c" && item.size === 0))
+    for (const field of parseFormat(args, args.text(1))) {
+      if (field.letter === "s" || (field.letter === "c" && field.size === 0))
         throw args.error(1, "variable-size format in 'size'");
-      size += paddingAt(size, item) + item.size;
+      size += paddingAt(size, field) + field.size;
     }
     return [size];
   },

@@ -39,7 +39,7 @@ export interface ReadOptions {
 }
 
 export interface ReadJob extends ReadOptions {
-  /** The words of the reads, as the operations of an entry. One buffer is copied to the thread much faster than many. */
+  /** The commands, encoded like a log entry, since one buffer is copied to the thread much faster than many. */
   readonly reads: Uint8Array;
   /** The index of the log entry that the snapshot must include. */
   readonly index: number;
@@ -87,9 +87,7 @@ export class LongReads {
     return this.#queue(task);
   }
 
-  /**
-   * Answers the reads from one snapshot. Call this within `enqueue`. Undefined if flushing fails, as on a full disk.
-   */
+  /** Answers the reads from one snapshot. Call this within `enqueue`. Undefined if the flush fails (a full disk). */
   async run(requests: readonly LongRead[], options: ReadOptions): Promise<readonly Reply[] | undefined> {
     const store = this.#store;
     // Yield, since the attempt on the main thread has just used a whole time slice.
@@ -98,7 +96,7 @@ export class LongReads {
       inDatabase({ code: 0, args: [fromLatin1(name)].concat(args) }, database),
     );
     const reads = await inTurns(encodeEntryInSteps(0, operations));
-    // LMDB is only not ready if a large entry was applied meanwhile, which the next flush completes.
+    // Retry if LMDB held a partial entry: a large one was spilled meanwhile, and the next flush completes it.
     while (!this.#isStopped && !store.isRestoring) {
       const { index } = store.applied();
       const isFlushed = await store.flush().then(

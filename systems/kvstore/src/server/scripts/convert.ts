@@ -79,10 +79,10 @@ function setToLua(items: readonly Reply[]): Value {
 
 /** Deeper tables are cut off, since a table may contain itself. */
 const MAX_DEPTH = 100;
-/** What counts as one item of a large reply. */
+/** For the limit on a reply's size, each item counts as this many bytes, plus the length of its string. */
 const ITEM_BYTES = 16;
 const MAX_ITEMS = MAX_REPLY_BYTES / ITEM_BYTES;
-/** Once a table was cut off, only so many items may follow: a table that contains itself twice has 2^100 of them. */
+/** The budget left after a table was cut off. Without it, a table that contains itself twice would have 2^100 items. */
 const MAX_ITEMS_AFTER_CUTOFF = 1000;
 
 /** Converts a script's result into its reply. Numbers lose their fraction, and lists end at the first nil. */

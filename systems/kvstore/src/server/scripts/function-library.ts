@@ -49,7 +49,7 @@ export class FunctionLibrary {
     if (this.functions.size === 0) throw refusal("No functions registered");
   }
 
-  /** The nodes of its syntax tree. */
+  /** The number of syntax nodes, which counts towards `MAX_NODES` (lua/ast.ts). */
   get nodes(): number {
     return this.#nodes.count;
   }
@@ -100,7 +100,7 @@ export class FunctionLibrary {
   }
 
   #register({ machine, values }: Arguments): readonly Value[] {
-    // The code may have kept the table `redis` of the time when it was loaded.
+    // A function may have kept a reference to the load-time `redis` table, and call this later.
     if (this.#isLoaded) throw redisError(machine, ONLY_LOADING);
     const found =
       values.length === 1
@@ -159,7 +159,7 @@ function fromPositionalArguments([name, callback]: readonly Value[]): LibraryFun
   return { name, callback, description: undefined, flags: [] };
 }
 
-/** Reads `{function_name=, callback=, flags={}, description=}`. Returns a text if the table is invalid. */
+/** Reads `{function_name=, callback=, flags={}, description=}`. Returns an error message if it is invalid. */
 function fromNamedArguments(table: Value): LibraryFunction | string {
   if (!(table instanceof LuaTable))
     return "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).";

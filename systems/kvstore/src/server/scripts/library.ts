@@ -1,4 +1,4 @@
-/** The Lua table `redis`, by which scripts access the data. */
+/** Builds the Lua table `redis` (`redis.call`, `redis.log` and so on). It reaches the server through `ScriptHost`. */
 import { hash } from "node:crypto";
 import { type Arguments, type Library, tableOf } from "../../lua/arguments.ts";
 import type { Machine } from "../../lua/machine.ts";
@@ -125,7 +125,7 @@ function withCode(text: string): string {
 function sizeOf(value: Value): number {
   if (typeof value === "string") return value.length;
   if (!(value instanceof LuaTable)) return 0;
-  // The replies of RESP3 have their content under a name.
+  // RESP3 maps and sets are wrapped in a field. They are not measured, but count as the largest reply.
   if (value.length === 0) return value.get("map") || value.get("set") ? MAX_REPLY_BYTES : 0;
   return value.items.reduce<number>((size, item) => size + ITEM_BYTES + sizeOf(item), 0);
 }

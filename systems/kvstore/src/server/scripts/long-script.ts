@@ -50,7 +50,7 @@ export class LongScript {
   readonly #refuseWaiting: (reason: KvStoreError) => void;
   #running: RunningScript | undefined;
 
-  /** `refuseWaiting` is called when the script has run for so long that others no longer wait for it. */
+  /** `refuseWaiting` fails the queued writes. It is called once the script has run for `busy-reply-threshold`. */
   constructor(config: Pick<RuntimeConfig, "busyMs">, refuseWaiting: (reason: KvStoreError) => void) {
     this.#config = config;
     this.#refuseWaiting = refuseWaiting;
@@ -108,7 +108,7 @@ export class LongScript {
     this.#running = undefined;
   }
 
-  /** The error if a command about functions finds a script, or a command about scripts finds a function. */
+  /** The BUSY error if a FUNCTION command finds a script running, or a SCRIPT command finds a function. */
   mismatch(isFunction: boolean): ReplyError | undefined {
     return this.#running && this.#running.isFunction !== isFunction ? busyWith(this.#running) : undefined;
   }

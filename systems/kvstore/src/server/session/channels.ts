@@ -26,8 +26,7 @@ const isPattern = (subscription: Subscription): subscription is Pattern => "glob
 /** Up to this many channels are handled without yielding to other clients. */
 export const FEW_CHANNELS = 1000;
 
-/** Per client. */
-const MAX_SUBSCRIPTIONS = 65_536;
+const MAX_CLIENT_SUBSCRIPTIONS = 65_536;
 const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
 const NO_MEMORY = new ReplyError("ERR the subscriptions of all clients would need more memory than MAX_COMMAND_MIB");
 
@@ -36,18 +35,15 @@ const MAX_SCANS = 4096;
 const TOO_MANY_SCANS = new ReplyError(
   `ERR a channel would have to be searched for more than ${MAX_SCANS} patterns; begin them with different literal text, or use one * and no other wildcard`,
 );
-/** The channel of any keyspace event is within this, so only PUBLISH can be refused. */
+/** Limits a channel name's length times the scans. Keyspace events stay below it, so only PUBLISH can be refused. */
 const MAX_SCANNED_BYTES = MAX_SCANS * 2048;
 const TOO_LONG = new ReplyError("ERR the name of the channel is too long to be searched for all subscribed patterns");
 
-/**
- * An estimate of a channel's memory. The characters of a pattern count for much more than they take, which bounds the
- * time to compare them.
- */
+/** A channel's estimated memory. A pattern's characters are overcharged, which also bounds the matching time. */
 const bytesOf = (kind: ChannelKind, { length }: string): number =>
   kind === "pattern" ? 1400 + 35 * length : 200 + length;
 
-/** The same for each of its subscribers. */
+/** The estimated memory for each subscriber of a channel. */
 const subscriberBytesOf = ({ length }: string): number => 100 + length;
 
 export class Channels {
@@ -69,7 +65,7 @@ export class Channels {
   subscribe(session: Session, kind: ChannelKind, name: Buffer): ReplyError | undefined {
     const id = latin1(name);
     if (session.subscriptions[kind].has(id)) return undefined;
-    if (totalOf(session) >= MAX_SUBSCRIPTIONS) return TOO_MANY;
+    if (totalOf(session) >= MAX_CLIENT_SUBSCRIPTIONS) return TOO_MANY;
     const known = this.#kinds[kind].get(id);
     const bytes = subscriberBytesOf(id) + (known ? 0 : bytesOf(kind, id));
     if (this.#sizeBytes + bytes > this.#maxBytes) return NO_MEMORY;

@@ -16,9 +16,7 @@ export interface SessionCommand extends SessionCommandSpec {
   /** Whether the command runs at once inside MULTI instead of being queued. */
   readonly insideMulti?: boolean;
   run(session: Session, args: Args): Reply | Promise<Reply>;
-  /**
-   * For commands that read and write atomically, such as scripts. Transactions and scripts call it instead of `run`.
-   */
+  /** For commands that read and write atomically, such as EVAL. Transactions and scripts call it instead of `run`. */
   readonly plan?: PlanCommand;
   /** An asynchronous `plan`, used if that exceeds its time slice. Meanwhile reads continue and other writes wait. */
   readonly planLong?: LongPlanCommand;

@@ -1,4 +1,7 @@
-/** Keyspace events: every change of a key is published on special channels, if enabled by `notify-keyspace-events`. */
+/**
+ * Keyspace notifications (`notify-keyspace-events`). The store reports only a changed key and the logged operation. So
+ * `eventsOf` derives Redis' event names and class letters from the tables below, and `KeyEvents` publishes them.
+ */
 
 import { keyword } from "../../store/collections/arguments.ts";
 import { typeOf } from "../../store/collections/head.ts";
@@ -8,7 +11,7 @@ import { expiryIn } from "../../store/value.ts";
 import type { Args } from "../command.ts";
 import type { Channels } from "./channels.ts";
 
-/** Redis' letters for the kinds of events, in Redis' order. `A` stands for all except the last one. */
+/** Redis' letters for the classes of events, in Redis' order. `A` stands for `ALL_CLASSES`, which excludes `n`. */
 const ALL_CLASSES = "g$lshzxetd";
 const KINDS = `${ALL_CLASSES}n`;
 const LETTERS = /^[KEAg$lshzxetdmn]*$/;
@@ -89,7 +92,7 @@ const BY_CODE = new Map<number, OperationName>(
   Object.entries(OPERATIONS).map(([name, { code }]) => [code, name as OperationName]),
 );
 
-/** Stands for a removal that was an eviction, which the log does not tell. */
+/** Passed in place of the operation for an eviction, which the log records as an ordinary removal. */
 export const EVICTED: CurrentOperation = { code: OPERATIONS.remove.code, args: [], event: "evicted" };
 
 export interface KeyEvent {

@@ -30,7 +30,7 @@ import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
 import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
-/** Why no plan can run here. A lack of replicas is ignored, since the plan may turn out to only read. */
+/** Why this member can't run plans now. Too few replicas is no reason, since the plan may turn out to only read. */
 function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
   const refusal = log.refusal();
   return refusal?.code === "blocked" ? undefined : refusal;
@@ -39,7 +39,7 @@ function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
 /** Like a PlanCommand, but it may return LONG to start again as a long plan. Its changes to the overlay are dropped. */
 export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandResult | typeof LONG;
 
-/** Thrown for LONG, since the proposer only discards the overlay of a plan that throws. */
+/** Thrown when a plan returns LONG, since the proposer only discards the overlay of a plan that throws. */
 const RESTART = new KvStoreError("ended", "ERR the command must start again as a long plan");
 
 /**
@@ -64,7 +64,7 @@ export function runPlanned(
       const result = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
       if (result === LONG) throw RESTART;
       outcome = result;
-      // A plan without writes is acknowledged without yielding, so yield before its side effects if it took long.
+      // A read-only plan is acknowledged without yielding. If it took long, let others run before its side effects.
       if (outcome.afterCommit?.length && outcome.operations.length === 0 && turn.isOver())
         outcome = { ...outcome, afterCommit: [nextTurn, ...outcome.afterCommit] };
       return outcome.operations;
@@ -121,9 +121,7 @@ export function writeNow(
   return write(session, command, args, context, undefined) as CommandResult;
 }
 
-/**
- * Like `writeNow`, but a long plan runs a slow write on a worker thread. With `respVersion`, it may encode the reply.
- */
+/** Like `writeNow`, but in a long plan a slow write runs on a worker thread, which may encode the reply. */
 export function writeOrOffload(
   session: Session,
   command: WriteCommand,

@@ -19,7 +19,7 @@ type CommandCall = Exclude<Call, { kind: "reply" }>;
 
 const NOT_SERVED = new ReplyError("CLUSTERDOWN Hash slot not served");
 const HANDOVER_TIMED_OUT = new ReplyError("TRYAGAIN a handover between two shards has not ended; nothing was done");
-/** How access.ts points to the primary. It knows nothing of slots. */
+/** The prefix of the redirections from access.ts, which knows nothing of slots and always names slot 0. */
 const TO_PRIMARY = "MOVED 0 ";
 
 export class Router {
@@ -35,7 +35,7 @@ export class Router {
     return this.#shards.isOn;
   }
 
-  /** Like `Session.execute`. The calls before the first one that must wait are answered without it. */
+  /** Like `Session.execute`. If a call must wait for a handover, only the calls before it are answered now. */
   execute(session: Session, kind: Call["kind"], calls: readonly Call[], answer: OnReplies): void {
     const routed: Call[] = [];
     const slots: (number | undefined)[] = [];
@@ -82,12 +82,10 @@ export class Router {
     return shards.route(slot, false).kind === "wait" || commandsOf(session, call).some(writes);
   }
 
-  /**
-   * The last check before the log: writes wait while their slot is handed over, since one would abort the migration.
-   */
+  /** The last check before the log. A write waits while its slot is handed over, since it would abort the handover. */
   #writeBarrier(session: Session, slots: readonly (number | undefined)[]): Promise<void> | undefined {
     const [onlySlot] = slots.length === 1 ? slots : [];
-    // The store would refuse the commands of a transaction one by one.
+    // If the slot has moved, fail the whole write here: the store would refuse a transaction's commands one by one.
     if (onlySlot !== undefined && this.#redirectFor(session, onlySlot))
       return Promise.reject(abortError(wrongSlotReply(onlySlot)));
     const isOver = (): boolean => !slots.some((slot) => slot !== undefined && isFrozen(this.#shards, slot));

@@ -1,4 +1,7 @@
-/** A client's session: its settings and transaction. Executes the client's commands in order. */
+/**
+ * A client's settings and transaction, and the execution of its commands. connection.ts passes groups of pipelined
+ * calls to `execute`. Reads go to reads.ts, writes are proposed to the log (proposer.ts), and the rest run directly.
+ */
 import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -46,7 +49,7 @@ export class Session {
   readonly subscriptions = { channel: new Set<string>(), pattern: new Set<string>(), shard: new Set<string>() };
   /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
   restoreId: string | undefined;
-  /** In cluster mode: keeps the writes of the present calls out of the log while one of their slots is handed over. */
+  /** In cluster mode: delays the current calls' writes while one of their slots is being handed to another shard. */
   writeBarrier: WriteBarrier | undefined;
   /** Set while this client keeps the shard's slots from moving, for a restore. */
   movePause: AbortController | undefined;
@@ -134,7 +137,7 @@ export class Session {
     this.server.stats.commands += calls.length;
     const monitored = monitors.isOn ? monitors.watch(this, kind, calls, answer) : answer;
     const done = tracking.before(this, calls, commandStats.timed(this, kind, calls, monitored));
-    const failed = (error: unknown): void => done(this.#unexpected(calls, error));
+    const failed = (error: unknown): void => done(this.#repliesForFailure(calls, error));
     try {
       if (kind === "write") this.#write(calls, done);
       else if (kind === "read") answerReads(this, calls, done, failed);
@@ -144,8 +147,8 @@ export class Session {
     }
   }
 
-  #unexpected(calls: readonly Call[], error: unknown): readonly Reply[] {
-    // WATCH reads its keys after a wait, in which their slot may leave.
+  #repliesForFailure(calls: readonly Call[], error: unknown): readonly Reply[] {
+    // WATCH waits before it reads its keys, and their slot may move to another shard meanwhile.
     if (error instanceof KvStoreError && error.code === "wrong-slot")
       return calls.map(() => new ReplyError(error.message));
     this.server.logger.error("a command failed unexpectedly", { error });

@@ -20,10 +20,7 @@ import type { Session } from "./session.ts";
 export interface TrackingMode {
   /** The client that receives the messages instead (REDIRECT). */
   readonly target: Session | undefined;
-  /**
-   * With BCAST: the key prefixes whose changes are reported, whether the keys were read or not. Undefined: only keys
-   * that were read are reported.
-   */
+  /** With BCAST: changes to all keys with these prefixes are reported. Undefined: only to keys that were read. */
   readonly prefixes: ReadonlySet<string> | undefined;
   /** `in`: only reads after CLIENT CACHING YES are tracked. `out`: reads after CLIENT CACHING NO are not tracked. */
   readonly opt: "in" | "out" | undefined;
@@ -99,7 +96,7 @@ export class Tracking {
     this.#clearCachingFlag(session, command);
   }
 
-  /** Like `read`, but CLIENT CACHING goes on to apply to the rest of the script. */
+  /** Like `read`, but a preceding CLIENT CACHING stays in effect for the rest of the script. */
   readInScript(session: Session, command: Pick<Command, "keys" | "keysIn">, args: Args): void {
     const mode = session.client.tracking;
     if (!mode || mode.prefixes) return;

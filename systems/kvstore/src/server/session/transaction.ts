@@ -57,10 +57,7 @@ export class Transaction {
     return this.#queued;
   }
 
-  /**
-   * The watched keys, each with the digest of its value at WATCH. The digests show the changes that name no key: expiry,
-   * FLUSHDB, FLUSHALL and restores.
-   */
+  /** The watched keys with their digests at WATCH, which reveal expiry, FLUSHDB, FLUSHALL and restores. */
   get watched(): readonly WatchedKey[] {
     return [...this.#watched.values()];
   }

@@ -1,7 +1,7 @@
 /**
- * Who may log in, and what they may do. Users are stored in the data (store/metadata.ts), so every member knows the same
- * ones. The user `default` is not stored: it may do everything, and its passwords are those that the server was started
- * with.
+ * Authentication and ACL checks. A refusal (a "denial") is recorded for ACL LOG. Users are stored in the replicated
+ * data (store/metadata.ts), so every member knows the same ones. The user `default` is not stored: it may do
+ * everything, and its passwords are those that the server was started with.
  */
 import { ReplyError } from "../../reply.ts";
 import { metadataNames } from "../../store/metadata.ts";

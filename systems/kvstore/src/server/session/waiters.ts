@@ -1,8 +1,8 @@
 /**
- * Clients that are blocked on a key (BLPOP and related commands). They are served in arrival order, in the same batch
- * of writes that fills the key. So they have their item as soon as the writer has its reply. After a slow write, which
- * has a batch to itself, they come first in the next one. A client that has timed out or disconnected never pops
- * anything.
+ * Clients that are blocked on a key (BLPOP and related commands). They are served in arrival order, in one of two ways.
+ * `serve` adds their pops to the batch of writes that fills the key, or to the next batch after a slow write. So they
+ * have their item as soon as the writer has its reply. `#retry` proposes a separate write, after other changes or when
+ * a batch had no room. A client that has timed out or disconnected never pops anything.
  */
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
@@ -44,7 +44,7 @@ interface Waiter {
 const SERVE_MS = 10;
 const MAX_SERVED_PER_BATCH = 1000;
 
-/** Operations whose keys are not examined, so that they may concern anybody. */
+/** `mayUnblock` does not look for the keys of these operations, and assumes that they may unblock any client. */
 const MAY_TOUCH_ANY_KEY = new Set<number>(
   (["transaction", "move", "swap", "copyInto"] as const).map((name) => OPERATIONS[name].code),
 );
@@ -64,7 +64,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     return this.#byKey.size;
   }
 
-  /** How many keys have a client that waits for their removal too. */
+  /** How many keys have a blocked client that also wakes when the key is deleted. */
   get removalKeyCount(): number {
     const calls = [...this.#bySession.values()].filter(({ call }) => call.wakesOnDelete);
     return new Set(calls.flatMap(({ keyIds }) => keyIds)).size;

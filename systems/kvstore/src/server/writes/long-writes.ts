@@ -24,7 +24,7 @@ import { type PackedReply, unpackReply } from "./packed-reply.ts";
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
 const MAX_COPIED_BYTES = 48 * 1024 * 1024;
 
-/** The thread ends after a write that took this much memory, which frees all of it. A new one takes some tenths of a second. */
+/** After a write that took this much memory, the thread is ended to free it. A restart takes tenths of a second. */
 const LARGE_BYTES = 96 * 1024 * 1024;
 /**
  * Preparing is retried if the data changed meanwhile. Clients' writes wait, so that only happens if expired keys were
@@ -35,8 +35,8 @@ const MAX_ATTEMPTS = 3;
 const MAX_STALL_MS = 10_000;
 
 /**
- * The worker's stack, which leaves it less than the main thread has. With the default 4 MiB, the dry run would accept a
- * write that overflows the stack of a member that applies it on the main thread.
+ * Gives the worker less usable stack than the main thread has. With the default 4 MiB, the dry run would accept a write
+ * that overflows the stack of a member that applies it on the main thread.
  */
 const STACK_MIB = 1;
 
@@ -72,7 +72,7 @@ type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "baseSta
 
 export class LongWrites implements LongEntryPreparer {
   readonly isLong = isLongEntry;
-  /** Called when the thread hangs. Its job has been ended then. */
+  /** Called after a hung job was aborted. */
   onHang: (() => void) | undefined;
   readonly #store: PreparingStore;
   readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
@@ -121,7 +121,7 @@ export class LongWrites implements LongEntryPreparer {
     });
   }
 
-  /** Runs one command of a script on the data of the script's dry run, which then has its changes. */
+  /** Runs one command of a script on the worker thread, and merges its changes into the script's dry run. */
   runIn(dryRun: DryRun, operation: Operation, replies: ReplyMode = "values"): Promise<Reply> {
     return this.#queue(async () => {
       const base = await this.#base();

@@ -105,10 +105,7 @@ export function randomCount(words: Args, valuesWord?: string): RandomCount {
   return { count: Number(value), withValues };
 }
 
-/**
- * Turns an inclusive range, in which negative numbers count from the end, into indexes: `from` inclusive, `to`
- * exclusive.
- */
+/** Converts an inclusive range, whose negative numbers count from the end, into a half-open range of indexes. */
 export function indexRangeWithin(size: number, first: number, last: number): readonly [from: number, to: number] {
   const from = Math.max(0, first < 0 ? size + first : first);
   const to = Math.min(size, (last < 0 ? size + last : last) + 1);

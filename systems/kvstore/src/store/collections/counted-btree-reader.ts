@@ -66,8 +66,8 @@ export class CountedBTreeReader {
   }
 
   /**
-   * Items from an index to the end or, in reverse, to the start. Finish the walk before you change anything. Leaves are
-   * changed in place, so the items are views of copies, which stay as they are.
+   * Items from an index to the end or, in reverse, to the start. Finish iterating before you change anything. Each leaf
+   * is copied, so that later in-place changes do not affect the items.
    */
   *from(index: number, isReverse = false): Generator<Buffer> {
     for (let next = index; next >= 0 && next < this.itemCount; ) {
@@ -163,10 +163,7 @@ export class InnerNode {
     return sum;
   }
 
-  /**
-   * The child that holds the index, and how many items are before it. The last child also takes the index after its
-   * last item.
-   */
+  /** The child that holds the index, and the number of items before it. An index past the end gives the last child. */
   childForIndex(index: number): { readonly child: number; readonly itemsBefore: number } {
     const { bytes, start, end } = this.#counts;
     let child = 0;

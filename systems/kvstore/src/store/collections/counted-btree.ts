@@ -30,12 +30,12 @@ import {
 
 const EMPTY_SPAN = spanOf(EMPTY);
 
-/** From this height on, every inner node has room for several children. The root's height is stored in one byte. */
+/** From this height on, `#maxChildBytes` always applies its cap, since the root's height must fit into one byte. */
 const TALL_HEIGHT = 224;
 /** Four children of this size fit into a node. */
 const CAPPED_CHILD_BYTES = 512;
 
-/** An inner node on the way to a leaf, and the child that the way takes. Its counts may be changed. */
+/** An inner node on the path to a leaf, and the index of the child that the path takes. Its counts are writable. */
 interface Ancestor {
   readonly node: InnerNode;
   readonly child: number;
@@ -59,10 +59,7 @@ export class CountedBTree extends CountedBTreeReader {
     this.#isSorted = isSorted;
   }
 
-  /**
-   * Inserts items at an index. A sorted sequence must be empty and get all of its items at once; use `add` for later
-   * ones.
-   */
+  /** Inserts items at an index. On a sorted tree, use this only to fill it when empty; `add` inserts later items. */
   insert(index: number, items: readonly Buffer[]): void {
     const [item] = items;
     if (!item || (items.length === 1 && this.#tryEditInPlaceAt(index, 0, item))) return;
@@ -100,10 +97,7 @@ export class CountedBTree extends CountedBTreeReader {
     if (!this.#tryEditInPlace(path, run, lowerBoundOffset(run, item), 1)) this.remove(this.rankOf(item));
   }
 
-  /**
-   * Tries to make the change in one leaf, which is enough in nearly all cases. Returns false, with nothing changed,
-   * when it is not.
-   */
+  /** The fast path: makes the change within one leaf. Returns false, with nothing changed, if that is not possible. */
   #tryEditInPlaceAt(index: number, removed: 0 | 1, item?: Buffer): boolean {
     if (this.#isSorted && removed === 0) return false;
     let parent: Ancestor | undefined;
@@ -218,10 +212,7 @@ export class CountedBTree extends CountedBTreeReader {
     return [{ id, count: size, separator: EMPTY }];
   }
 
-  /**
-   * Removes items from several children: some lose all items, the first and the last may keep a few. Only removals
-   * affect several children.
-   */
+  /** Removes a range that spans several children. The first and the last may keep some items; the rest are deleted. */
   #removeAcross(id: number, height: number, node: InnerNode, { index, removed }: Change): Child[] {
     const children: Child[] = [];
     let first = 0;
@@ -270,9 +261,9 @@ export class CountedBTree extends CountedBTreeReader {
   }
 
   /**
-   * The cap on the size that one child counts for when a node is split. Items with a long common prefix have long
-   * separator keys, and with only one child per node the tree would grow taller without end. Other trees get
-   * no cap: WATCH compares roots, so all versions must give them the same shape.
+   * The most bytes that one child counts for when a node is split. Items with a long common prefix have long separator
+   * keys; without a cap, each node would hold one child and the tree would grow taller without end. Other trees get no
+   * cap: WATCH compares roots, so all versions of kvstore must give them the same shape.
    */
   #maxChildBytes(children: readonly Child[]): number {
     const hasHugeSeparator = children.some(({ separator }) => !fitsInNode(2, 2 * CHILD_BYTES + separator.length));

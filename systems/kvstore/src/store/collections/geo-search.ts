@@ -1,4 +1,7 @@
-/** GEORADIUS and GEOSEARCH: the members of a sorted set around a point. */
+/**
+ * GEORADIUS and GEOSEARCH. `runSearch` parses the arguments. `findInShape` scans the geohash ranges that cover the
+ * circle or box (geo.ts), and keeps the members inside it. `resultReply` or `storedScores` converts the result.
+ */
 import { type Reply, ReplyDouble, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
@@ -126,7 +129,7 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
     }),
   });
   checkOptions(search, hasCentre, form);
-  return { search, found: search.centre && search.shape ? find(space, key as Buffer, search) : [] };
+  return { search, found: search.centre && search.shape ? findInShape(space, key as Buffer, search) : [] };
 }
 
 function onlyOnce(earlierValue: unknown, take: () => void): void {
@@ -151,7 +154,7 @@ function checkOptions(search: Search, hasCentre: boolean, { form, name, target }
   if (search.isAny && search.count === 0) throw refusal("the ANY argument requires COUNT argument");
 }
 
-function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly FoundPoint[] {
+function findInShape(space: ReadableKeyspace, key: Buffer, search: Search): readonly FoundPoint[] {
   const { centre, shape, count, isAny } = search as Search & { centre: Point; shape: NonNullable<Search["shape"]> };
   const sorted = readSortedSet(space, key);
   const found: FoundPoint[] = [];
@@ -171,6 +174,7 @@ function find(space: ReadableKeyspace, key: Buffer, search: Search): readonly Fo
   const order = search.order ?? (count > 0 && !isAny ? "ASC" : undefined);
   if (order) found.sort((a, b) => (order === "ASC" ? a.distance - b.distance : b.distance - a.distance));
   else if (!isAny) {
+    // No order was requested, so use the order in which Redis visits the geohash cells.
     const cellOf = cellsAround(centre, area, shape.radius ?? Math.hypot(area.halfHeight, area.halfWidth));
     found.sort((a, b) => cellOf(a.score) - cellOf(b.score));
   }

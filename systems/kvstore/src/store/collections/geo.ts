@@ -1,6 +1,7 @@
 /**
  * Encodes positions as geohash scores: the bits of longitude and latitude alternate, 26 of each, so nearby positions
- * often have nearby scores. Ranges and constants are those of Redis, because its data and answers depend on them.
+ * often have nearby scores. `steps` is a precision in bits per axis, which divides the map into a grid of cells. Ranges
+ * and constants are those of Redis, because its data and answers depend on them.
  */
 const STEPS = 26;
 const LATITUDES = { min: -85.05112878, max: 85.05112878 };
@@ -59,10 +60,7 @@ export function distanceOf(a: Point, b: Point): number {
 
 const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 
-/**
- * The standard geohash of 11 characters, for which latitudes reach from pole to pole. No bits are left for the last
- * character.
- */
+/** The standard geohash, whose latitudes reach from pole to pole. The 11th character has no bits left, so it is 0. */
 export function geohashOf({ longitude, latitude }: Point): string {
   const whole = { min: -90, max: 90 };
   const bits = interleave(cellOf(latitude, whole, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
@@ -110,10 +108,7 @@ export function rangesAround(centre: Point, { halfHeight, halfWidth }: Area): Sc
   }
 }
 
-/**
- * The centre's cell, its neighbours to the north, south, east and west, then those at the corners, as steps up and to
- * the right.
- */
+/** Redis' order of the 3 x 3 cells: the centre, then north, south, east and west, then the corners. */
 const NEIGHBOUR_OFFSETS: readonly (readonly [up: number, right: number])[] = [
   ...([
     [0, 0],
@@ -131,10 +126,7 @@ const NEIGHBOUR_OFFSETS: readonly (readonly [up: number, right: number])[] = [
 ];
 const HALF_WORLD_M = 20037726.37;
 
-/**
- * Redis returns members cell by cell, and by score within a cell. This returns the position of a score's cell in that
- * order.
- */
+/** Returns a function that ranks a score's cell in the order in which Redis visits cells and returns members. */
 export function cellsAround(centre: Point, area: Area, radius: number): (score: number) => number {
   const steps = stepsFor(centre, area, radius);
   const [row, column] = [
@@ -146,7 +138,7 @@ export function cellsAround(centre: Point, area: Area, radius: number): (score: 
     interleave((row + up + side) % side, (column + right + side) % side, steps),
   );
   const scale = 4 ** (STEPS - steps);
-  // Scores outside of these cells come last.
+  // `>>> 0` turns -1 into a huge number, so that scores outside of these cells come last.
   return (score) => cells.indexOf(Math.floor(score / scale)) >>> 0;
 }
 

@@ -1,7 +1,4 @@
-/**
- * The storage of a Redis list. A few short items are packed into the key's row; a longer list is a B+ tree
- * (counted-btree.ts).
- */
+/** Stores a list: packed into the key's row (head.ts) while small, otherwise as a B+ tree (counted-btree.ts). */
 
 import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
@@ -12,7 +9,7 @@ import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts"
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
 import { countItems, decodeRun, indexesInRun, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
 
-/** At this size, rewriting the row costs as much as changing a tree. The threshold changes no list's content. */
+/** At this size, rewriting the row costs as much as changing a tree. Clients can't tell the two forms apart. */
 const MAX_PACKED_BYTES = 2048;
 
 export interface ReadableItems {

@@ -1,4 +1,4 @@
-/** Commands that change lists. */
+/** Implements the commands that change lists (stored by list.ts). `LIST_EDITS` maps their names to the functions. */
 import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";

@@ -1,8 +1,8 @@
 /**
- * A stored map from names to values: the fields of a hash, the members of a set, the scores of a sorted set. A few
- * short ones are packed into the key's row in the order in which they were added, as in Redis. Otherwise each member
- * has a row of its own (a "part", see parts.ts), ordered by a checksum of its name. So a scan needs no state besides
- * its cursor, and a random checksum leads to a random member.
+ * A stored map from names to values: the fields of a hash, the members of a set, the scores of a sorted set. A small
+ * map is "packed" into the key's row in insertion order, as in Redis. In a large one, each member has its own row (a
+ * "part", see parts.ts), ordered by a checksum of its name. So a checksum serves as a scan's cursor, and a random
+ * checksum selects a random member. `Members` writes both forms; `PackedMembers` and `UnpackedMembers` read them.
  *
  *     checksum (32 bit) | 0 | member              value
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `MAX_SHORT_NAME_BYTES`
@@ -21,7 +21,7 @@ import { countItems, decodeRun, isItemAt, itemAt, itemEnd, itemOffset, spliceRun
 /** The table of parts that holds the members. Each data type may define further tables. */
 export const MEMBERS = 0;
 const MAX_SHORT_NAME_BYTES = 1024;
-/** Earlier versions could store a longer name with the checksum 0. Such a member stays where it is. */
+/** Earlier versions could store a longer name under the checksum 0, so `partKeyOf` looks there first. */
 const MAX_ALWAYS_CHECKSUMMED_BYTES = 200;
 const SHORT_NAME = 0;
 const LONG_NAME = 1;
@@ -165,7 +165,7 @@ export class Members implements ReadableMembers {
     return true;
   }
 
-  /** Removes a member that is among the parts. `id` is from `memberIdOf`. */
+  /** Removes a member of an unpacked map. `id` is from `memberIdOf`. */
   deleteById(id: Buffer): void {
     this.#size--;
     this.#unpacked?.remove(MEMBERS, id);

@@ -42,7 +42,7 @@ export class PartsReader {
     return this.#parts.value(partKey(this.id, table, key));
   }
 
-  /** Where the value is that `get` would return. */
+  /** Like `get`, but returns a span, which is cheaper than a view. */
   find(table: number, key: Uint8Array | number): Span | undefined {
     return this.#parts.find(partKey(this.id, table, key));
   }
@@ -173,8 +173,8 @@ export function hasDisposed(parts: ReadablePartsTable): boolean {
 }
 
 /**
- * Removes up to `limit` parts of removed collections. If it stops inside a collection, it returns the last key. Pass
- * that as `after` next time: it changes no result, but a walk from the start must skip all recent tombstones.
+ * Removes up to `limit` parts of deleted collections. If it stops inside a collection, it returns the last key. Passing
+ * that key as `after` next time gives the same result faster, since the scan need not skip tombstones.
  */
 export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): Buffer | undefined {
   let left = limit;
@@ -203,7 +203,7 @@ export const isSystemRow = (key: Buffer): boolean => collectionIdOf(key) === 0;
 export const disposedIdIn = (key: Buffer): number | undefined =>
   isSystemRow(key) && key[ID_BYTES] === DISPOSED ? key.readUIntBE(PREFIX_BYTES, ID_BYTES) : undefined;
 
-/** Nobody keeps a numeric key, so all of them can share this buffer. */
+/** No caller retains a key that was made from a number, so all such keys share this buffer. */
 const NUMERIC_KEY_BUFFER = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
 
 function partKey(id: number, table: number, key: Uint8Array | number): Buffer {

@@ -1,4 +1,4 @@
-/** Turns ranges of sorted sets by rank, score or name into indexes. */
+/** Parses the ranges of ZRANGE and related commands (by rank, score or name), and finds them in a sorted set. */
 import { SYNTAX_ERROR } from "../../reply.ts";
 import { type Args, indexRangeWithin, integer, readOptions, refusal } from "./arguments.ts";
 import { firstIndex } from "./runs.ts";
@@ -39,7 +39,7 @@ function scoreBound(word: Buffer | undefined, isLow: boolean): RankLookup {
   return (sorted) => sorted.rankOf(item);
 }
 
-/** Sorts after all items with this score, and not after any with the next one. */
+/** The bytes of the next higher score, as a search key that sorts after all items with this score. */
 function afterScore(score: number): Buffer {
   const bytes = scoreBytes(score);
   bytes.writeBigUInt64BE(bytes.readBigUInt64BE() + 1n);
@@ -80,10 +80,7 @@ export interface Selection {
   select(sorted: ReadableSortedSet): Iterable<Buffer>;
 }
 
-/**
- * Parses min max [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]. Options that the form already decides are
- * refused.
- */
+/** Parses min max [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]. Refuses options that `form` decides. */
 export function selectionOf([first, last, ...words]: Args, form: RangeForm): Selection {
   let { kind, isReverse } = form;
   let [withScores, offset, limit] = [false, 0, -1];

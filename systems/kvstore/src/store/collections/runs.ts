@@ -16,7 +16,7 @@ const MAX_BYTES = 2048;
 export const fitsInNode = (entries: number, bytes: number): boolean =>
   entries <= 1 || (entries <= MAX_ENTRIES && bytes <= MAX_BYTES);
 
-/** Where entries were added; the next ones are expected there too. */
+/** Where in a node entries were just added. A split leaves room there for the next ones. */
 export type Side = "start" | "middle" | "end";
 
 /**
@@ -104,9 +104,7 @@ export function decodeRun(run: Buffer): Buffer[] {
 export const compareItemAt = (run: Buffer, start: number, other: Uint8Array): number =>
   compareSpan(run, varintEnd(run, start), varintAt(run, start), other);
 
-/**
- * Like `Buffer.compare` for a part of `run`. Usually the first bytes already differ, so that no view has to be made.
- */
+/** Like `Buffer.compare` for a part of `run`. A loop is faster than making a view, since most items differ early. */
 export function compareSpan(run: Buffer, from: number, length: number, other: Uint8Array): number {
   const common = Math.min(length, other.length);
   for (let i = 0; i < common; i++) {
@@ -116,10 +114,7 @@ export function compareSpan(run: Buffer, from: number, length: number, other: Ui
   return length - other.length;
 }
 
-/**
- * Whether the item that begins at `start` equals `other`. Compares from the end, since similar names mostly differ
- * there.
- */
+/** Whether the item at `start` equals `other`. Compares backwards, since similar names mostly differ at the end. */
 export function isItemAt(run: Buffer, start: number, other: Uint8Array): boolean {
   if (varintAt(run, start) !== other.length) return false;
   const from = varintEnd(run, start);

@@ -90,7 +90,7 @@ function sortMembers(
   { by, isAlphabetic, isReverse }: Options,
 ): Buffer[] {
   chargeSteps(4 * members.length);
-  const weighed = members.map((member): SortItem => {
+  const weighted = members.map((member): SortItem => {
     const text = by ? lookUpByPattern(space, by, member) : member;
     if (isAlphabetic || !text) return { member, text, number: 0 };
     const number = parseBound(text.toString("latin1"));
@@ -101,7 +101,7 @@ function sortMembers(
     ? (a: SortItem, b: SortItem) =>
         a.text && b.text ? Buffer.compare(a.text, b.text) : Number(!!a.text) - Number(!!b.text)
     : (a: SortItem, b: SortItem) => a.number - b.number || Buffer.compare(a.member, b.member);
-  return weighed
+  return weighted
     .sort(meteredCompare((a, b) => (isReverse ? compare(b, a) : compare(a, b))))
     .map(({ member }) => member);
 }
@@ -112,17 +112,16 @@ function runSort(space: ReadableKeyspace, key: Buffer, options: Options): (Buffe
   const isSet = stored !== undefined && typeOf(stored) === "set";
   const isUnsorted = options.by !== undefined && !options.by.includes("*");
   let list = members;
-  // Sort the members of a set even with a constant BY: what is stored, or read by a script, must not depend on how the
-  // set is stored.
+  // Sort a set even with a constant BY: what is stored, or seen by a script, must not depend on the set's encoding.
   if (isUnsorted && isSet) list = sortMembers(space, members, { ...options, by: undefined, isAlphabetic: true });
   else if (!isUnsorted) list = sortMembers(space, members, options);
   else if (options.isReverse) list = members.reverse();
   const from = Math.max(0, options.offset);
-  const cut = list.slice(from, options.limit < 0 ? undefined : from + options.limit);
-  if (options.gets.length === 0) return collectBounded(cut);
-  checkWork(cut.length * options.gets.length);
+  const page = list.slice(from, options.limit < 0 ? undefined : from + options.limit);
+  if (options.gets.length === 0) return collectBounded(page);
+  checkWork(page.length * options.gets.length);
   return collectBounded(
-    cut.flatMap((member) => options.gets.map((pattern) => lookUpByPattern(space, pattern, member) ?? null)),
+    page.flatMap((member) => options.gets.map((pattern) => lookUpByPattern(space, pattern, member) ?? null)),
   );
 }
 

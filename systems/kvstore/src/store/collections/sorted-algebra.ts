@@ -43,10 +43,7 @@ export interface CombinedMembers {
   readonly members: Iterable<ScoredMember>;
 }
 
-/**
- * Parses numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX] [WITHSCORES], with the options that the
- * command supports.
- */
+/** Parses numkeys key [key ...] and the options that `form` allows: WEIGHTS, AGGREGATE, WITHSCORES or LIMIT. */
 export function combineSortedSets(space: ReadableKeyspace, args: Args, form: Form): CombinedMembers {
   const number = integer(args[0]);
   if (number < 1) throw refusal(`at least 1 input key is needed for '${form.name}' command`);

@@ -1,4 +1,4 @@
-/** Commands that change sorted sets. */
+/** Implements the commands that change sorted sets (stored by sorted.ts). `SORTED_SET_EDITS` lists them by name. */
 import { NO_LIST, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -12,7 +12,7 @@ import { type Combination, combineSortedSets } from "./sorted-algebra.ts";
 const FLAGS = new Set(["NX", "XX", "CH", "INCR", "GT", "LT"]);
 const NO_FLAGS: ReadonlySet<string> = new Set();
 const INCR_FLAG: ReadonlySet<string> = new Set(["INCR"]);
-/** Words that begin with a digit or a sign are scores, never flags. */
+/** The ASCII code of "9". A word that begins with a digit or a sign is a score, so it needs no lookup in `FLAGS`. */
 const NINE = 0x39;
 const isFlag = (word: Buffer): boolean => (word[0] ?? 0) > NINE && FLAGS.has(keyword(word));
 

@@ -34,10 +34,7 @@ export function directoryAfterFlush(
   return { ...directory, areas: directory.areas.with(database, lastArea), lastArea, dropFrom };
 }
 
-/**
- * For a collection that moves into physical database 0: its mark then lasts only until the next flush of that physical
- * database.
- */
+/** Marks a collection that moves into physical database 0. The mark only lasts until that database's next flush. */
 export function spareUntilFlush(parts: PartsTable, id: number, { flushes }: DatabaseDirectory): void {
   setUint48(new CollectionParts(parts, 0).allocate(TABLES.spared, id, 6), flushes, 0);
 }

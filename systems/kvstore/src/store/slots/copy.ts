@@ -1,7 +1,8 @@
 /**
- * Copies the rows of migrating hash slots while clients go on writing. It scans the live keys in slices, and marks
- * scanned rows as dirty when they change; their current values are sent again. So no LMDB read transaction stays open,
- * a hot key is tracked once, and after the scan the target is up to date whenever no row is dirty.
+ * The source's side of a slot migration: produces batches of rows (batch.ts) while clients go on writing. It scans the
+ * keys in slices. A scanned row that changes is marked dirty, and its current value is sent again. So no LMDB read
+ * transaction stays open, and after the scan the target is up to date whenever no row is dirty. The rows of a large
+ * collection ("parts") have their own cursor and dirty set. `RowSource` documents the public members.
  */
 
 import { fromLatin1, latin1 } from "../../buffers.ts";
@@ -115,7 +116,7 @@ export class SlotCopy implements RowSource {
     if (this.#isScanDone || (this.#cursor && Buffer.compare(key, this.#cursor) <= 0)) this.#dirtyKeys.add(latin1(key));
   }
 
-  /** Not every change of a part changes its head too. */
+  /** Parts are tracked separately, since a part can change while its head stays the same. */
   #markPartDirty(key: Buffer): void {
     const collection = this.#collectionsById.get(collectionIdOf(key));
     if (!collection) return;
@@ -165,7 +166,7 @@ export class SlotCopy implements RowSource {
     return this.#sendKey(keyText, key, this.#ownership.keys.get(key), maxFill);
   }
 
-  /** Returns whether all that the target lacks of this key has fitted. */
+  /** Returns false if the batch reached `maxFill` before the scan of the key's parts was done. */
   #sendKey(keyText: string, key: Buffer, stored: Buffer | undefined, maxFill: number): boolean {
     const id = stored && collectionIdIn(stored);
     const tracked = this.#collectionsByKey.get(keyText);
@@ -194,7 +195,7 @@ export class SlotCopy implements RowSource {
     const writer = this.#writer;
     const add = (key: Buffer, stored: Buffer | undefined): void =>
       writer.add(stored ? ITEMS.part : ITEMS.removePart, key.subarray(ID_BYTES), stored, owner);
-    // While the scan goes on, dirty rows take at most half of the room, or it might never end.
+    // Dirty parts may take only half of the room while the collection is being scanned, or the scan might never end.
     const maxDirtyFill = collection.cursor === undefined ? maxFill : (writer.fill + maxFill) / 2;
     for (const partKeyText of collection.dirtyParts ?? []) {
       if (writer.fill >= maxDirtyFill) break;

@@ -30,7 +30,7 @@ export class SlotImport {
   /** The key prefix of the large collection whose rows ("parts") come next. */
   #prefix: Buffer | undefined;
 
-  /** `version` is that of the shard's migration state (shards/record.ts), which differs for each batch. */
+  /** `version` is that of the shard's migration state (shards/record.ts). It differs for each batch. */
   constructor(ownership: SlotOwnership, version: number) {
     this.#ownership = ownership;
     this.#version = version;
@@ -62,6 +62,7 @@ export class SlotImport {
     const isLargeCollection = value !== undefined && collectionIdIn(value) !== undefined;
     const id = !isLargeCollection ? undefined : hasParts ? requireCollectionId(old) : newCollection(space.parts).id;
     this.#prefix = id === undefined ? undefined : uint48Bytes(id);
+    // `old` comes from `getHeader`, which truncates long strings to this length. Then look up the real size.
     const mayBeTruncated = old?.length === MAX_HEADER_BYTES;
     this.addedBytes += rowBytes(key, value?.length) - (mayBeTruncated ? keys.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);

@@ -29,7 +29,7 @@ export interface Expiries {
   set(field: Buffer, expiresAt: number | undefined): void;
   /** Deletes up to `limit` fields that expire by `now`, the earliest first. Returns how many. */
   deleteExpired(now: number, limit: number): number;
-  /** The figures to store in the key's row; undefined if no field has an expiry. */
+  /** What the key's row stores about the expiries; undefined if no field has one. */
   summary(): ExpirySummary | undefined;
 }
 
@@ -108,7 +108,7 @@ export class PackedExpiries implements Expiries {
     return { count: this.#times.length, earliest, latest, typeMeta };
   }
 
-  /** The same expiries for fields that have just outgrown the row. `run` is how they were packed. */
+  /** Moves the expiries into the two tables, after the hash has outgrown its row. `run` holds the old packed fields. */
   unpacked(run: Buffer): Expiries {
     const parts = new UnpackedExpiries(this.#fields, Buffer.alloc(0));
     for (const [i, [field]] of pairsIn(run).slice(0, this.#times.length).entries()) parts.set(field, this.#times[i]);

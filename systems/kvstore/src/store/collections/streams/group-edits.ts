@@ -1,4 +1,4 @@
-/** Commands that change consumer groups: who has read what, and which entries are not yet acknowledged. */
+/** Implements XGROUP, XREADGROUP, XACK, XCLAIM and XAUTOCLAIM on the consumer groups that groups.ts stores. */
 import { NO_LIST, OK, type Reply, ReplyError } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
 import type { Keyspace } from "../../keyspace.ts";
@@ -19,7 +19,7 @@ interface OpenGroup {
 
 const groupsOf = (stream: Stream): Groups => new Groups(stream.parts);
 
-function nameIn(word: Buffer | undefined): Buffer {
+function checkedName(word: Buffer | undefined): Buffer {
   const name = word ?? Buffer.alloc(0);
   if (name.length > MAX_NAME_BYTES) throw refusal(`names of groups and consumers have at most ${MAX_NAME_BYTES} bytes`);
   return name;
@@ -28,22 +28,22 @@ function nameIn(word: Buffer | undefined): Buffer {
 const KEY_NEEDED =
   "The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
 
-function streamFor(space: Keyspace, key: Buffer | undefined): Stream {
+function streamOrThrow(space: Keyspace, key: Buffer | undefined): Stream {
   const stream = Stream.at(space, key ?? Buffer.alloc(0));
   if (!stream) throw refusal(KEY_NEEDED);
   return stream;
 }
 
 function openGroupOrThrow(space: Keyspace, key: Buffer | undefined, word: Buffer | undefined): OpenGroup {
-  const stream = streamFor(space, key);
+  const stream = streamOrThrow(space, key);
   const groups = groupsOf(stream);
-  const group = groups.get(nameIn(word));
+  const group = groups.get(checkedName(word));
   if (!group) throw noGroupOf(key, word);
   return { stream, groups, group };
 }
 
-/** `$` is the stream's last id. */
-const startIn = (word: Buffer | undefined, stream: Stream | undefined): Id =>
+/** Parses an id, or `$` for the stream's last id. */
+const parseStartId = (word: Buffer | undefined, stream: Stream | undefined): Id =>
   String(word) === "$" ? (stream?.meta.lastId ?? 0n) : idIn(word);
 
 /** Options of CREATE and SETID. Only CREATE may have MKSTREAM. */
@@ -73,10 +73,10 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
     const known = Stream.at(space, key as Buffer);
     if (!known && !createsStream) throw refusal(KEY_NEEDED);
     if (words.length > 3) throw wrongSubcommand(word, "XGROUP");
-    const lastId = startIn(start, known);
+    const lastId = parseStartId(start, known);
     const stream = known ?? Stream.make(space, key as Buffer);
     const groups = groupsOf(stream);
-    if (groups.get(nameIn(name))) return new ReplyError("BUSYGROUP Consumer Group name already exists");
+    if (groups.get(checkedName(name))) return new ReplyError("BUSYGROUP Consumer Group name already exists");
     groups.put({ name: name as Buffer, lastId, read });
     stream.save();
     return OK;
@@ -86,29 +86,29 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
     const { stream, groups, group } = openGroupOrThrow(space, key, name);
     if (words.length > 2) throw wrongSubcommand(word, "XGROUP");
     const ends: Readonly<Record<string, Id>> = { "-": 0n, "+": LAST_ID };
-    const lastId = ends[String(start)] ?? startIn(start, stream);
+    const lastId = ends[String(start)] ?? parseStartId(start, stream);
     groups.put({ ...group, lastId, read });
     stream.save();
     return OK;
   },
   DESTROY: (space, key, [name]) => {
-    const stream = streamFor(space, key);
+    const stream = streamOrThrow(space, key);
     const groups = groupsOf(stream);
-    if (!groups.get(nameIn(name))) return 0;
+    if (!groups.get(checkedName(name))) return 0;
     groups.remove(name as Buffer);
     stream.save();
     return 1;
   },
   CREATECONSUMER: (space, key, [name, consumer]) => {
     const { stream, groups } = openGroupOrThrow(space, key, name);
-    if (groups.consumer(name as Buffer, nameIn(consumer))) return 0;
+    if (groups.consumer(name as Buffer, checkedName(consumer))) return 0;
     groups.putConsumer(name as Buffer, { name: consumer as Buffer, seenAt: space.now, activeAt: 0, pending: 0 });
     stream.save();
     return 1;
   },
   DELCONSUMER: (space, key, [name, consumer]) => {
     const { stream, groups } = openGroupOrThrow(space, key, name);
-    if (!groups.consumer(name as Buffer, nameIn(consumer))) return 0;
+    if (!groups.consumer(name as Buffer, checkedName(consumer))) return 0;
     const pending = groups.removeConsumer(name as Buffer, consumer as Buffer);
     stream.save();
     return pending;
@@ -127,7 +127,7 @@ function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buf
 /** XREADGROUP for one stream. Arguments: key, group, consumer, id, count (0: all), `NOACK` or nothing. */
 const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const { stream, groups, group } = openForConsumer(space, key, name, IN_XREADGROUP);
-  const consumerName = nameIn(consumer);
+  const consumerName = checkedName(consumer);
   const max = Number(String(limit)) || Number.POSITIVE_INFINITY;
   if (String(from) !== ">") {
     touchConsumer(space, groups, group.name, consumerName, false);
@@ -160,7 +160,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
 const acknowledge: Edit = (space, [key, name, ...words]) => {
   const stream = Stream.at(space, key as Buffer);
   const groups = stream && groupsOf(stream);
-  if (!stream || !groups?.get(nameIn(name))) return 0;
+  if (!stream || !groups?.get(checkedName(name))) return 0;
   const ids = words.map((word) => idIn(word));
   const done = ids.filter((id) => groups.acknowledge(name as Buffer, id)).length;
   if (done > 0) stream.save();
@@ -175,7 +175,7 @@ const openForConsumer = (
 ): OpenGroup => {
   const stream = Stream.at(space, key as Buffer);
   const groups = stream && groupsOf(stream);
-  const group = groups?.get(nameIn(name));
+  const group = groups?.get(checkedName(name));
   if (!stream || !groups || !group) throw noGroup(key, name, where);
   return { stream, groups, group };
 };
@@ -230,7 +230,7 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
   const ids = known.slice(0, end) as readonly Id[];
   const options = claimOptions(words.slice(end), space.now);
   if (options.lastId > group.lastId) groups.put({ ...group, lastId: options.lastId });
-  const consumerName = nameIn(consumer);
+  const consumerName = checkedName(consumer);
   const claimed: Reply[] = [];
   for (const id of ids) {
     const entry = stream.reader.get(id);
@@ -253,9 +253,9 @@ const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, c
   deliveries: claim.deliveries ?? (old?.deliveries ?? 0) + (claim.justIds ? 0 : 1),
 });
 
-/** Redis' limit; the error text is also the one of Redis. */
+/** The highest COUNT of XAUTOCLAIM. Both the limit and its misleading error text are Redis'. */
 const MAX_CLAIMED = 2 ** 59;
-/** How many pending entries a call examines for each one that it may claim. */
+/** How many pending entries XAUTOCLAIM examines for each one that it may claim. */
 const ATTEMPTS_FACTOR = 10;
 
 /** XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID] */
@@ -274,7 +274,7 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
     JUSTID: [0, () => (justIds = true)],
   });
   const { stream, groups, group } = openForConsumer(space, key, name);
-  const consumerName = nameIn(consumer);
+  const consumerName = checkedName(consumer);
   const candidates = [...upTo(max * ATTEMPTS_FACTOR + 1, groups.pending(group.name, start))];
   const [claimed, deleted]: [Reply[], Reply[]] = [[], []];
   let next: Id = 0n;

@@ -1,5 +1,6 @@
 /**
- * The consumer groups of a stream, stored in rows beside its entries (parts.ts):
+ * The consumer groups of a stream, stored in four tables beside its entries (parts.ts). Their keys and values are as
+ * follows. Times and counts take 6 bytes, except for the number of deliveries, which takes 4.
  *
  *     group                                   last id that was delivered, entries read
  *     (length | group) | id                   a pending entry: delivered when, how often, to whom
@@ -16,10 +17,10 @@ const CONSUMERS = 3;
 const BY_CONSUMER = 4;
 /** Names are limited because they are part of keys. */
 export const MAX_NAME_BYTES = 800;
-/** Stands for an unknown number of entries read. */
-const UNKNOWN = 2 ** 48 - 1;
+/** The stored value of `Group.read` (Redis' `entries-read`) when that number is unknown. */
+const UNKNOWN_READ = 2 ** 48 - 1;
 /** Clients can set any count. Higher ones are stored as this. */
-const MAX_READ = UNKNOWN - 1;
+const MAX_READ = UNKNOWN_READ - 1;
 const MAX_DELIVERIES = 2 ** 32 - 1;
 
 export interface Group {
@@ -116,7 +117,7 @@ export class Groups extends GroupsReader {
   put({ name, lastId, read }: Group): void {
     const value = Buffer.allocUnsafe(ID_BYTES + 6);
     value.set(idBytes(lastId));
-    value.writeUIntBE(read === undefined ? UNKNOWN : Math.min(read, MAX_READ), ID_BYTES, 6);
+    value.writeUIntBE(read === undefined ? UNKNOWN_READ : Math.min(read, MAX_READ), ID_BYTES, 6);
     this.#parts.put(GROUPS, name, value);
   }
 
@@ -176,7 +177,7 @@ export class Groups extends GroupsReader {
 
 function groupOf(name: Buffer, value: Buffer): Group {
   const read = value.readUIntBE(ID_BYTES, 6);
-  return { name, lastId: idIn(value), read: read === UNKNOWN ? undefined : read };
+  return { name, lastId: idIn(value), read: read === UNKNOWN_READ ? undefined : read };
 }
 
 const pendingOf = (id: Id, value: Buffer): PendingEntry => ({

@@ -1,7 +1,4 @@
-/**
- * Ids of stream entries: milliseconds and a sequence number of 64 bits each, combined into one number that sorts by
- * both.
- */
+/** Ids of stream entries: milliseconds and a sequence number, 64 bits each, in one bigint that sorts by both. */
 import { Buffer } from "node:buffer";
 import { copyInto } from "../../../buffers.ts";
 

@@ -1,4 +1,4 @@
-/** Arguments that several stream commands share. They are checked in the same order as in Redis. */
+/** Parses the ids, range bounds and trimming options of stream commands, with Redis' errors in Redis' order. */
 import { wordOf } from "../../../buffers.ts";
 import { ReplyError } from "../../../reply.ts";
 import { type Args, integer, keyword, quoted, refusal } from "../arguments.ts";
@@ -34,7 +34,6 @@ interface TrimmingWords {
   /** Undefined if nothing is to be trimmed. */
   readonly trimming: TrimOptions | undefined;
   readonly createsStream: boolean;
-  /** For XADD. */
   readonly wanted: WantedId;
   /** The arguments after the id. */
   readonly rest: Args;
@@ -57,9 +56,7 @@ function parseAddId(word: Buffer): WantedId {
   return { id: idIn(isPartial ? Buffer.from(text.replace(/\*$/, "0")) : word), isPartial };
 }
 
-/**
- * Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and, for XADD, `NOMKSTREAM`, in any order. XADD's id ends them.
- */
+/** Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and XADD's `NOMKSTREAM`, in any order, up to XADD's id. */
 export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
   let threshold: Pick<TrimOptions, "length" | "minId"> | undefined;
   let isApproximate = false;

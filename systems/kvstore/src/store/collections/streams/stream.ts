@@ -157,9 +157,7 @@ export class Stream {
     return true;
   }
 
-  /**
-   * Removes the oldest entries until `length` are left, or all below `minId`, but at most `limit`. Returns how many.
-   */
+  /** Removes the oldest entries down to `length`, or those below `minId`, but at most `limit`. Returns how many. */
   trim({ length, minId, limit = Number.POSITIVE_INFINITY, isApproximate }: TrimOptions): number {
     const max = Math.min(limit, length === undefined ? this.size : this.size - length);
     const surplus = isApproximate && length !== undefined ? this.#inBlocks(max) : max;
@@ -173,10 +171,7 @@ export class Stream {
     return old.length;
   }
 
-  /**
-   * How many of the oldest entries form whole blocks, up to `max`. So only one trimming in a hundred has anything to
-   * do.
-   */
+  /** Rounds `max` down to whole blocks of the oldest entries, so that most approximate trims have nothing to do. */
   #inBlocks(max: number): number {
     if (max >= this.size) return this.size;
     const first = BLOCK - ((this.meta.added - this.size) % BLOCK);
