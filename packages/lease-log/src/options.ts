@@ -104,10 +104,7 @@ export interface ReplicatedLogOptions {
   readonly peers: PeerDirectory;
   readonly stateMachine: StateMachine;
   readonly mode: ReplicationMode;
-  /**
-   * In `sync`, writes are acknowledged only while the in-sync set has at least this many members, the primary included;
-   * default 1.
-   */
+  /** In `sync`, the fewest in-sync members, the primary included, with which writes are acknowledged; default 1. */
   readonly minInSync?: number | undefined;
   /** Whether to listen for peers. False suits a member that has none. Default: true. */
   readonly listen?: boolean | undefined;
@@ -190,10 +187,7 @@ export const DEFAULT_LIMITS: LogLimits = {
 /** Heartbeat interval with fast failover. A primary that is silent for ten of them is replaced. */
 export const FAST_HEARTBEAT_MS = 100;
 
-/**
- * Merges `given` over `defaults`. An explicit undefined counts as absent. An unknown key or a number that is not
- * positive is refused.
- */
+/** Merges `given` over `defaults`, skipping undefined. Throws on an unknown key or a number that is not positive. */
 export function resolveNumbers<T extends object>(defaults: T, given: Partial<T> | undefined, what: string): T {
   const resolved = { ...defaults };
   for (const [key, value] of Object.entries(given ?? {})) {

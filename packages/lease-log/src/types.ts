@@ -38,10 +38,7 @@ export interface StateMachine {
     readonly chunks: AsyncIterable<Uint8Array>;
     readonly sizeBytes?: number;
   }>;
-  /**
-   * Replaces the whole state, atomically: after a crash in the middle, the state counts as empty (`applied()` is
-   * {0,0}).
-   */
+  /** Replaces the whole state. After a crash in the middle, the state must count as empty: `applied()` is {0,0}. */
   restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Makes everything applied durable, so that the log before it can be dropped. */
   flush(): Promise<void>;
@@ -74,14 +71,12 @@ export interface LeaderTerm {
 export interface ObservedLease {
   readonly holder: string | undefined;
   readonly epoch: number;
-  /**
-   * Grows with every write of the Lease within an epoch. It reveals a Lease that was rolled back. Leave it out where
-   * that can't happen.
-   */
+  /** Grows with each write of the Lease in an epoch, to reveal a rollback. Omit it where none can happen. */
   readonly renewal?: number | undefined;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
+/** Whether a member may take the Lease: with these annotations and an epoch above this one, or why it abstains. */
 export type Candidacy =
   | { readonly annotations?: Readonly<Record<string, string | null>>; readonly epochAbove?: number }
   /** `retryMs`: asking again this soon may help. */
@@ -175,9 +170,7 @@ export interface ReplicatedLog {
   refusal(): LeaseLogError | undefined;
   /** Whether a read of the local state would be linearizable right now, without waiting. */
   canRead(): boolean;
-  /**
-   * Resolves when a read of the local state is linearizable; rejects with `not-primary`. Cheap while the term is valid.
-   */
+  /** Resolves once a local read is linearizable; rejects with `not-primary`. Cheap while the term is valid. */
   readBarrier(): Promise<void>;
   /**
    * On the primary: the lowest `commandsVersion` among the connected replicas; Infinity if there are none. One that has
@@ -186,10 +179,7 @@ export interface ReplicatedLog {
   commandsVersion(): number;
   /** The election must call this before it takes the Lease. */
   candidacy(record: ObservedLease | undefined): Candidacy;
-  /**
-   * Catches `to` up, pauses writes, and hands the Lease over. Rejects if that can't be done safely; nothing has changed
-   * then.
-   */
+  /** Pauses writes, catches `to` up, and hands the Lease over. Rejects, changing nothing, if that is not safe. */
   switchover(to: string): Promise<void>;
   status(): LogStatus;
   /** Reports the role and the primary: first the current state, then each change. */
@@ -210,10 +200,7 @@ export interface OpenReplicatedLog extends ReplicatedLog {
   readonly port: number;
   /** Bytes of the log on disk. */
   readonly sizeBytes: number;
-  /**
-   * Closes without handing over, flushing or telling anyone, and leaves the disk as a crash would. For a process that
-   * must exit at once.
-   */
+  /** Closes without a handover, flush or notice to peers, as a crash would. For a process that must exit at once. */
   abandon(): Promise<void>;
   /** Proposes several commands at once, in order. Like `propose` for each of them, but with one promise for all. */
   proposeAll(commands: readonly Uint8Array[]): Promise<readonly unknown[]>;

@@ -1,6 +1,9 @@
 /**
- * Decides whether this member may take the Lease and become primary, by the in-sync set in the Lease's annotation (the
- * "record"). The election asks right before its compare-and-swap of that same Lease, so the answer can't be stale.
+ * Decides whether this member may take the Lease and become primary. The election asks right before its
+ * compare-and-swap of the Lease, so the answer can't be stale. Start at `answerFor`.
+ *
+ * Normally a member may lead if the in-sync set in the Lease's annotation (the "record") names it. If the record is
+ * missing or rolled back, members compare their status reports instead: see `candidacyWithoutRecord`.
  */
 import type { Candidacy, ObservedLease } from "../types.ts";
 import { isHeldByBusyPrimary } from "./busy.ts";
@@ -69,7 +72,7 @@ function takeoverCandidacy(node: NodeState, observed: ObservedLease | undefined,
   return text === undefined ? {} : { annotations: { [node.config.annotation]: text } };
 }
 
-/** Members whose disks may know of a newer Lease, and that have not had time to say so. */
+/** Members that may know of a newer Lease and have not reported yet. Empty once `REPORT_WAIT_MS` has passed. */
 function silentMembers(node: NodeState, members: readonly string[], now: number): readonly string[] {
   const { following, leading, peers, config } = node;
   const hasRecentPrimary = leading !== undefined || now - (following?.heardAt ?? -Infinity) < RECENT_MS;
@@ -107,10 +110,7 @@ function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number)
   return config.mode === "async" ? whyPeerIsFresher(node, record.members, now) : undefined;
 }
 
-/**
- * Whether this node wrote the record to start an empty cluster and got no further than its epoch's first entry. Then no
- * write to that data has been acknowledged, whatever this log may hold.
- */
+/** Whether this node wrote the record for a new cluster, but has no data id yet. Then no write was acknowledged. */
 export function isOwnBootstrap({ meta, config }: Pick<NodeState, "meta" | "config">, record: InSyncRecord): boolean {
   const isAlone = record.members.length === 1 && record.members[0] === config.id;
   return meta.dataId === undefined && record.dataId === meta.freshDataId && isAlone;
@@ -162,15 +162,9 @@ function candidacyWithoutRecord(node: NodeState, missingRecord: MissingRecord, n
  * It can't have removed anyone since, because that takes a write of the Lease. So this disk holds everything
  * acknowledged, just as if a record named this node.
  */
-function inSyncSetSinceRecordLost({
-  following,
-  recordLost: lostRecord,
-  lease,
-  meta,
-  config,
-}: NodeState): InSyncSet | undefined {
-  if (config.mode !== "sync" || !following || !lostRecord || !meta.isComplete) return undefined;
-  return following.epoch >= lease.epoch && following.inSyncAt >= lostRecord.since ? following.inSync : undefined;
+function inSyncSetSinceRecordLost({ following, recordLost, lease, meta, config }: NodeState): InSyncSet | undefined {
+  if (config.mode !== "sync" || !following || !recordLost || !meta.isComplete) return undefined;
+  return following.epoch >= lease.epoch && following.inSyncAt >= recordLost.since ? following.inSync : undefined;
 }
 
 function firstBootCandidacy(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
@@ -199,8 +193,7 @@ function recoveryCandidacy(
   const writtenOff = observed?.annotations[writtenOffKey]?.split(",") ?? [];
   if (!meta.isComplete || !meta.inSync) return { abstain: `${why}, and this disk does not hold all the data` };
   const newestSet = newestInSyncSet(node, reports);
-  // A member that the operator wrote off may be back with an empty disk. It still counts if it holds the data after
-  // all.
+  // The operator can write off a lost member by this annotation. It still counts if it returns with its data.
   const isRequired = (id: string): boolean =>
     !writtenOff.includes(id) || id === config.id || holdsData(node, reports.get(id));
   const requiredSet = { ...newestSet, members: newestSet.members.filter(isRequired) };
@@ -208,8 +201,8 @@ function recoveryCandidacy(
     return { abstain: `${why}, and last in sync were ${requiredSet.members.join(", ")}` };
   const remedy = (member: string): string =>
     `give up what only it may hold: kubectl annotate lease NAME ${writtenOffKey}=${[...writtenOff, member].join()}`;
-  const waitFor = (member: string, which: string): Candidacy => ({
-    abstain: `${why}, and ${member}, which ${which} in sync, does not answer: start it. If its disk is lost for good, ${remedy(member)}`,
+  const waitFor = (member: string, verb: string): Candidacy => ({
+    abstain: `${why}, and ${member}, which ${verb} in sync, does not answer: start it. If its disk is lost for good, ${remedy(member)}`,
     retryMs: REPORT_RETRY_MS,
   });
   for (const member of requiredSet.members) {
@@ -220,8 +213,7 @@ function recoveryCandidacy(
       return { abstain: `${why}, and ${member}, which was in sync, has lost its data: ${remedy(member)}` };
     if (isFresher(report, node)) return { abstain: `${why}, and ${member} holds more` };
   }
-  // A member that is written off leaves a gap in the chain: it may have added others that this disk never heard of.
-  // They know that themselves, so everybody must have answered.
+  // A written-off member may have added in-sync members that this disk never heard of. So all peers must answer.
   const hasGap = requiredSet.members.length < newestSet.members.length;
   const others = hasGap ? [...node.peers, ...(readRecord(observed, config.annotation)?.members ?? [])] : [];
   const silent = others.find((id) => id !== config.id && !writtenOff.includes(id) && !reports.has(id));
@@ -238,10 +230,7 @@ function recoveryCandidacy(
 const holdsData = ({ meta }: NodeState, report: StatusReport | undefined): boolean =>
   report?.isComplete === true && report.dataId === meta.dataId;
 
-/**
- * Considers members with the same data only. If two sets are equally new, returns their union, because one may be a
- * change of the other that is still being written.
- */
+/** The newest set known in this cluster. Equally new sets are united: one may be an unfinished change of the other. */
 function newestInSyncSet(node: NodeState, reports: ReadonlyMap<string, StatusReport>): InSyncSet {
   let newestSet = node.meta.inSync as InSyncSet;
   for (const { dataId, inSync } of reports.values()) {

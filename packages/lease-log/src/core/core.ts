@@ -122,7 +122,7 @@ export class Core {
     return this.#node.leading?.epoch;
   }
 
-  /** On a replica: the time as of which the applied entries are all that were committed. */
+  /** On a replica: the last time at which its applied state is known to have been up to date. */
   get currentAt(): number {
     return this.#node.following?.currentAt ?? -Infinity;
   }
@@ -149,9 +149,8 @@ export class Core {
   }
 
   /**
-   * Call this before the Lease is released. It is a method and not an input because it must take effect before the
-   * Lease is free, even while a batch waits for the disk. Without it, promises given in case the API is unavailable
-   * would let this node serve reads beside its successor.
+   * Call this before the Lease is released, or the replicas' promises would let this node serve reads beside its
+   * successor. It is a method and not an input because it must take effect at once, even while a batch waits for disk.
    */
   beginLeaseRelease(): void {
     if (this.#node.leading) this.#node.leading.isReleasingLease = true;

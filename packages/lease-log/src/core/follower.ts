@@ -1,5 +1,7 @@
 /**
- * The replica's side of replication: adopts a primary's epoch, appends its entries, and acknowledges what is durable.
+ * The replica's side of replication. A primary's probe starts a numbered session, and the replica answers with a
+ * summary of its log. It then checks appends against its log as in Raft, acknowledges what is durable, and applies what
+ * is committed. Heartbeats bring the commit index and the in-sync set. `replicas.ts` is the primary's side.
  */
 import { assert } from "../errors.ts";
 import { lastAliveAt } from "./busy.ts";
@@ -10,10 +12,7 @@ import type { Append, EpochCount, Heartbeat, Probe } from "./messages.ts";
 import { applyCommitted, type FollowerState, type NodeState, type Step, setMeta, setMetaInBackground } from "./node.ts";
 import { grantPromise } from "./promises.ts";
 
-/**
- * Handles the probe with which a primary opens a replication session. Refuses an epoch older than one already seen, and
- * a primary with another cluster's data id (guarantees 2 and 6 of the README).
- */
+/** Refuses an epoch older than one already seen, and a primary of another cluster (README, guarantees 2 and 6). */
 export function onProbe(step: Step, from: string, probe: Probe): void {
   const { node, out } = step;
   if (probe.epoch < node.meta.epochSeen) {
@@ -37,8 +36,7 @@ export function onProbe(step: Step, from: string, probe: Probe): void {
     node.formerPrimary = node.following ?? node.formerPrimary;
     node.following = follow(from, probe.epoch, step.at.now);
   }
-  // Ignore a late probe of an older session. The primary no longer counts anything of that session, and would wait for
-  // this replica in the newer one.
+  // Ignore a late probe of an older session: the primary only counts acknowledgements of its newest session.
   if (probe.session < node.following.session) return;
   node.following.session = probe.session;
   node.following.matched = 0;
@@ -66,9 +64,8 @@ function follow(leader: string, epoch: number, now: number): FollowerState {
 const STUCK_MS = 2000;
 
 /**
- * Whether this replica is left behind on a full disk. The entries that would free space, such as deletions, can't be
- * written either. A copy of the state replaces what is here, and may be smaller. Never while this replica is in sync:
- * it may hold the last copy of a write.
+ * Whether a full disk keeps this replica from catching up. It can't even write the deletions that would free space, but
+ * a snapshot replaces its data and may be smaller. False while it is in sync: it may hold a write's last copy.
  */
 function isStuck({ node, at }: Step, following: FollowerState): boolean {
   const isOutOfSync = following.inSync !== undefined && !following.inSync.members.includes(node.config.id);
@@ -97,10 +94,10 @@ function sendState(step: Step, following: FollowerState): void {
   });
 }
 
-/** Returns the primary that this message comes from if this node follows it; otherwise tells the sender why not. */
+/** Returns the follower state if the sender is this node's primary. Otherwise refuses the message. */
 function followerStateFor({ node, out, at }: Step, from: string, epoch: number): FollowerState | undefined {
   if (node.following?.epoch === epoch && node.following.leader === from) {
-    // A silence that the primary has explained says nothing about the next, so it does not slow a later failover.
+    // Time that the primary reported as busy is not counted as silence, so it does not slow a later failover.
     recordSilence(node, lastAliveAt(node.following), at.now);
     node.following.heardAt = at.now;
     return node.following;
@@ -133,9 +130,8 @@ export function onAppend(step: Step, from: string, append: Append): void {
 }
 
 /**
- * Finds where the message's entries meet the log: how many are here already (`skip`), and what must be truncated first.
- * Also a mismatch if the conflict lies within what is applied: such a replica (a former primary in `async`) can only be
- * repaired by a snapshot. The primary sees that from the state message.
+ * Compares the append with the log: how many of its entries are here already (`skip`), and what must be truncated. A
+ * conflict with an applied entry (on a former primary in `async`) is a mismatch too: only a snapshot repairs it.
  */
 function findMatch(
   node: NodeState,
@@ -145,23 +141,23 @@ function findMatch(
   if (prev.index > log.last) return "mismatch";
   if (prev.index >= log.base.index && log.epochAt(prev.index) !== prev.epoch) return "mismatch";
   let index = prev.index;
-  let isBaseChecked = prev.index >= log.base.index;
+  let hasCommonEntry = prev.index >= log.base.index;
   for (const { epoch, count } of entries) {
     const end = index + count;
     while (index < end) {
       index++;
       if (index > log.last)
-        return isBaseChecked ? { skip: index - 1 - prev.index, truncateAfter: undefined } : "mismatch";
+        return hasCommonEntry ? { skip: index - 1 - prev.index, truncateAfter: undefined } : "mismatch";
       const localEpoch = log.epochAt(index);
       if (localEpoch === undefined) continue;
       if (localEpoch !== epoch) {
-        const canTruncate = isBaseChecked && index - 1 >= node.applied;
+        const canTruncate = hasCommonEntry && index - 1 >= node.applied;
         return canTruncate ? { skip: index - 1 - prev.index, truncateAfter: index - 1 } : "mismatch";
       }
-      isBaseChecked = true;
+      hasCommonEntry = true;
     }
   }
-  return isBaseChecked ? { skip: index - prev.index, truncateAfter: undefined } : "mismatch";
+  return hasCommonEntry ? { skip: index - prev.index, truncateAfter: undefined } : "mismatch";
 }
 
 function truncate({ node, out }: Step, after: number): void {
@@ -215,18 +211,12 @@ function markCompleteIfCaughtUp(step: Step, following: FollowerState): void {
   if (Math.min(following.matched, node.durable) >= following.completeAt) setMeta(step, { isComplete: true });
 }
 
-/**
- * Whether `echo` is a time of this very process. Each process starts its clock at a random time, so another process's
- * times are out of range.
- */
+/** Whether the timestamp that the primary echoed is this process's. Each process starts its clock at a random time. */
 function isOwnTimestamp({ node, at }: Step, echo: number): boolean {
   return node.startedAt <= echo && echo <= at.now;
 }
 
-/**
- * Also tracks staleness (guarantee 5 of the README): `echo` is a time of this node's clock that the primary had seen
- * before it sent `commit`.
- */
+/** Also tracks staleness (README, guarantee 5): the primary sent `commit` after `echo`, a time on this node's clock. */
 function learnCommit(step: Step, following: FollowerState, commit: number, echo: number): void {
   const { durable } = step.node;
   if (following.commit <= durable && commit > durable) step.node.progressAt = step.at.now;
@@ -273,7 +263,7 @@ export function onSnapshotOffered(step: Step, from: string, epoch: number): void
   const { node, out } = step;
   const { following } = node;
   if (following?.leader !== from || following.epoch !== epoch || node.isInstalling) return;
-  // This snapshot came late: the primary has gone on sending the log since, and may count on what is here.
+  // Ignore a late snapshot: the primary has since resumed sending entries, and may rely on this disk's data.
   if (following.matched > 0) return;
   setMeta(step, { isComplete: false });
   following.matched = 0;

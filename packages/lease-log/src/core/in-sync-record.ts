@@ -22,9 +22,7 @@ export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncS
 /** Caches the last parsed record: it is read many times a second, and hardly ever changes. */
 let cached: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
 
-/**
- * Undefined if there is no record or if it is corrupt. In both cases `candidacyWithoutRecord` decides who leads.
- */
+/** Undefined if the record is missing or corrupt. `candidacyWithoutRecord` then decides who leads. */
 export function readRecord(record: ObservedLease | undefined, annotation: string): InSyncRecord | undefined {
   const text = record?.annotations[annotation];
   if (text === undefined) return undefined;

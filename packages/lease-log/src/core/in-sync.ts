@@ -19,7 +19,7 @@ import { mayRecordPromises, needsPromises } from "./promises.ts";
 const JOIN_LAG_ENTRIES = 4096;
 /** How long commits wait for a joining replica before the primary gives up on it. */
 const JOIN_TIMEOUT_MS = 1000;
-/** How long writes wait for a disk that is known to be full, be it a replica's or the primary's own. */
+/** How long writes wait for a full disk, on a replica or on the primary. */
 export const fullDiskMs = ({ slowReplicaMs }: { readonly slowReplicaMs: number }): number =>
   Math.min(1000, slowReplicaMs);
 
@@ -56,7 +56,7 @@ export function reviewInSync(step: Step, leading: LeaderState): void {
   const { id } = node.config;
   const { recorded } = leading;
   const healthy = recorded.members.filter((member) => member === id || mayStay(step, leading, member));
-  const joined = joinable(step, leading) ?? [];
+  const joined = readyToJoin(step, leading) ?? [];
   const members = [...keepMinimum(step, leading, healthy), ...joined];
   const isPromised = members.length === healthy.length + joined.length && mayRecordPromises(step, leading, members);
   const isSameMembers = joined.length === 0 && members.length === recorded.members.length;
@@ -81,8 +81,7 @@ function writeRecord(step: Step, leading: LeaderState, members: readonly string[
   leading.joining = undefined;
   leading.isOverwritten = false;
   recomputeAwaited(step, leading);
-  // Make the set durable here before it can be in the record: a node that finds no record asks the last known members,
-  // and must not miss one.
+  // Persist the set before the record can hold it: if the record is lost, elections rely on the persisted sets.
   const union = [...new Set([...leading.recorded.members, ...leading.uncertain, ...members])];
   setMetaInBackground(step, { inSync: { epoch: leading.epoch, version, members: union } });
   step.out.record = leading.pending;
@@ -201,28 +200,23 @@ function mayJoin({ node, at }: Step, leading: LeaderState, replica: ReplicaProgr
     return false;
   if (leading.recorded.members.includes(replica.id) || replica.downSince !== undefined) return false;
   if (at.now - replica.heardAt >= node.config.timing.replicaTimeoutMs || isStuck(replica, at.now)) return false;
-  // If reads need promises, they will need this replica's promise, too, unless the write that adds it also withdraws
-  // that requirement.
+  // If reads need promises, a replica must promise first, unless it lapses so often that adding it ends that need.
   const isUnpromised = replica.promisedUntil <= at.now && !lapsesOften(replica, at.now);
   if (isUnpromised && needsPromises(leading)) return false;
   const maxLag = node.config.mode === "sync" ? JOIN_LAG_ENTRIES : node.config.maxLagEntries / 2;
   return node.log.last - replica.match <= maxLag;
 }
 
-/**
- * Whether a replica lacks something and makes no progress on it, for example because its disk is full. Commits wait for
- * a joining replica. If such a replica were chosen again right after its join was aborted, they would wait forever.
- */
+/** Whether a replica lags without progress, as on a full disk. If it could keep rejoining, commits would stall. */
 function isStuck({ behindSince, advancedAt }: ReplicaProgress, now: number): boolean {
   return behindSince !== undefined && now - Math.max(behindSince, advancedAt) >= STUCK_MS;
 }
 
 /**
- * Returns the joining replica once it holds every commit. That includes commits of earlier epochs that this primary
- * does not know to be committed yet: its epoch's first entry comes after all of them. In `async`, commits wait for
- * nobody, so a small enough lag suffices.
+ * Returns the joining replica once it holds every commit and the epoch's opening entry, which follows all commits of
+ * earlier epochs. In `async`, commits wait for nobody, so the small lag that `mayJoin` checks is enough.
  */
-function joinable({ node }: Step, leading: LeaderState): readonly string[] | undefined {
+function readyToJoin({ node }: Step, leading: LeaderState): readonly string[] | undefined {
   const { joining } = leading;
   if (!joining) return undefined;
   const match = leading.replicas.get(joining.id)?.match ?? -1;
@@ -237,9 +231,9 @@ function blockedReason({ node, at }: Step, leading: LeaderState): string | undef
     return member === id || (replica !== undefined && at.now - lastAliveAt(replica) < timing.replicaTimeoutMs);
   });
   if (responding.length >= minInSync) return undefined;
-  return `${responding.length} of ${minInSync} in-sync replicas respond (${describe(leading.recorded)})`;
+  return `${responding.length} of ${minInSync} in-sync replicas respond (${describeSet(leading.recorded)})`;
 }
 
-function describe(set: InSyncSet): string {
+function describeSet(set: InSyncSet): string {
   return `in sync: ${set.members.join(", ")}`;
 }

@@ -1,4 +1,8 @@
-/** Dispatch tables of the replication protocol: one handler per input, and one per peer message. */
+/**
+ * Dispatch tables of the replication protocol: `INPUTS` has a handler for each input (types.ts), and `MESSAGES` for
+ * each peer message (messages.ts). The functions below them handle inputs that involve several modules. The "record" is
+ * the in-sync set as stored in the Lease's annotation.
+ */
 import type { ObservedLease, Position } from "../types.ts";
 import { onBusy } from "./busy.ts";
 import { isOwnBootstrap, storeReport } from "./candidacy.ts";
@@ -27,7 +31,7 @@ import { announceStepDown, reportOf, requestReports } from "./reports.ts";
 import type { Input } from "./types.ts";
 
 type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
-  readonly [T in U["type"]]: (step: Step, it: Extract<U, { readonly type: T }>, ...more: A) => void;
+  readonly [T in U["type"]]: (step: Step, input: Extract<U, { readonly type: T }>, ...more: A) => void;
 };
 
 export const INPUTS: Handlers<Input, []> = {
@@ -42,7 +46,7 @@ export const INPUTS: Handlers<Input, []> = {
     if (shouldPersist) persistLeaseVersion(step);
   },
   recorded: (step, { version, isWritten }) =>
-    ifLeading(step, (leading) => afterRecorded(step, leading, version, isWritten)),
+    ifLeading(step, (leading) => handleRecorded(step, leading, version, isWritten)),
   peers: (step, { ids }) => {
     step.node.peers = ids;
     ifLeading(step, (leading) => reconcileReplicas(step, leading));
@@ -84,7 +88,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   refuse: (step, refusal, from) => onRefuse(step, from, refusal),
   ack: (step, ack, from) => {
     const { leading } = step.node;
-    if (leading?.epoch === ack.epoch) afterAck(step, leading, from, ack);
+    if (leading?.epoch === ack.epoch) handleAck(step, leading, from, ack);
   },
   state: (step, state, from) => {
     const { leading } = step.node;
@@ -127,7 +131,7 @@ function onRefuse(step: Step, from: string, { reason, epoch }: Refusal): void {
   if (replica.state === "streaming") replica.state = "probing";
 }
 
-function afterAck(step: Step, leading: LeaderState, from: string, ack: Ack): void {
+function handleAck(step: Step, leading: LeaderState, from: string, ack: Ack): void {
   const replica = leading.replicas.get(from);
   if (!replica || !onAck(step, leading, replica, ack)) {
     if (ack.isLeaving) reviewInSync(step, leading);
@@ -140,7 +144,7 @@ function afterAck(step: Step, leading: LeaderState, from: string, ack: Ack): voi
   if (step.node.leading === leading) feed(step, leading, replica);
 }
 
-function afterRecorded(step: Step, leading: LeaderState, version: number, isWritten: boolean): void {
+function handleRecorded(step: Step, leading: LeaderState, version: number, isWritten: boolean): void {
   onRecorded(step, leading, version, isWritten);
   reconcileReplicas(step, leading);
   advanceCommit(step, leading);

@@ -1,4 +1,8 @@
-/** The primary's side of replication: starts its epoch, commits entries, and steps down when it loses leadership. */
+/**
+ * The primary's term: starts the epoch, checks that it may still lead, commits entries, and hands over or resigns. The
+ * "record" is the in-sync set as stored in the Lease's annotation; `in-sync.ts` changes it. A "promise" is a replica's
+ * time-limited pledge not to take the Lease (`promises.ts`). `replicas.ts` sends the entries.
+ */
 import { isOwnBootstrap } from "./candidacy.ts";
 import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import { readRecord } from "./in-sync-record.ts";
@@ -7,10 +11,7 @@ import { applyCommitted, type LeaderState, type Step, setMeta } from "./node.ts"
 import { haveAllPromised, needsPromises } from "./promises.ts";
 import { feed, newReplica, probe, tickReplica } from "./replicas.ts";
 
-/**
- * Starts a won term by appending the epoch's opening entry (a no-op, as in Raft). The in-sync set is inherited from the
- * "record", the Lease annotation that stores it.
- */
+/** Starts a won term with the epoch's opening entry (a no-op, as in Raft), and the record's in-sync set. */
 export function becomeLeader(step: Step, epoch: number): void {
   const { node, out, at } = step;
   const record = readRecord(node.observed, node.config.annotation);
@@ -55,10 +56,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   markFormerPrimaryDown(step, leading, former);
 }
 
-/**
- * On a first boot, the disk gets the cluster's data id once the opening entry is durable on it, and not before. A disk
- * that is marked complete but empty has lost its log, and never leads.
- */
+/** A first boot stores the data id only after the opening entry: a complete disk without a log would never lead. */
 export function adoptDataId(step: Step, leading: LeaderState): void {
   const { node } = step;
   if (node.meta.dataId !== undefined || node.durable < leading.openIndex) return;
@@ -126,10 +124,9 @@ export function hasAuthority(step: Step, leading: LeaderState): boolean {
 }
 
 /**
- * Whether to keep leading for a grace period after the replicas' promises (promises.ts) have expired. In `sync`, a
- * lapsed promise pauses reads, and writes wait for every member anyway, so waiting is safe: this process may just have
- * got no CPU time. With fast failover promises are short, so the primary gives up only if they aren't renewed for a
- * whole term.
+ * Whether to keep leading for a while after promises have expired, since this process may only have lacked CPU time.
+ * That is safe in `sync`: reads pause, and writes wait for every member anyway. With fast failover promises are short,
+ * so the grace period is a whole term.
  */
 function isInGracePeriod({ node, at }: Step, leading: LeaderState): boolean {
   const { mode, fastFailover, timing } = node.config;
@@ -153,9 +150,8 @@ export function checkAuthority(step: Step): void {
 }
 
 /**
- * The commit index is the lowest durable index of all members that commits wait for; in `async` it is this disk's
- * durable index. Nothing is committed before the opening entry: from there on, the record's members agree on everything
- * before it, too.
+ * Commits up to the lowest durable index of this node and, in `sync`, of the awaited replicas. As in Raft, entries of
+ * earlier epochs are committed only together with this epoch's opening entry.
  */
 export function advanceCommit(step: Step, leading: LeaderState): void {
   const { node } = step;

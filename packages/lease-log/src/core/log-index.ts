@@ -53,11 +53,11 @@ export class LogIndex {
     assert(this.epochAt(base.index) === base.epoch, "a base is an entry of the log");
     const later = this.#runs.filter((run) => run.first > base.index);
     const current = runAt(this.#runs, base.index);
-    const continues = current && this.last > base.index && (later[0]?.first ?? Infinity) > base.index + 1;
+    const continuesAfterBase = current && this.last > base.index && (later[0]?.first ?? Infinity) > base.index + 1;
     this.#runs.splice(
       0,
       this.#runs.length,
-      ...(continues ? [{ epoch: current.epoch, first: base.index + 1 }] : []),
+      ...(continuesAfterBase ? [{ epoch: current.epoch, first: base.index + 1 }] : []),
       ...later,
     );
     this.base = base;

@@ -1,4 +1,8 @@
-/** The replication protocol's messages. They hold only positions and counts; the driver adds the entries' bytes. */
+/**
+ * The replication protocol's messages. A primary starts a session with `probe`, which a replica answers with `state` or
+ * `refuse`. Then `append` and `heartbeat` follow, answered by `ack`. Members exchange `ask` and `report` for elections.
+ * Messages hold only positions and counts; the driver adds the entries' bytes.
+ */
 import type { Position } from "../types.ts";
 import type { LeaseVersion } from "./in-sync-record.ts";
 
@@ -7,10 +11,7 @@ export interface InSyncSet {
   readonly epoch: number;
   readonly version: number;
   readonly members: readonly string[];
-  /**
-   * Each member has promised the primary not to take the Lease, and reads rely on that: see `promises.ts`. Earlier
-   * versions leave this out.
-   */
+  /** Reads rely on each member's promise not to take the Lease (`promises.ts`). Earlier versions leave this out. */
   readonly isPromised?: boolean | undefined;
 }
 
@@ -27,9 +28,7 @@ export interface LogSummary {
   readonly last: number;
 }
 
-/**
- * Primary to replica: begins a session. Only a probe makes a replica adopt an epoch, because it has the cluster's id.
- */
+/** Primary to replica: begins a session. A replica adopts an epoch only from a probe, which names the cluster. */
 export interface Probe {
   readonly type: "probe";
   readonly epoch: number;
@@ -47,12 +46,9 @@ export interface StateMessage {
   readonly isLeaving: boolean;
   /** See `ReplicatedLogOptions.commandsVersion`. Earlier versions leave this out. */
   readonly commandsVersion?: number | undefined;
-  /**
-   * The replica's disk is too full to go on with the log. It would give up all it holds for a copy of the state.
-   * Earlier versions leave this out.
-   */
+  /** The replica's disk is too full for the log, so it asks for a snapshot. Earlier versions leave this out. */
   readonly wantsSnapshot?: boolean | undefined;
-  /** The replica keeps its promises the way fast failover needs it. Earlier versions leave this out, and don't. */
+  /** The replica has fast failover turned on. Earlier versions leave this out. */
   readonly keepsPromises?: boolean | undefined;
 }
 
@@ -126,10 +122,7 @@ export interface StatusReport {
   readonly isComplete: boolean;
   readonly isLeading: boolean;
   readonly inSync: InSyncSet | undefined;
-  /**
-   * How long ago the member heard the primary of the epoch that it has seen; left out if it has not heard one. Earlier
-   * versions leave this out.
-   */
+  /** How long ago the member heard the primary of `epochSeen`, if it has. Earlier versions leave this out. */
   readonly heardMs?: number | undefined;
   /** The newest state of the Lease that the member knows. Earlier versions leave this out. */
   readonly lease?: LeaseVersion | undefined;

@@ -1,6 +1,7 @@
 /**
- * The state of one member in the replication protocol, and the batch of effects that a step produces. This is plain
- * data: the modules beside this one hold the rules.
+ * The state of one member (`NodeState`), with `LeaderState` while it is the primary and `FollowerState` while it
+ * follows one. The modules beside this one hold the rules. The "record" is the in-sync set as stored in the Lease's
+ * annotation. Times are milliseconds on this process's monotonic clock.
  */
 import type { LeaderElection, Position } from "../types.ts";
 import type { LeaseVersion } from "./in-sync-record.ts";
@@ -19,6 +20,7 @@ export interface ReplicaProgress {
   next: number;
   /** Highest index that is durable on the replica, as acknowledged in this session. */
   match: number;
+  /** Whether the driver has yet to answer a request to send entries (`FeedRequest`). */
   isFeeding: boolean;
   /** Whether an append must be sent even if it is empty, to check that the logs match. */
   needsCheck: boolean;
@@ -28,10 +30,7 @@ export interface ReplicaProgress {
   /** When it last said that it is busy: see `busy.ts`. */
   busyAt: number;
   progressAt: number;
-  /**
-   * The highest match of any session in this term, and when it was reached. A new session starts at 0 again, and
-   * regaining the old match is no progress.
-   */
+  /** The highest `match` of any session in this term, and when it was reached. Regaining it is no progress. */
   highestMatch: number;
   advancedAt: number;
   downSince: number | undefined;
@@ -43,13 +42,11 @@ export interface ReplicaProgress {
   isComplete: boolean;
   /** No snapshot is sent before `at`. Exponential backoff for snapshots that the replica did not install. */
   snapshotBackoff: { readonly ms: number; readonly at: number };
-  /**
-   * While it catches up after a snapshot: it needs the entries after `after`, and they are kept while it lacks no more
-   * than `maxLag` of them. See `neededAfter`.
-   */
+  /** After a snapshot: entries after `after` are kept while the replica lacks at most `maxLag`. See `neededAfter`. */
   catchUp: { after: number; maxLag: number } | undefined;
   /** 0 until the replica reports one. */
   commandsVersion: number;
+  /** The `sentAt` of the replica's last ack, which appends and heartbeats send back to it. */
   echo: number;
   sentCommit: number;
   sentAt: number;
@@ -71,7 +68,7 @@ export interface LeaderState {
   readonly replicas: Map<string, ReplicaProgress>;
   /** The in-sync set as last written to the Lease successfully. */
   recorded: InSyncSet;
-  /** The set that is being written to the record, the Lease's in-sync annotation. */
+  /** The set that is being written to the record. */
   pending: InSyncSet | undefined;
   /** Whether the Lease shows an older record or none. */
   isOverwritten: boolean;
@@ -81,10 +78,7 @@ export interface LeaderState {
   mayHaveRecordedPromises: boolean;
   /** The replica that is about to be added. Commits already wait for it. */
   joining: { readonly id: string; readonly since: number } | undefined;
-  /**
-   * The replicas that every commit waits for: all members that the record names or may name, and the joining one, but
-   * not this node.
-   */
+  /** The replicas that every commit waits for: those that the record names or may name, and the joining one. */
   awaited: readonly string[];
   /** Whether the opening entry is committed, so that the state here holds every acknowledged write. */
   isEpochCommitted: boolean;
@@ -107,7 +101,7 @@ export interface FollowerState {
   heardAt: number;
   /** When it last said that it is busy: see `busy.ts`. */
   busyAt: number;
-  /** This disk is complete once everything up to here is durable; undefined until a heartbeat says it. */
+  /** The disk is complete (fit to lead) once this index is durable; undefined until a heartbeat tells it. */
   completeAt: number | undefined;
   /** The last in-sync set that the primary sent. */
   inSync: InSyncSet | undefined;
@@ -141,14 +135,11 @@ export interface NodeState {
   peers: readonly string[];
   reports: Map<string, { readonly report: StatusReport; readonly at: number }>;
   askedAt: number;
-  /** Since when this node has been asking the others without a break. */
+  /** Since when this node has been requesting status reports without a break. */
   askingSince: number;
   /** Why this node did not take the Lease when it last could. */
   abstention: string | undefined;
-  /**
-   * Since when the Lease has had no usable record because it was deleted or rolled back. What others reported before
-   * that may be older than a term that someone else has won.
-   */
+  /** Since when the record has been missing or rolled back. Older status reports may predate another's term. */
   recordLost: { readonly since: number; readonly state: string | undefined } | undefined;
   /** The newest state of the Lease that this node, or any member that it heard, has seen. */
   lease: LeaseVersion;
@@ -161,15 +152,9 @@ export interface NodeState {
    * when a disk that had everything gets a new commit (on a primary: a new proposal) to write.
    */
   progressAt: number;
-  /**
-   * Whether the last primary that was heard has another cluster's data. Cleared once this cluster's own primary is
-   * heard, or once the Lease names the data on this disk.
-   */
+  /** Whether the last primary heard is of another cluster. Cleared once a primary or the Lease names this data. */
   isForeign: boolean;
-  /**
-   * Whether this node has seen a record that names data. If its disk is empty, it then doesn't start another cluster
-   * when that record disappears. A restart clears this.
-   */
+  /** Whether this process has seen a record that names data. If so, it starts no new cluster on an empty disk. */
   hasSeenData: boolean;
   /** The promise not to take the Lease, given to the primary of that epoch. */
   promise: { readonly epoch: number; readonly until: number };
@@ -189,7 +174,6 @@ export interface NodeState {
   consent: { readonly epoch: number; readonly at: number } | undefined;
 }
 
-/** Collects the effects of a step. */
 export class EffectCollector implements EffectBatch {
   meta: Meta | undefined;
   backgroundMeta: Meta | undefined;
@@ -224,10 +208,7 @@ export function setMeta(step: Step, change: Partial<Meta>): void {
   step.out.backgroundMeta = undefined;
 }
 
-/**
- * Changes the meta without holding up other work. Use it for values that only a change of the record depends on, or
- * that merely make later decisions easier.
- */
+/** Like `setMeta`, but delays only writes of the record. For values on which no other effect's safety depends. */
 export function setMetaInBackground(step: Step, change: Partial<Meta>): void {
   if (!changeMeta(step, change)) return;
   if (step.out.meta) step.out.meta = step.node.meta;

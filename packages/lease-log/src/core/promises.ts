@@ -39,10 +39,7 @@ import type { CoreConfig } from "./types.ts";
 const CLOCK_MARGIN = 1.25;
 /** How many heartbeats a promise lasts with fast failover. */
 const PROMISE_HEARTBEATS = 10;
-/**
- * How many heartbeats a member waits after its promise has expired, if it does not hear the primary but others do. By
- * then the primary has removed it from the record.
- */
+/** Extra wait after a promise expires if others still hear the primary, which removes this member meanwhile. */
 const HOLD_BACK_HEARTBEATS = 14;
 /** After this time, this node's attempt to acquire the Lease has either reached the API server or failed. */
 const ACQUIRE_TIMEOUT_MS = 60_000;
@@ -75,8 +72,7 @@ export function grantPromise({ node, at }: Step, { confirm, epoch }: Heartbeat):
   const timeoutMs = config.fastFailover ? confirm.forMs / 2 : ACQUIRE_TIMEOUT_MS;
   const mayBeTaking = consent && consent.epoch >= epoch && at.now - consent.at < timeoutMs;
   if (mayBeTaking || node.termEpoch !== undefined) return 0;
-  // The primary of a newer epoch was not bound itself when it began, so nobody counts on a promise to an older epoch
-  // any more.
+  // A newer epoch began only after its primary's own promise had ended, so nobody relies on older promises now.
   const isOldPromiseVoid = config.fastFailover && epoch > node.promise.epoch;
   const until = at.now + confirm.forMs;
   node.promise = { epoch, until: isOldPromiseVoid ? until : Math.max(node.promise.until, until) };
@@ -91,9 +87,9 @@ export function haveAllPromised({ awaited, replicas }: LeaderState, now: number)
 /** For how many more milliseconds this node must not take the Lease as observed. */
 export function promiseLeftMs(node: NodeState, observed: ObservedLease | undefined, now: number): number {
   const { config, promise, startedAt } = node;
-  const isFree = observed !== undefined && observed.holder === undefined && !isRolledBack(node, observed);
+  const isLeaseFree = observed !== undefined && observed.holder === undefined && !isRolledBack(node, observed);
   const isFreed =
-    promise.epoch === node.endedEpoch || (isFree && (!config.fastFailover || observed.epoch === promise.epoch));
+    promise.epoch === node.endedEpoch || (isLeaseFree && (!config.fastFailover || observed.epoch === promise.epoch));
   const leftMs = isFreed ? 0 : promise.until - now;
   if (!mayHavePromised(node, observed)) return leftMs;
   return Math.max(leftMs, startedAt + promiseMs(config) - now);
@@ -121,8 +117,8 @@ export function mayTakeEarly(node: NodeState, observed: ObservedLease, now: numb
 }
 
 /**
- * Whether the primary seems dead. Either the primary that this node follows says that it no longer leads, or this
- * node's promise has run out, the primary is silent, and the others don't hear it either.
+ * Whether the primary seems dead: it has announced the end of its epoch, or this node's promise has expired and the
+ * primary is silent. If others still hear the primary, this node waits `HOLD_BACK_HEARTBEATS` longer.
  */
 export function isPrimarySilent(node: NodeState, now: number): boolean {
   const { config, following, promise } = node;
@@ -173,9 +169,9 @@ export function needsPromises({ recorded, pending, mayHaveRecordedPromises }: Le
 }
 
 /**
- * Whether nobody can have taken the Lease since the time `since`, at which this primary sent a write of it that was
- * acknowledged. That is certain if all promises have held without a gap since before then: whoever took the Lease must
- * have read that write, and must not have been bound. Only then may the primary overwrite a rolled-back Lease.
+ * Whether nobody can have taken the Lease since `since`, when this primary sent a successful write of it. That is
+ * certain if all promises have held without a gap since then: a member takes the Lease only after reading that write,
+ * and only while no promise binds it. Only then may the primary overwrite a rolled-back Lease.
  */
 export function isUndisputed(leading: LeaderState, since: number, now: number): boolean {
   if (!needsPromises(leading)) return true;

@@ -1,6 +1,7 @@
 /**
- * The primary's replication state for each replica: finds the common log prefix, sends entries or a snapshot, and
- * tracks acknowledgements.
+ * The primary's side of replication to one replica, which is in one of three states. `probing`: a probe starts a new
+ * numbered session, and the answer shows the common prefix of both logs. `streaming`: entries after that prefix are
+ * sent and acknowledged. `snapshot`: the log can't repair the replica, so it gets a copy of the state.
  */
 
 import { idleHeartbeatMs } from "./idle.ts";
@@ -148,13 +149,12 @@ export function onFed(
   feed(step, leading, replica);
 }
 
-/** Returns whether the match advanced. */
+/** Returns whether the replica's `match` index advanced. */
 export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress, ack: Ack): boolean {
   const { node, at } = step;
   recordContact(replica, at.now, ack.isLeaving);
   if (ack.session !== replica.session) {
-    // A restarted replica may have taken up an older session because of a late probe. Probe again, or it would wait
-    // there forever.
+    // A late probe may have put a restarted replica into an older session. Only a new probe gets it out.
     const isInOldSession =
       replica.state === "streaming" && at.now - replica.probedAt > node.config.timing.replicaTimeoutMs;
     if (isInOldSession) probe(step, leading, replica);
@@ -199,8 +199,9 @@ export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaPr
   // A busy replica has lost nothing, and will answer what it was sent.
   const isStuck = replica.inFlight.length > 0 && at.now - Math.max(replica.progressAt, replica.busyAt) > RESEND_MS;
   if (replica.state === "streaming" && isStuck) replica.state = "probing";
-  const pauseMs = replica.isForeign ? heartbeatMs * 20 : heartbeatMs;
-  if (replica.state === "probing" && at.now - replica.probedAt >= pauseMs) probe(step, leading, replica);
+  // A member with another cluster's data refuses until its disk is emptied, so probe it rarely.
+  const probeIntervalMs = replica.isForeign ? heartbeatMs * 20 : heartbeatMs;
+  if (replica.state === "probing" && at.now - replica.probedAt >= probeIntervalMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCaughtUp = replica.match === node.log.last && node.commit === node.log.last;
   const isDue =
@@ -256,9 +257,9 @@ export function onSnapshotSent({ node, at }: Step, to: string, session: number, 
 }
 
 /**
- * The index after which the log must be kept for replicas that are installing a snapshot or just have; Infinity if
- * none. More may be written during a snapshot than the log retains, and without those entries the replica would get
- * snapshot after snapshot. One that falls twice as far behind as it began will not catch up, so the log stays bounded.
+ * The index after which the log must be kept for replicas that catch up from a snapshot; Infinity if there are none.
+ * Without these entries, a replica of a busy log would need snapshot after snapshot. To bound the log, nothing is kept
+ * for a replica whose lag has doubled since its snapshot was installed.
  */
 export function neededAfter({ leading, log }: NodeState): number {
   let lowest = Infinity;

@@ -8,9 +8,8 @@ export interface Meta {
   /** The id of the cluster that this data belongs to; undefined on an empty disk. Never changes once set. */
   readonly dataId: string | undefined;
   /**
-   * The data id that this node gives a new cluster if it is the one to start it. It must be durable before it can be in
-   * the Lease: a node that crashes between the acquisition and its first write then finds its own id there, and knows
-   * that there is no data yet.
+   * The data id that this node would give a new cluster. It is durable before it can be in the Lease. So a node that
+   * crashes between taking the Lease and its first write recognizes the id, and knows that there is no data yet.
    */
   readonly freshDataId: string;
   /** The highest epoch acknowledged; never goes down. */
@@ -20,10 +19,7 @@ export interface Meta {
    * being installed; the node never leads then.
    */
   readonly isComplete: boolean;
-  /**
-   * The last in-sync set known here. While this node is the primary and changes the set, this is a superset of the
-   * record's.
-   */
+  /** The last in-sync set known here. While this node changes the set, it holds the old and the new members. */
   readonly inSync: InSyncSet | undefined;
   /**
    * The newest state of the Lease that was known when this was written. An older Lease must have been restored from
@@ -64,10 +60,7 @@ export interface RecoveredState {
   readonly applied: number;
 }
 
-/**
- * When a step happens: the time on this process's monotonic clock, and how many milliseconds the Lease's term has left
- * (0 without one).
- */
+/** The time on this process's monotonic clock, and the milliseconds left of the Lease's term (0 without one). */
 export interface StepTime {
   readonly now: number;
   readonly termLeftMs: number;
@@ -139,10 +132,7 @@ export interface EffectBatch {
   readonly backgroundMeta: Meta | undefined;
   /** Drop the log's entries after this index. */
   readonly truncateAfter: number | undefined;
-  /**
-   * Append the proposals of this input (if `opens`, the entry that opens an epoch), or the
-   * message's entries from the `skip`-th on.
-   */
+  /** Append the input's proposals, the epoch's opening entry (`opens`), or the message's entries after `skip`. */
   readonly append:
     | { readonly epoch: number; readonly opens: boolean; readonly skip: number; readonly count: number }
     | undefined;
@@ -150,10 +140,7 @@ export interface EffectBatch {
   readonly feeds: readonly FeedRequest[];
   /** Apply entries up to this index, which are durable here, and answer their proposals. */
   readonly applyTo: number | undefined;
-  /**
-   * Write this set into the Lease's annotation by compare-and-swap, once every `backgroundMeta` so far is durable.
-   * Answer with `recorded`.
-   */
+  /** Write this set to the Lease, once every `backgroundMeta` so far is durable. Answer with `recorded`. */
   readonly record: InSyncSet | undefined;
   /** Send a snapshot. Answer with `snapshot-sent`. */
   readonly snapshots: readonly { readonly to: string; readonly session: number; readonly epoch: number }[];

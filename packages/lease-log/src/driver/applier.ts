@@ -66,7 +66,7 @@ export class Applier {
     if (this.#queue.length === 0) this.#currentAt = this.#core.currentAt;
   }
 
-  /** What differs from the core's status while the state is behind. */
+  /** Overrides for the core's status while entries are queued; the core counts those as applied. */
   get lag(): Pick<LogStatus, "applied" | "staleMs"> | undefined {
     const { stateMachine, clock } = this.#settings;
     return this.#queue.length === 0
@@ -74,7 +74,7 @@ export class Applier {
       : { applied: stateMachine.applied(), staleMs: clock.now() - this.#currentAt };
   }
 
-  /** While far behind, lowers an ack to the applied index. That is as safe as losing the ack. */
+  /** Back-pressure: while far behind, lowers an ack to the applied index. That is as safe as losing the ack. */
   limit<M extends Message>(message: M): M {
     if (message.type !== "ack" || !this.#isFarBehind) return message;
     return { ...message, matched: Math.min(message.matched, this.#applied) };

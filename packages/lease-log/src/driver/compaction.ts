@@ -73,10 +73,7 @@ export class Compaction {
     return isShort() && this.#storage.sizeBytes > (isFull() ? FULL_DISK_LOG_BYTES : LOW_SPACE_LOG_BYTES);
   }
 
-  /**
-   * Keeps every entry after the one applied last, until the returned function is called. A replica that installs a
-   * snapshot needs the log after it.
-   */
+  /** Keeps the entries after the last applied one until the returned function is called. For sending a snapshot. */
   pin(): () => void {
     // An object, because two replicas may be sent a snapshot of the same index.
     const pin = { index: this.#settings.stateMachine.applied().index };
@@ -84,10 +81,7 @@ export class Compaction {
     return () => this.#pins.delete(pin);
   }
 
-  /**
-   * Waits until no flush is under way, then runs `task`, and starts no flush before it ends: only one caller at a time
-   * may use the state machine.
-   */
+  /** Runs `task` once no flush is under way, and starts none until it ends: both use the state machine. */
   async withoutFlushes(task: () => Promise<void>): Promise<void> {
     this.#isPaused = true;
     try {
@@ -133,8 +127,8 @@ export class Compaction {
   }
 
   /**
-   * Begins a new segment, because only whole segments can be dropped, and proposes an empty entry to be its base. Only a
-   * primary can do that; its replicas receive it from there.
+   * Only whole segments can be dropped, so this begins a new one. A primary also proposes an empty entry, which becomes
+   * the log's base (the last entry before the retained ones) in that segment, here and on its replicas.
    */
   async #beginSegment(): Promise<void> {
     await this.#storage.roll();

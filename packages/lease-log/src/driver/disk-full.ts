@@ -13,9 +13,9 @@ export class DiskFullTracker {
   #isApplicationFull = false;
   #wasFull = false;
   #fullSince: number | undefined;
-  #isFlushed = true;
+  #didLastFlushSucceed = true;
   #isStopped = false;
-  readonly #onFull = new Set<() => void>();
+  readonly #fullListeners = new Set<() => void>();
 
   constructor(dir: string, clock: LogClock, logger: LogSink) {
     this.#dir = dir;
@@ -42,25 +42,19 @@ export class DiskFullTracker {
     this.#updateFullSince();
     const isFull = this.#waitingWrites > 0;
     if (isFull === wasFull) return;
-    if (isFull) for (const listener of this.#onFull) listener();
+    if (isFull) for (const listener of this.#fullListeners) listener();
     if (isFull) this.#logger.error({ dir: this.#dir }, "the disk is full: writes wait, reads continue");
     else this.#logger.info({ dir: this.#dir }, "the disk has room again: writes continue");
   };
 
-  /**
-   * Records the outcome of a state machine flush, and logs the first failure in a row. A failed flush loses nothing,
-   * because the log is not compacted then.
-   */
+  /** Logs the first of a series of failed flushes. They lose nothing, because the log is not compacted then. */
   recordFlush(error?: unknown): void {
-    if (error !== undefined && this.#isFlushed)
+    if (error !== undefined && this.#didLastFlushSucceed)
       this.#logger.warn({ error: String(error) }, "the state was not flushed");
-    this.#isFlushed = error === undefined;
+    this.#didLastFlushSucceed = error === undefined;
   }
 
-  /**
-   * Whether the log or the application (`isFull`) is out of space; undefined if that has not changed since the last
-   * call.
-   */
+  /** Whether the log or the application is out of space; undefined if that is unchanged since the last call. */
   pollChange(isApplicationFull: boolean): boolean | undefined {
     this.#isApplicationFull = isApplicationFull;
     this.#updateFullSince();
@@ -81,10 +75,7 @@ export class DiskFullTracker {
     return problem === undefined ? undefined : new LeaseLogError("disk-full", `nothing was written: ${problem}`);
   }
 
-  /**
-   * Runs the write, and repeats it for as long as it fails for lack of room. Rejects with any other error; after
-   * `stop`, also with lack of room.
-   */
+  /** Repeats the write while it fails for lack of space, until `stop`. Rejects with any other error. */
   async retryWhileFull(write: () => Promise<void>): Promise<void> {
     for (let wasFull = false; ; wasFull = true) {
       try {
@@ -104,10 +95,10 @@ export class DiskFullTracker {
     let onFull = (): void => {};
     await new Promise<void>((resolve) => {
       onFull = () => resolve();
-      this.#onFull.add(onFull);
+      this.#fullListeners.add(onFull);
       write.then(onFull, onFull);
     });
-    this.#onFull.delete(onFull);
+    this.#fullListeners.delete(onFull);
   }
 
   stop(): void {

@@ -29,9 +29,7 @@ export class Feeder {
   #nextSendAt = -Infinity;
   #cancel: (() => void) | undefined;
 
-  /**
-   * `done` is called once for each feed. It is called at once if feeds aren't batched and the entries are in memory.
-   */
+  /** `done` is called once for each feed: synchronously if feeds aren't batched and the entries are in memory. */
   constructor(
     core: Pick<Core, "leadingEpoch" | "counts">,
     storage: Pick<Storage, "cache" | "read">,

@@ -1,6 +1,4 @@
-/**
- * Awaits a switchover: `result` resolves when the successor leads, and rejects on timeout or if another member does.
- */
+/** Awaits a switchover: `result` resolves when the successor leads, and rejects on timeout or if another does. */
 import { LeaseLogError } from "../errors.ts";
 import type { LogClock } from "../options.ts";
 import type { Roles } from "./roles.ts";

@@ -1,6 +1,7 @@
 /**
- * Tracks pending proposals (writes) until they are answered. They are limited in number and bytes, and every one is
- * settled exactly once.
+ * Tracks proposals (writes) from acceptance to answer. A proposal is first "staged" (queued for the next append), then
+ * appended to the log, and answered once its entries are applied. Pending proposals are limited in number and bytes,
+ * and each is settled exactly once.
  */
 import { LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";
@@ -25,7 +26,7 @@ export class Proposals {
   readonly #limits: LogLimits;
   #staged: Proposal[] = [];
   #appended: Appended[] = [];
-  /** Number of answered proposals at the front of `#appended`. They are removed now and then. */
+  /** Number of answered proposals at the front of `#appended`. They are removed in bulk, to save copying. */
   #answered = 0;
   #pendingEntries = 0;
   #pendingBytes = 0;
@@ -38,7 +39,7 @@ export class Proposals {
     return this.#staged.length > 0;
   }
 
-  /** Queues ("stages") commands for the next append to the log, or throws `too-large` or `overloaded`. */
+  /** Queues commands for the next append to the log, or throws `too-large` or `overloaded`. */
   stage(commands: readonly Uint8Array[], now: number): Promise<readonly unknown[]> {
     let sizeBytes = 0;
     for (const command of commands) {

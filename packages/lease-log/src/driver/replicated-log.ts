@@ -32,6 +32,7 @@ import type { Storage } from "./storage.ts";
 import { Ticker } from "./ticker.ts";
 import { createTransport, sendMessage } from "./transport.ts";
 
+/** Submits every event to `Stepper` as an input. `#perform` hands each step's effects to the parts that run them. */
 export class LogDriver implements OpenReplicatedLog {
   readonly #settings: Settings;
   readonly #storage: Storage;
@@ -47,7 +48,7 @@ export class LogDriver implements OpenReplicatedLog {
   readonly #applier: Applier;
   readonly #ticker: Ticker;
   readonly #roles = new Roles();
-  readonly #stops: (() => void)[] = [];
+  readonly #cleanups: (() => void)[] = [];
   readonly #meta: MetaWriter;
   #termEpoch: number | undefined;
   #failure: LeaseLogError | undefined;
@@ -69,7 +70,7 @@ export class LogDriver implements OpenReplicatedLog {
     );
     this.#proposals = new Proposals(settings.limits);
     const submit = (input: Input, payload?: InputPayload) => this.#stepper.submit(input, payload);
-    this.#compaction = new Compaction(core, storage, settings, diskFull, (nothing) => this.propose(nothing));
+    this.#compaction = new Compaction(core, storage, settings, diskFull, (empty) => this.propose(empty));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
       prepareToInstall: (from, epoch) =>
@@ -122,7 +123,7 @@ export class LogDriver implements OpenReplicatedLog {
       this.#stepper.submit({ type: "peers", ids: peers.peers().map((peer) => peer.id) });
     };
     connect();
-    this.#stops.push(
+    this.#cleanups.push(
       peers.subscribe(connect),
       election.subscribe(({ observed, term }) => this.#onElection(observed, term?.epoch)),
       this.#ticker.start(),
@@ -148,7 +149,7 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #close(): Promise<void> {
-    for (const stop of this.#stops.splice(0)) stop();
+    for (const cleanUp of this.#cleanups.splice(0)) cleanUp();
     this.#diskFull.stop();
     this.#feeder.stop();
     await this.#stepper.halt();
@@ -206,7 +207,7 @@ export class LogDriver implements OpenReplicatedLog {
     return new LeaseLogError("not-primary", message, { primary });
   }
 
-  /** Batches all proposals of one event loop turn into one append. */
+  /** Batches all proposals of one event loop turn into one append. They are "staged" (queued) until then. */
   #scheduleSubmit(): void {
     if (this.#isSubmitScheduled || this.#core.isPaused) return;
     this.#isSubmitScheduled = true;
@@ -241,8 +242,7 @@ export class LogDriver implements OpenReplicatedLog {
 
   candidacy(record: ObservedLease | undefined): Candidacy {
     if (this.#failure) return { abstain: this.#failure.message };
-    // Abstain from the moment the node begins to stop. Otherwise it could take back the Lease that it has just released
-    // for a successor that is slow to come.
+    // Otherwise a stopping node could take back the Lease that it has just released for a slow successor.
     if (this.#stopped) return { abstain: "this node is stopping" };
     return this.#core.candidacy(record, this.#settings.clock.now());
   }

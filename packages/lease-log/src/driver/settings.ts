@@ -1,3 +1,4 @@
+/** Validates the options of `openReplicatedLog`, and fills in their defaults. */
 import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import {

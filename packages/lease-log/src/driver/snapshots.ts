@@ -88,10 +88,7 @@ export class SnapshotExchange {
     await installing;
   }
 
-  /**
-   * Refuses a snapshot that can't fit. The data here is kept and can be read until there is room for a copy in its
-   * place.
-   */
+  /** Refuses a snapshot that can't fit, so that the data here stays readable until there is room to replace it. */
   #checkRoom({ sizeBytes }: SnapshotOffer): void {
     const { hasRoomFor, logger, dir } = this.#settings;
     const wasTooLarge = this.#isTooLarge;
@@ -103,10 +100,7 @@ export class SnapshotExchange {
     throw new LeaseLogError("disk-full", message);
   }
 
-  /**
-   * Replaces state and log. The log is emptied first, to make room. If the restore fails, the log restarts at the
-   * state machine's applied position.
-   */
+  /** Empties the log to make room, restores the state, and restarts the log where the state is, even on failure. */
   async #install(from: string, { at }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
@@ -123,10 +117,7 @@ export class SnapshotExchange {
     logger.info({ from, at, sizeBytes: counter.bytes }, "installed a snapshot");
   }
 
-  /**
-   * Aborts the snapshots that are being sent, and waits for the one that is being installed. `closeStreams` must close
-   * its stream.
-   */
+  /** Aborts outgoing snapshots, and waits for the incoming one, whose stream `closeStreams` must close. */
   async stop(closeStreams: () => Promise<void>): Promise<void> {
     this.#abort.abort(new LeaseLogError("closed", "the log was stopped"));
     await closeStreams();

@@ -1,4 +1,8 @@
-/** Log and meta file of one node on disk, with the newest entries in memory; recovery at open. */
+/**
+ * One member's disk: the write-ahead log and the meta file, with the newest entries cached in memory. `recover` aligns
+ * the log with the state machine at start. The log's "base" is the position just before its first entry. A disk is
+ * "incomplete" if it may lack acknowledged writes; such a member never leads.
+ */
 import { join } from "node:path";
 import { openWal, type Wal, WalError } from "@coracle/wal";
 import type { Meta, RecoveredState } from "../core/types.ts";
@@ -83,9 +87,9 @@ export class Storage {
   }
 
   /**
-   * Rebuilds epochs and cache. The log's first record is its base (the position before its entries), unless the log was
-   * cut on a full disk and begins right after the state (compaction.ts). That is not assumed of an incomplete disk,
-   * where an interrupted snapshot may have left the same.
+   * Reads the log to rebuild the cache and the index at which each epoch begins. The first record is the base, unless
+   * the log begins at index 1, or was cut on a full disk and begins right after the state (compaction.ts). The latter
+   * is not assumed of an incomplete disk, where an interrupted snapshot may have left the same layout.
    */
   async #scan(applied: Position, isComplete: boolean) {
     const first = this.#wal.firstIndex;
@@ -96,8 +100,8 @@ export class Storage {
       const records = await this.#wal.read(index, READ_BYTES);
       for (const [i, record] of records.entries()) {
         const epoch = epochOf(record);
-        const isFirst = index + i === first && (!hasNoBase || isBase(record));
-        if (isFirst) base = { epoch, index: first };
+        const isBaseRecord = index + i === first && (!hasNoBase || isBase(record));
+        if (isBaseRecord) base = { epoch, index: first };
         else if ((runs.at(-1)?.epoch ?? base.epoch) !== epoch) runs.push({ epoch, first: index + i });
       }
       const skipped = Math.max(0, applied.index + 1 - index);
