@@ -1,3 +1,4 @@
+/** Atomic, durable replacement of whole files. */
 import { type FileHandle, link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 

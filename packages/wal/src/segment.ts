@@ -1,4 +1,8 @@
-/** One file of the log: a 16-byte header (magic, first index), then records. */
+/**
+ * One file of the write-ahead log: a 16-byte header (magic, first index), then records (record.ts), then zeros. The
+ * zeros are preallocated, to make syncs cheaper and to let appends go on when the disk fills up. A sparse index in
+ * memory maps some records to their offsets, and reads walk forward from the nearest one.
+ */
 import { constants, write } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -19,15 +23,14 @@ const CREATE = constants.O_RDWR | constants.O_CREAT | constants.O_TRUNC | DURABL
 const OPEN = constants.O_RDWR | DURABLE_WRITES;
 
 /**
- * Preallocation: how far the file is zero-filled ahead of the records. It is as many bytes as the segment already
- * holds, within these limits. A write into space that the file already has does not change the file system's metadata.
- * So making it durable needs no entry in the journal, which all files share.
+ * The file is zero-filled ahead of the records by as many bytes as it holds, within these limits. A write into
+ * allocated space changes no file system metadata, so its sync need not wait for the file system's shared journal.
  */
 const PREALLOCATE_MIN_BYTES = 4096;
 const PREALLOCATE_MAX_BYTES = 256 << 10;
 /**
- * Zeros at the end that no record may take. On a full disk, the log can only get shorter by beginning a new segment, and
- * this is the room for its header: at least one whole block of the file system.
+ * Zeros at the end that no record may take. On a full disk, the log can only shrink by beginning a new segment. These
+ * bytes are freed for that segment's header, so they cover at least one whole file system block.
  */
 const SPARE_BYTES = 8192;
 
@@ -47,9 +50,7 @@ export class Segment {
   #fileBytes: number;
   /** Bytes of zeros to keep after the records at all times. */
   readonly #reserveBytes: number;
-  /**
-   * False until `scan` has built the sparse index and found the end of a segment that was opened without reading it.
-   */
+  /** False from `openUnscanned` until `scan` has built the sparse index and found the end of the records. */
   #isScanned = true;
   #scanning: Promise<void> | undefined;
 
@@ -123,7 +124,7 @@ export class Segment {
     return segment;
   }
 
-  /** Does once what `openUnscanned` has left out. Rejects with `corrupt`. */
+  /** Reads, checks and indexes a segment from `openUnscanned`, once. Rejects with `corrupt`. */
   async scan(): Promise<void> {
     if (this.#isScanned) return;
     this.#scanning ??= this.#readAt(0, this.end).then((bytes) => {
@@ -160,10 +161,7 @@ export class Segment {
     return new Segment(file, path, firstIndex, scan.nextIndex, scan.end, scan.sparseIndex, fileBytes, reserveBytes);
   }
 
-  /**
-   * Writes whole, encoded records at the end; resolves once they are durable. If it rejects, the segment ends where it
-   * did before.
-   */
+  /** Appends encoded records, and resolves once they are durable. If it rejects, the segment's end is unchanged. */
   async append(records: readonly Buffer[]): Promise<void> {
     const batch = records.length === 1 ? (records[0] as Buffer) : Buffer.concat(records);
     const end = this.end + batch.length;
@@ -183,7 +181,7 @@ export class Segment {
     const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytes;
     this.#fileBytes = to;
     await this.#writeAll(Buffer.alloc(to - from), from).catch(async (error: unknown) => {
-      // Note how much really exists. The next append then tries again to fill the reserve.
+      // Record the file's real size, so that the next append tries again to fill the reserve.
       this.#fileBytes = (await this.#file.stat()).size;
       if (needed > this.end && needed + SPARE_BYTES > this.#fileBytes) throw error;
     });
@@ -194,7 +192,7 @@ export class Segment {
     if (this.#reserveBytes > 0) await this.#preallocate(this.end);
   }
 
-  /** Gives back the space after the records, with whatever a failed append left there; resolves once that is durable. */
+  /** Durably cuts the file after its records, removing preallocated space and the remains of a failed append. */
   async trim(): Promise<void> {
     await this.#file.truncate(this.end);
     await this.#file.sync();
@@ -216,10 +214,7 @@ export class Segment {
     });
   }
 
-  /**
-   * Returns payloads from `from` to the segment's end: the first one whatever its size, then as many as fit into
-   * `maxBytes` together with it.
-   */
+  /** Returns as many payloads from index `from` on as fit into `maxBytes`, but at least one. */
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
     if (!this.#isScanned) await this.scan();
     const start = await this.#offsetOf(from);
@@ -262,10 +257,7 @@ export class Segment {
     return this.#sparseIndex[low - 1] ?? { index: this.firstIndex, offset: SEGMENT_HEADER_BYTES };
   }
 
-  /**
-   * Finds where a record starts. The sparse index is dense enough that one read after the nearest entry always contains
-   * it.
-   */
+  /** Finds a record's offset. The sparse index is so dense that one read from the nearest entry reaches the record. */
   async #offsetOf(index: number): Promise<number> {
     if (index === this.nextIndex) return this.end;
     const entry = this.#indexEntryBefore(index);

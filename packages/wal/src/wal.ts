@@ -1,7 +1,10 @@
 /**
- * The log: a list of segments, and one queue of operations, so that appends, truncations and drops take effect in the
- * order of the calls. Indexes change synchronously with each call; the disk follows. Appends that wait at the same time
- * are written and synced together (group commit).
+ * The write-ahead log: a list of segment files (segment.ts), and one queue of operations, so that appends, truncations
+ * and drops take effect in the order of the calls. Indexes change synchronously with each call; the disk follows.
+ * Appends that wait at the same time are written and synced together (group commit).
+ *
+ * On a full disk, appends are retried, and operations that free space may overtake them. Any other write error fails
+ * the log for good. The "reserve" is disk space allocated in advance after the last record (`reserveBytes`).
  */
 import { mkdir, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -37,7 +40,7 @@ async function recoverSegments({ dir, reserveBytes, scansLazily }: Required<WalO
   const segments: Segment[] = [];
   try {
     for (const [position, name] of names.entries()) {
-      // The last file may turn out to be incomplete, and appends then go to the one before it.
+      // Always scan the last two files: the last may be incomplete, and appends then go to the one before it.
       const segment =
         scansLazily && position < names.length - 2
           ? await Segment.openUnscanned(join(dir, name), names[position + 1] as string, reserveBytes)
@@ -68,9 +71,9 @@ interface Operation {
   readonly records?: readonly Uint8Array[];
   readonly firstIndex: number;
   readonly run?: () => Promise<void>;
-  /** Whether it may free space. It then goes ahead of appends that wait for space. */
+  /** Whether this operation may free space, and so may overtake appends that wait for space. */
   readonly makesRoom?: boolean;
-  /** It drops every record from this index on. Waiting appends of those records need not be written any more. */
+  /** The first index that this operation removes. Waiting appends from there on need not be written. */
   readonly dropsFrom?: number;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
@@ -199,14 +202,14 @@ class SegmentedWal implements Wal {
     return new Promise((resolve, reject) => {
       this.#throwIfFailed();
       updateIndexes?.();
-      // The spread comes last: V8 adds properties after one in its slow runtime.
+      // The spread comes last, because V8 takes a slow path for properties that follow a spread.
       this.#queue.push({ resolve, reject, ...operation });
       this.#draining ??= this.#drain();
     });
   }
 
   async #drain(): Promise<void> {
-    // Wait a moment, so that everything called in this turn of the event loop joins the first batch.
+    // Yield once, so that all calls made before the next microtask join the first batch.
     await Promise.resolve();
     while (this.#queue.length > 0) {
       this.#batch = this.#runBatch(this.#takeBatch());
@@ -237,10 +240,7 @@ class SegmentedWal implements Wal {
     }
   }
 
-  /**
-   * Writes a batch, and waits if the disk is full. Waiting is safe: none of these appends is acknowledged before the
-   * whole batch is durable.
-   */
+  /** Writes a batch, waiting while the disk is full. None of its appends is acknowledged before all are durable. */
   async #commitWithRetries(batch: Operation[]): Promise<void> {
     await this.#retryWhileFull(async (isRetry) => {
       if (isRetry) await this.#makeRoom();
@@ -282,11 +282,11 @@ class SegmentedWal implements Wal {
    */
   async #makeRoom(): Promise<void> {
     const boundary = this.#queue.findIndex(({ run, makesRoom }) => run && !makesRoom);
-    const reachable = boundary === -1 ? this.#queue : this.#queue.slice(0, boundary);
-    const first = reachable.filter(({ makesRoom }) => makesRoom);
-    if (first.length === 0) return;
-    this.#queue = this.#queue.filter((operation) => !first.includes(operation));
-    for (const operation of first) await this.#runBatch([operation]);
+    const beforeBoundary = boundary === -1 ? this.#queue : this.#queue.slice(0, boundary);
+    const overtaking = beforeBoundary.filter(({ makesRoom }) => makesRoom);
+    if (overtaking.length === 0) return;
+    this.#queue = this.#queue.filter((operation) => !overtaking.includes(operation));
+    for (const operation of overtaking) await this.#runBatch([operation]);
   }
 
   #pause(): Promise<void> {
@@ -316,8 +316,8 @@ class SegmentedWal implements Wal {
 
   async #roll(): Promise<void> {
     const { dir, reserveBytes } = this.#options;
-    // On a full disk, the room for the next segment and its reserve must come from this one. And what a failed append
-    // left would count as damage once another segment follows.
+    // Trim first: on a full disk, the next segment needs this one's preallocated space. Also, recovery would take the
+    // remains of a failed append for corruption once another segment follows.
     await this.#last.trim();
     const next = await Segment.create(dir, this.#last.nextIndex, reserveBytes);
     this.#segments.push(next);
@@ -335,8 +335,7 @@ class SegmentedWal implements Wal {
 
   async #truncate(index: number): Promise<void> {
     this.#durableIndex = Math.min(this.#durableIndex, Math.max(index, this.firstIndex - 1));
-    // Remove the last segment first, and make each removal durable. A crash in between then leaves a shorter log, never
-    // one with a hole.
+    // Remove segments from the end, each durably, so that a crash leaves a shorter log and never one with a hole.
     while (this.#segments.length > 1 && this.#last.firstIndex > index)
       await this.#remove(this.#segments.pop() as Segment);
     await this.#last.scan();

@@ -22,7 +22,7 @@ beforeEach(async () => {
 });
 afterEach(() => wal.close());
 
-it("a log that is scanned lazily has all its records", async () => {
+it("a log whose old segments are scanned only on first use returns all its records", async () => {
   wal = await open();
   expect([wal.firstIndex, wal.lastIndex]).toEqual([1, 5]);
   expect(await Promise.all([1, 1, 2, 3, 4, 5].map(recordAt))).toEqual(["a", ...RECORDS]);

@@ -29,7 +29,7 @@ async function withRecords(...records: string[]): Promise<void> {
 }
 
 describe("append and read", () => {
-  it("gives dense indexes in call order and survives a reopen", async () => {
+  it("assigns consecutive indexes in call order, and keeps the records after a reopen", async () => {
     const wal = await open();
     expect([wal.firstIndex, wal.lastIndex]).toEqual([1, 0]);
     const results = await Promise.all([wal.append([text("a"), text("b")]), wal.append([text("c")])]);

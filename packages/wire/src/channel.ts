@@ -24,10 +24,7 @@ export interface Channel {
   readonly binding?: Buffer | undefined;
 }
 
-/**
- * First byte of a TLS handshake. A frame can't begin with it: its first byte is the highest byte of its length, which
- * is 0 or at most 1.
- */
+/** First byte of a TLS handshake. A plain connection begins with 0, the highest byte of its short hello's length. */
 const TLS_HANDSHAKE = 0x16;
 
 let context: SecureContext | undefined;
@@ -55,7 +52,7 @@ const secured = (socket: TLSSocket): Channel => ({
   binding: socket.exportKeyingMaterial(32, "EXPORTER-Channel-Binding", Buffer.alloc(0)),
 });
 
-/** A socket closes after an error, and the code here waits for that. */
+/** Error listener for sockets whose `close` event, which follows any error, is handled instead. */
 const ignore = (): void => {};
 
 /**

@@ -1,4 +1,8 @@
-/** One connection after its handshake. It multiplexes messages, requests and streams, started by either side. */
+/**
+ * One connection after its handshake. It multiplexes one-way messages, requests and streams, which either side may
+ * start. Each request and stream has a channel number, which its frames (frame.ts) carry. `#frameHandlers` says what
+ * each incoming frame does, and streams.ts has the flow control of streams.
+ */
 import type { Duplex } from "node:stream";
 import { messageOf } from "@coracle/base";
 import { deferred } from "./deferred.ts";
@@ -15,10 +19,7 @@ interface PendingRequest {
 /** Payloads up to this size are copied, because that costs less than writing another buffer. */
 const SMALL_BYTES = 4096;
 
-/**
- * Invariant: once closed, every request and stream has been settled with the reason, and nothing more is sent or
- * delivered.
- */
+/** Invariant: once closed, all requests and streams are settled with the reason, and nothing is sent or delivered. */
 export class Connection {
   readonly peer: string;
   readonly #socket: Duplex;
@@ -68,10 +69,7 @@ export class Connection {
     this.#flushLater = flushLater;
   }
 
-  /**
-   * Sends a one-way message of one or more parts. Returns false if the connection is closed or its buffer is full;
-   * nothing was sent then.
-   */
+  /** Sends a one-way message. Returns false, and sends nothing, if the connection is closed or its buffer is full. */
   send(parts: readonly Uint8Array[]): boolean {
     if (this.#isClosed || this.#socket.writableLength > this.#limits.maxBufferedBytes) return false;
     this.#write(FrameType.message, 0, parts);
@@ -108,10 +106,7 @@ export class Connection {
     }
   }
 
-  /**
-   * Sends all chunks, and resolves when the other side's handler has taken them. If it fails, stops reading from
-   * `chunks`.
-   */
+  /** Sends all chunks, and resolves when the peer's handler has taken them. On failure, stops reading `chunks`. */
   async stream(header: Uint8Array, chunks: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     if (this.#isClosed) throw new WireError("unreachable", `the connection to ${this.peer} is closed`);
@@ -124,7 +119,7 @@ export class Connection {
     const onAbort = () => stream.settle(new WireError("aborted", "the stream was aborted", { cause: signal?.reason }));
     signal?.addEventListener("abort", onAbort, { once: true });
     try {
-      await this.#pump(channel, stream, chunks);
+      await this.#sendChunks(channel, stream, chunks);
       await stream.result;
     } catch (error) {
       this.#write(FrameType.streamAbort, channel, []);
@@ -135,7 +130,7 @@ export class Connection {
     }
   }
 
-  async #pump(channel: number, stream: OutgoingStream, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #sendChunks(channel: number, stream: OutgoingStream, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     for await (const chunk of chunks) {
       let at = 0;
       while (at < chunk.length) {
@@ -173,12 +168,11 @@ export class Connection {
   #serve(channel: number, payload: Buffer): void {
     const nameEnd = 1 + (payload[0] ?? 0);
     if (payload.length < nameEnd) throw new WireError("protocol", "a request without a method");
-    // Close the connection if the peer keeps asking without reading the answers. They can't be refused as messages can,
-    // and would fill this side's memory.
+    // Disconnect a peer that keeps sending requests without reading the responses, which would fill this side's memory.
     if (this.#socket.writableLength > this.#limits.maxBufferedBytes)
       throw new WireError("overloaded", `${this.peer} does not read its answers`);
     if (this.#serving.size >= this.#limits.maxRequests) {
-      this.#fail(channel, new WireError("overloaded", "too many requests"));
+      this.#sendFailure(channel, new WireError("overloaded", "too many requests"));
       return;
     }
     const abort = new AbortController();
@@ -189,12 +183,12 @@ export class Connection {
     handler(this.peer, method, payload.subarray(nameEnd), abort.signal)
       .then(
         (answer) => this.#write(FrameType.response, channel, [answer]),
-        (error: unknown) => this.#fail(channel, error),
+        (error: unknown) => this.#sendFailure(channel, error),
       )
       .finally(() => this.#serving.delete(channel));
   }
 
-  #fail(channel: number, error: unknown): void {
+  #sendFailure(channel: number, error: unknown): void {
     this.#write(FrameType.failure, channel, [reasonBytes(error)]);
   }
 

@@ -1,6 +1,7 @@
 /**
- * One process's end of the network of peers. It listens, keeps a connection to each peer, and sends over whichever
- * connection is open.
+ * One process's end of the network of peers. It accepts connections, and runs a `Dialer` that keeps one open to each
+ * peer. Every socket goes through a handshake (session.ts) and then becomes a `Connection`. Two peers may dial each
+ * other and so have two connections: each side prefers the one that it dialled for sending.
  */
 import { createServer, type Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -33,10 +34,7 @@ export interface WireEndpoint {
   stop(): Promise<void>;
   /** Sets the peers to keep connections to. Connections that other peers opened are kept. */
   setPeers(peers: readonly WirePeer[]): void;
-  /**
-   * Takes a connection that a peer made to a listener of another part of the program. `head` is what was already read
-   * from it.
-   */
+  /** Takes a connection that another listener of the program accepted. `head` is what was already read from it. */
   accept(socket: Duplex, head?: Uint8Array): void;
   /**
    * With the option `busy`: announces that this will be called again within `withinMs`, usually from a timer. If it is
@@ -74,10 +72,7 @@ class Endpoint implements WireEndpoint {
   readonly #options: WireOptions;
   readonly #limits: WireLimits;
   readonly #dialers = new Map<string, Dialer>();
-  /**
-   * Open connections per peer. The one that this side dialled comes first and is used for sending, so that messages
-   * stay in order.
-   */
+  /** Open connections per peer. Only the first is used for sending, so that messages stay in order. */
   readonly #connections = new Map<string, Connection[]>();
   readonly #accepted: AcceptedSockets;
   readonly #busySignal: BusySignal | undefined;
@@ -85,7 +80,7 @@ class Endpoint implements WireEndpoint {
   readonly #busyAt = new Map<string, number>();
   #refusalReportedAt = Number.NEGATIVE_INFINITY;
   #server: Server | TlsServer | undefined;
-  #tlsTimer: NodeJS.Timeout | undefined;
+  #tlsReloadTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
   constructor(options: WireOptions) {
@@ -117,7 +112,7 @@ class Endpoint implements WireEndpoint {
   async stop(): Promise<void> {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    clearInterval(this.#tlsTimer);
+    clearInterval(this.#tlsReloadTimer);
     for (const dialer of this.#dialers.values()) dialer.stop();
     const reason = new WireError("closed", "this endpoint was stopped");
     for (const connection of [...this.#connections.values()].flat()) connection.close(reason);
@@ -138,7 +133,7 @@ class Endpoint implements WireEndpoint {
     for (const [id, peer] of wanted) {
       const dialer = this.#dialers.get(id);
       if (dialer) dialer.move(peer);
-      else this.#dialers.set(id, new Dialer(peer, this.#context(true, id), this.#options));
+      else this.#dialers.set(id, new Dialer(peer, this.#sessionContext(true, id), this.#options));
     }
     this.#busySignal?.setPeers([...wanted.values()]);
   }
@@ -161,7 +156,7 @@ class Endpoint implements WireEndpoint {
   /** `socket` is the accepted socket. The channel's socket may be a TLS one on top of it. */
   #startSession(socket: Duplex, channel: Channel): void {
     const address = socket instanceof Socket ? socket.remoteAddress : undefined;
-    const context = this.#context(false);
+    const context = this.#sessionContext(false);
     const opened: SessionContext["opened"] = (connection, isProven) => {
       if (this.#accepted.markAsPeer(socket)) context.opened(connection, isProven);
     };
@@ -215,27 +210,27 @@ class Endpoint implements WireEndpoint {
         // The files are being replaced: keep the old certificate until the next check.
       }
     };
-    this.#tlsTimer = setInterval(reload, 5000);
-    this.#tlsTimer.unref();
+    this.#tlsReloadTimer = setInterval(reload, 5000);
+    this.#tlsReloadTimer.unref();
     return server;
   }
 
-  #context(isDialled: boolean, dialledPeer?: string): SessionContext {
+  #sessionContext(isDialled: boolean, dialledPeer?: string): SessionContext {
     const { protocol, cluster, id, handlers, flush, proof, busy } = this.#options;
     return {
       ownHello: { protocol, cluster, id },
       limits: this.#limits,
       proof,
       handlersOf: (peer) => (isBusySignal(peer) ? this.#busyHandlers : handlers),
-      // Bounded, because a peer that is often busy may also have a connection that is dead.
+      // Busy signals extend a connection's life by at most `maxMs`: a busy peer's connection may also be dead.
       aliveAt: (peer, heardAt) =>
         Math.max(heardAt, Math.min(this.#busyAt.get(peer) ?? 0, heardAt + (busy?.maxMs ?? 0))),
       flushLater: flush === "turn" ? sendAtEndOfTurn : process.nextTick,
       opened: (connection, isProven) => {
-        this.#opened(connection, isDialled);
+        this.#onOpened(connection, isDialled);
         if (isDialled && proof && "dialled" in proof) proof.dialled?.(connection.peer, isProven);
       },
-      closed: (reason, connection) => this.#closed(reason, connection, dialledPeer),
+      closed: (reason, connection) => this.#onClosed(reason, connection, dialledPeer),
     };
   }
 
@@ -248,7 +243,7 @@ class Endpoint implements WireEndpoint {
     },
   };
 
-  #opened(connection: Connection, isDialled: boolean): void {
+  #onOpened(connection: Connection, isDialled: boolean): void {
     if (isBusySignal(connection.peer)) return;
     const open = this.#connections.get(connection.peer) ?? [];
     if (isDialled) open.unshift(connection);
@@ -267,7 +262,7 @@ class Endpoint implements WireEndpoint {
     this.#options.handlers.refused?.(address, reason);
   }
 
-  #closed(reason: Error, connection: Connection | undefined, dialledPeer: string | undefined): void {
+  #onClosed(reason: Error, connection: Connection | undefined, dialledPeer: string | undefined): void {
     const peer = connection?.peer ?? dialledPeer;
     if (this.#isStopped || peer === undefined || isBusySignal(peer)) return;
     const open = (this.#connections.get(peer) ?? []).filter((other) => other !== connection);

@@ -55,7 +55,7 @@ export function frameHeader(type: FrameType, channel: number, payloadBytes: numb
  */
 export class FrameParser {
   readonly #maxFrameBytes: () => number;
-  #rest: Buffer = Buffer.alloc(0);
+  #partialLength: Buffer = Buffer.alloc(0);
   /** The buffer of a frame that spans several chunks, and how much of it has arrived. */
   #partial: Buffer | undefined;
   #filled = 0;
@@ -69,9 +69,9 @@ export class FrameParser {
   push(chunk: Buffer, onFrame: (frame: Frame) => void): void {
     let at = this.#partial ? this.#continuePartial(chunk, onFrame) : 0;
     let data = chunk;
-    if (this.#rest.length > 0) {
-      data = Buffer.concat([this.#rest, chunk]);
-      this.#rest = Buffer.alloc(0);
+    if (this.#partialLength.length > 0) {
+      data = Buffer.concat([this.#partialLength, chunk]);
+      this.#partialLength = Buffer.alloc(0);
       at = 0;
     }
     while (data.length - at >= 4) {
@@ -83,7 +83,7 @@ export class FrameParser {
       onFrame(decode(data.subarray(at + 4, end)));
       at = end;
     }
-    if (at < data.length) this.#rest = Buffer.from(data.subarray(at));
+    if (at < data.length) this.#partialLength = Buffer.from(data.subarray(at));
   }
 
   #checkedLength(length: number): number {

@@ -1,17 +1,11 @@
 /** The options of an endpoint, and its limits. */
 import type { Duplex } from "node:stream";
 
-/**
- * PEM files for mutual TLS. They are read again for each connection, so renewed certificates take effect without a
- * restart.
- */
+/** PEM files for mutual TLS. They are read for each connection, so renewed certificates need no restart. */
 export interface WireTls {
   readonly certFile: string;
   readonly keyFile: string;
-  /**
-   * Anyone with a certificate of this CA may connect. Names in certificates are not checked, because pods' addresses
-   * change.
-   */
+  /** Any certificate of this CA may connect. Its names are not checked, because pods' addresses change. */
   readonly caFile: string;
 }
 
@@ -89,10 +83,7 @@ export interface WireLimits {
   readonly streamWindowBytes: number;
   /** How many accepted connections there may be; default 256. */
   readonly maxConnections: number;
-  /**
-   * How many accepted connections may be in the handshake, since anyone can open one; default 64. With more, the oldest
-   * is closed.
-   */
+  /** How many accepted connections may be in the handshake; default 64. With more, the oldest is closed. */
   readonly maxHandshakes: number;
   /** Time to connect and shake hands; default 3 s. */
   readonly handshakeMs: number;
@@ -117,10 +108,7 @@ export const DEFAULT_LIMITS: WireLimits = {
   retryMaxMs: 2000,
 };
 
-/**
- * Handlers for what arrives from peers. They must not throw, except `request` and `stream`, whose errors are sent to
- * the peer.
- */
+/** Handlers for what arrives from peers. Only `request` and `stream` may throw; their errors are sent to the peer. */
 export interface WireHandlers {
   /** Takes a one-way message; in order per connection. The bytes may be kept. */
   message?(from: string, payload: Buffer): void;
@@ -141,19 +129,13 @@ export interface WireHandlers {
 }
 
 export interface WireOptions {
-  /**
-   * Name and version of the protocol that is used over this endpoint, such as `lease-log/1`. Both sides must have the
-   * same.
-   */
+  /** Name and version of the application's protocol, such as `lease-log/1`. Both sides must have the same. */
   readonly protocol: string;
   /** Name of the cluster. Both sides must have the same. */
   readonly cluster: string;
   /** This endpoint's own id, which is sent to peers; 1 to 253 characters. */
   readonly id: string;
-  /**
-   * Set it to false to pass connections in with `WireEndpoint.accept`, from a listener that is shared with something
-   * else. Default true.
-   */
+  /** Default true. If false, connections come only through `WireEndpoint.accept`, as from a shared listener. */
   readonly listen?: boolean | undefined;
   /** Where to listen. */
   readonly host?: string | undefined;

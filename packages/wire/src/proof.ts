@@ -11,15 +11,13 @@ import { readFileSync } from "node:fs";
 import { WireError } from "./errors.ts";
 import type { WireIdentity, WireProof } from "./options.ts";
 
-/**
- * Two are needed while one replaces the other; the rest are spare. The limit also bounds how much a stranger can make
- * this side compute.
- */
+/** Rotation needs two secrets; the rest are spare. The limit bounds the work that a stranger can cause. */
 const MAX_SECRETS = 4;
 /** Someone who has recorded a handshake could guess a shorter secret. */
 const MIN_SECRET_LENGTH = 16;
 const PROOF_BYTES = 32;
 
+/** Who proves: a handshake's dialler or acceptor, or the sender of a request or response outside one (`sealAs`). */
 export type Side = "dialler" | "acceptor" | "asker" | "answerer";
 
 export const newNonce = (): string => randomBytes(32).toString("base64");
@@ -114,10 +112,7 @@ export function parseSecrets(text: string): readonly string[] {
   return secrets;
 }
 
-/**
- * Reads the secrets from a file at each call; returns none if there is no file. Throws WireError `refused` if the file
- * can't be read or used.
- */
+/** Reads the secrets from a file; none if it is missing. Throws WireError `refused` if it is unreadable or invalid. */
 export function readSecrets(file: string): readonly string[] {
   let text: string;
   try {

@@ -39,8 +39,8 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
   const finish = (error: Error) => {
     if (reason) return;
     reason = error;
-    clearInterval(pinger);
-    clearTimeout(deadline);
+    clearInterval(idleTimer);
+    clearTimeout(handshakeTimer);
     connection?.close(error);
     if (error instanceof WireError && error.code === "refused") {
       socket.end();
@@ -56,7 +56,7 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
     if (!peer) return;
     isProven = peer.isProven;
     connection = new Connection(peer.id, socket, context.handlersOf(peer.id), limits, context.flushLater);
-    clearTimeout(deadline);
+    clearTimeout(handshakeTimer);
     context.opened(connection, isProven);
   };
   const onFrame = (frame: Frame) => {
@@ -67,7 +67,7 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
     else applyStep(handshake(frame));
   };
   /** Any error ends the session. Until the handshake is done, the other side is told the reason. */
-  const attempt = (action: () => void) => {
+  const runOrClose = (action: () => void) => {
     try {
       action();
     } catch (error) {
@@ -80,20 +80,19 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
   const onData = (chunk: Buffer) => {
     if (reason) return;
     heardAt = performance.now();
-    attempt(() => parser.push(chunk, onFrame));
+    runOrClose(() => parser.push(chunk, onFrame));
   };
 
-  const deadline = setTimeout(
+  const handshakeTimer = setTimeout(
     () => finish(new WireError("timeout", "the handshake took too long")),
     limits.handshakeMs,
   );
-  // Only received data counts. Our own pings into a dead connection are no sign of life. If data has just come, the next
-  // ping is early enough.
+  // Only received data is a sign of life. No ping is sent if data came within half of this interval.
   const checkEveryMs = Math.ceil(limits.idleMs / 3);
   let checkedAt = heardAt;
   const checkIdle = () => {
     const now = performance.now();
-    // While this process was busy, it neither sent pings nor read what came. That time is not the peer's silence.
+    // If this check is late, this process was blocked and read nothing. Don't count that time as the peer's silence.
     heardAt = Math.min(now, heardAt + Math.max(0, now - checkedAt - checkEveryMs));
     checkedAt = now;
     const silentMs = now - (connection ? context.aliveAt(connection.peer, heardAt) : heardAt);
@@ -103,15 +102,15 @@ export function runSession(channel: Channel, context: SessionContext, dialledId:
     else if (silentMs < limits.idleMs) connection?.ping();
     else finish(new WireError("timeout", `silent for ${limits.idleMs} ms`));
   };
-  const pinger = setInterval(checkIdle, checkEveryMs);
-  pinger.unref();
+  const idleTimer = setInterval(checkIdle, checkEveryMs);
+  idleTimer.unref();
   if (socket instanceof Socket) socket.setNoDelay(true);
   socket.on("data", onData);
   socket.on("error", (error) => finish(new WireError("unreachable", error.message, { cause: error })));
   // A socket from an HTTP server stays half open after the peer has ended, and would only close at the next write.
   for (const event of ["end", "close"])
     socket.on(event, () => finish(new WireError("unreachable", "the connection was closed")));
-  attempt(() => {
+  runOrClose(() => {
     if (dialledId === undefined) handshake = beginAccepting(ownHello, proof, binding);
     else {
       const { first, onReply } = beginDialling(ownHello, dialledId, proof, binding);

@@ -28,10 +28,7 @@ export class OutgoingStream {
     this.#reject = reject;
   }
 
-  /**
-   * Waits until something may be sent, then takes at most `wanted` bytes from the credit and returns how many. Throws
-   * if the stream has ended.
-   */
+  /** Waits for credit, takes at most `wanted` bytes of it, and returns how many. Throws if the stream has ended. */
   async acquireCredit(wanted: number): Promise<number> {
     while (this.#credit === 0 && !this.#settled) await this.#sleep();
     if (this.#settled) throw this.#error ?? new WireError("aborted", "the receiver ended the stream early");
@@ -114,6 +111,7 @@ export class IncomingStream implements AsyncIterable<Buffer> {
   #onConsumed(bytes: number): void {
     this.#queuedBytes -= bytes;
     this.#owedBytes += bytes;
+    // Return credit a quarter of the window at a time, to send fewer frames.
     if (this.#owedBytes * 4 < this.#windowBytes || this.#ended) return;
     this.#returnCredit(this.#owedBytes);
     this.#owedBytes = 0;

@@ -117,7 +117,7 @@ describe("requests", () => {
 });
 
 describe("streams", () => {
-  it("carry everything with back-pressure, and messages overtake them", async () => {
+  it("deliver all bytes with back-pressure, and do not hold up messages", async () => {
     const gate = once<[]>();
     const message = once<[]>();
     let received = 0;
@@ -145,7 +145,7 @@ describe("streams", () => {
     expect(received).toBe(40 * (256 << 10));
   });
 
-  it("end on both sides when either gives up", async () => {
+  it("end on both sides when either side aborts", async () => {
     const failed = once<[unknown]>();
     const { a } = await pair({
       stream: async (_from, header, chunks) => {

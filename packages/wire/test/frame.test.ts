@@ -26,7 +26,7 @@ function parse(bytes: Buffer, cuts: readonly number[], max = 1 << 20): Frame[] {
 }
 
 describe("FrameParser", () => {
-  it("returns what was encoded, however the bytes are cut", () => {
+  it("returns the encoded frames, however the bytes are split into chunks", () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(4000), { maxLength: 20 }), (list, cuts) => {
         const taken = parse(encode(list), cuts);
@@ -35,7 +35,7 @@ describe("FrameParser", () => {
     );
   });
 
-  it("survives or refuses any bytes, with a typed error and nothing else", () => {
+  it("parses arbitrary bytes or throws a WireError, never another error", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.array(fc.nat(200), { maxLength: 5 }), (bytes, cuts) => {
         try {
