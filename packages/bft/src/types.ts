@@ -12,10 +12,7 @@ export interface ProposalContext {
   readonly height: bigint;
   /** Milliseconds since 1970. The same on every node, and later with each block. */
   readonly time: bigint;
-  /**
-   * The extensions of the votes for the previous block. They are the same on every node, so a payload can be checked
-   * against them.
-   */
+  /** The vote extensions for the previous block. The same on every node, so a payload can be checked against them. */
   readonly extensions: readonly VoteExtension[];
   /** All validators that could vote for the previous block, for calculating shares of the voting power. */
   readonly voters: readonly Validator[];
@@ -73,9 +70,7 @@ export interface Snapshots {
  * `extendVote`.
  */
 export interface Application {
-  /**
-   * Returns the next block's payload, of at most `maxBytes`. If this rejects or is late, another validator proposes.
-   */
+  /** Returns the next block's payload, of at most `maxBytes`. If this rejects or is late, another node proposes. */
   prepareProposal(context: ProposalContext & { readonly maxBytes: number }): Promise<Uint8Array>;
   /** Returns whether this node votes for the payload. */
   processProposal(

@@ -137,7 +137,7 @@ describe("a peer's copy of the trusted block", () => {
   const read = (changes: object, height = 9) =>
     readTrustedHeader(rules, { height, hash: chain.hash }, pack({ header: previous, validators, ...changes }));
 
-  it("gives its validators, whatever total power the peer claims", () => {
+  it("yields its validators with a recomputed total power, not the peer's figure", () => {
     expect(read({ validators: { ...validators, total: 1 } })).toEqual(validators);
   });
 

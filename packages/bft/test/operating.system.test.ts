@@ -58,7 +58,7 @@ describe("a node with a halt height", () => {
     await expect.poll(() => again.status().height).toBeGreaterThan(3);
   });
 
-  it("can halt at a block time too", async () => {
+  it("can halt at a block time instead of a height", async () => {
     const blocks = [];
     const node = await start("first", { halt: { time: Date.now() }, onBlock: (decided) => blocks.push(decided) });
     await expect.poll(() => node.status().isHalted).toBe(true);

@@ -23,7 +23,7 @@ it("a peer's list is forgotten when it connects again", () => {
   expect(lists.reachesAll(sender, [sender, first])).toBe(false);
 });
 
-it("the own list is sent at the first tick after a change, and repeated now and then", () => {
+it("a node sends its peer list at the first tick after a change, and repeats it periodically", () => {
   const lists = new PeerLists();
   const sendingTicks = (count: number) => [...Array(count).keys()].filter(() => lists.listToSend(connected));
   expect(sendingTicks(REPEAT_TICKS + 2)).toEqual([0, REPEAT_TICKS]);
@@ -32,7 +32,7 @@ it("the own list is sent at the first tick after a change, and repeated now and 
   expect(sendingTicks(3)).toEqual([0]);
 });
 
-it("a list that is truncated or too long is refused, and the own list is never too long", () => {
+it("a truncated or oversized peer list is refused, and a node never sends an oversized one", () => {
   const lists = new PeerLists();
   for (const bytes of [21, 257 * 20]) expect(() => lists.onList(first, Buffer.alloc(bytes))).toThrow("malformed");
   lists.onList(first, listOf(...Array(300).fill(sender)));

@@ -13,7 +13,7 @@ function filterAfter(sent: Status | undefined, received: Status | undefined): St
   return filter;
 }
 
-it("a status is left out once both nodes have reported a pause at the same height", () => {
+it("no status is sent once both nodes have reported a pause between blocks at the same height", () => {
   expect(filterAfter(paused, paused).isNeeded("peer", paused)).toBe(false);
   expect(filterAfter(paused, paused).isNeeded("other peer", paused)).toBe(true);
 });
@@ -28,7 +28,7 @@ it.each([
   expect(filterAfter(paused, received).isNeeded("peer", paused)).toBe(true);
 });
 
-it("a pause is reported once, and a round at every tick", () => {
+it("a status is sent once during a pause between blocks, and at every tick during a round", () => {
   expect(filterAfter(voting, paused).isNeeded("peer", paused)).toBe(true);
   expect(filterAfter({ ...paused, height: 4 }, paused).isNeeded("peer", paused)).toBe(true);
   expect(filterAfter(voting, voting).isNeeded("peer", voting)).toBe(true);

@@ -38,14 +38,11 @@ function hasValidExtension({ chainId, crypto, maxExtensionBytes }: ValidationCon
   return crypto.verify(validator, extensionSignBytes(chainId, vote, extension.data), extension.signature);
 }
 
-/**
- * Whether more than two thirds of `set` signed. `known` is a commit that was checked before: its signatures are not
- * checked again.
- */
+/** Whether more than two thirds of `set` signed. Signatures in `known`, a verified commit, are not checked again. */
 export function isCommitted(rules: ValidationConfig, set: ValidatorSet, commit: Commit, known?: Commit): boolean {
   const { height, round, hash, signatures } = commit;
-  const isSame = known?.height === height && known.round === round && known.hash === hash;
-  const checked = new Map(isSame ? known.signatures.map((signature) => [signature.validator, signature]) : []);
+  const isSameDecision = known?.height === height && known.round === round && known.hash === hash;
+  const checked = new Map(isSameDecision ? known.signatures.map((signature) => [signature.validator, signature]) : []);
   const validators = new Set(signatures.map(({ validator }) => validator));
   if (validators.size < signatures.length || signatures.length > set.members.length) return false;
   let power = 0;
@@ -75,10 +72,7 @@ const isSameSignature = (a: CommitSignature, b: CommitSignature | undefined): bo
     a.extension?.data === b.extension?.data &&
     a.extension?.signature === b.extension?.signature);
 
-/**
- * Whether more than two thirds of the power prevoted `hash` in the given round (a "polka" in Tendermint's terms), which
- * shows that the block is acceptable.
- */
+/** Whether more than two thirds of the power prevoted `hash` in the given round: a "polka" in Tendermint's terms. */
 export function isPolka(
   rules: ValidationConfig,
   set: ValidatorSet,

@@ -123,10 +123,7 @@ export class Core {
   }
 }
 
-/**
- * Returns to the round in which this node last signed. Its votes are restored too, so that it can send them to peers
- * that lack them.
- */
+/** Returns to the round in which this node last signed, and restores its votes for peers that lack them. */
 function resume(node: Node, { signed, votes, locked, valid }: NonNullable<RestoredState["durable"]>): void {
   node.round = signed.round;
   node.locked = locked;
@@ -168,16 +165,13 @@ function onCommitted(step: Step, { height, appHash, updates }: Extract<Input, { 
   const { hash, isLive } = deciding;
   const commit = withLateVotes(node, deciding.commit);
   node.chain = extend(chain, { block, hash, commit }, { appHash, updates });
-  settleEvidence(node, block.evidence.map(evidenceKey));
+  updateEvidencePool(node, block.evidence.map(evidenceKey));
   for (const decision of [commit, block.lastCommit])
     if (decision) onDecided(node, decision, isLive && decision === commit);
   beginHeight(step);
 }
 
-/**
- * Returns the chain's state after one more block and the application's answer to it. Throws BftError `invalid` on an
- * impossible change of validators.
- */
+/** Returns the chain's state after a committed block. Throws BftError `invalid` on an impossible validator update. */
 export function extend(
   chain: ChainState,
   { block, hash, commit }: NonNullable<Batch["commit"]>,
@@ -199,7 +193,7 @@ function withLateVotes(node: Node, commit: Commit): Commit {
 }
 
 /** Records the evidence that a block contains, so that it is not proposed again, and drops what has expired. */
-function settleEvidence(node: Node, evidenceIds: readonly string[]): void {
+function updateEvidencePool(node: Node, evidenceIds: readonly string[]): void {
   const oldest = node.chain.height + 1 - node.config.evidenceHeights;
   for (const evidenceId of evidenceIds) node.committedEvidence.set(evidenceId, node.chain.height);
   for (const [evidenceId, height] of node.committedEvidence)

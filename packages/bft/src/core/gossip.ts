@@ -1,7 +1,8 @@
 /**
- * The gossip of Tendermint's votes and proposals between peers. The sender of a vote or proposal sends it to all peers
- * once. Nodes find lost messages by comparison: each one reports its status, and its peers send what it lacks. So votes
- * also reach nodes that have no connection to the voter, and a lost message costs one tick, not the round.
+ * Exchanges Tendermint's votes, proposals and blocks with peers; `HANDLERS` lists the messages. The author of a vote or
+ * proposal sends it to all peers once. At each tick, a node also reports its status. Peers answer with the votes that
+ * it lacks, and it asks them for proposals and blocks that their statuses show. So votes also reach nodes that have no
+ * connection to the voter, a lost message costs one tick, and a node that is behind fetches decided blocks.
  */
 import { blockProblem, evidenceKey, isCommitted, isPolka, isSigned, withoutInvalidExtension } from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
@@ -42,10 +43,10 @@ const RATE_LIMITED_TYPES: ReadonlySet<Message["type"]> = new Set([
 
 export function onMessage(step: Step, from: string, message: Message): void {
   if (RATE_LIMITED_TYPES.has(message.type)) {
-    // An answer can be far longer than its question, so each peer gets one answer per type and tick.
-    const question = `${message.type} ${from}`;
-    if (step.node.answeredRequests.has(question)) return;
-    step.node.answeredRequests.add(question);
+    // An answer can be far longer than its request, so each peer gets one answer per type and tick.
+    const requestKey = `${message.type} ${from}`;
+    if (step.node.answeredRequests.has(requestKey)) return;
+    step.node.answeredRequests.add(requestKey);
   }
   HANDLERS[message.type](step, message as never, from);
 }
@@ -72,10 +73,7 @@ function onVote(step: Step, vote: Vote, from: string): void {
   if (contradicted) addEvidence(step, { first: contradicted, second: vote });
 }
 
-/**
- * Adds a precommit that came after its block was decided to the commit in the next block, which then shows that the
- * validator did its duty.
- */
+/** Adds a late precommit to the last block's commit, so that the next block shows that this validator signed. */
 function onLatePrecommit(step: Step, vote: Vote): void {
   const { node } = step;
   const { commit: lastCommit, lastValidators } = node.chain;
@@ -108,10 +106,7 @@ function bufferNextHeightVote(node: Node, from: string, vote: Vote): void {
     });
 }
 
-/**
- * Keeps the next height's first proposal, if it comes from the proposer expected when this height does not change the
- * validators.
- */
+/** Buffers the next height's first proposal, if its signer is the proposer expected with unchanged validators. */
 function bufferNextHeightProposal(node: Node, from: string, message: MessageOf<"proposal">): void {
   const { config, rotation, nextHeightMessages } = node;
   const { proposal, block } = message;
@@ -127,15 +122,15 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   const { proposal, block, proof } = message;
   const { height, round, validRound, hash, signature } = proposal;
   if (height === heightOf(node) + 1) bufferNextHeightProposal(node, from, message);
-  const isInTime = height === heightOf(node) && round >= Math.max(0, node.round) && round <= node.round + 1;
-  if (!isInTime || node.proposals.has(round) || node.step === "commit") return;
+  const isRoundTracked = height === heightOf(node) && round >= Math.max(0, node.round) && round <= node.round + 1;
+  if (!isRoundTracked || node.proposals.has(round) || node.step === "commit") return;
   const { config, rotation, chain } = node;
   const proposer = rotation.proposerOf(round);
   if (!config.crypto.verify(proposer, proposalSignBytes(config.chainId, proposal), signature)) return;
   if (hash !== hashHeader(config.crypto, block.header)) return;
-  const isFresh = validRound === -1;
-  if (isFresh ? block.header.proposer !== proposer : validRound >= round) return;
-  if (!isFresh && !isPolka(config, chain.validators, proof, { height, round: validRound, hash })) return;
+  const isNewBlock = validRound === -1;
+  if (isNewBlock ? block.header.proposer !== proposer : validRound >= round) return;
+  if (!isNewBlock && !isPolka(config, chain.validators, proof, { height, round: validRound, hash })) return;
   addCandidateBlock(node, hash, block);
   node.proposals.set(round, { proposal, proof, isTimely: isTimelyNow({ ...step, now }, block.header.time, round) });
 }
@@ -145,7 +140,7 @@ function addCandidateBlock(node: Node, hash: Hash, block: Block): void {
   node.candidates.set(hash, { block, verdict: "not asked" });
 }
 
-/** Blocks that others agreed on but whose proposals never came. */
+/** Hashes of blocks that have a quorum of votes, but that this node has not received. */
 function missingBlockHashes(node: Node): readonly Hash[] {
   const wanted: Hash[] = [];
   for (const { prevote, precommit } of node.rounds.values())
@@ -173,7 +168,7 @@ function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">
   commitFetchedBlock(step);
 }
 
-/** Commits a block that was fetched before, if it is the next one and really decided. */
+/** Commits the fetched block of the current height, if there is one and its commit is valid. */
 export function commitFetchedBlock(step: Step): void {
   const { node } = step;
   const height = heightOf(node);
@@ -207,10 +202,11 @@ function statusOf(node: Node): Status {
     height: heightOf(node),
     round,
     hasProposal: proposals.has(round),
+    // Peers refuse a status with more hashes (`../driver/codec.ts`).
     blocks: [...candidates.keys()].slice(-8),
     prevotes: votes?.prevote.bitArray(chain.validators) ?? "",
     precommits: votes?.precommit.bitArray(chain.validators) ?? "",
-    // A validator that syncs counts the statuses of its peers before it signs.
+    // A syncing validator never reports a pause: it needs its peers' statuses before it may sign (`signer.ts`).
     isPaused: node.step === "pause" && node.signingState !== "syncing",
   };
 }
@@ -220,7 +216,7 @@ function onStatus(step: Step, status: Status, from: string): void {
   if (node.peerProgress !== "ahead") node.peerProgress = status.height > heightOf(node) ? "ahead" : "level";
   if (status.height > heightOf(node)) requestDecidedBlock(step, status.height, from);
   if (status.height !== heightOf(node)) return;
-  sendMissing(step, status, from);
+  sendMissingVotes(step, status, from);
   if (status.hasProposal && status.round === node.round && !node.proposals.has(node.round))
     request(step, from, { type: "ask-proposal", height: status.height, round: node.round });
   const hash = missingBlockHashes(node).find((wanted) => status.blocks.includes(wanted));
@@ -237,14 +233,14 @@ function requestDecidedBlock(step: Step, peerHeight: number, from: string): void
 }
 
 /** Sends the votes that the peer lacks in its round, and those of this node's round if that is later. */
-function sendMissing(step: Step, status: Status, to: string): void {
+function sendMissingVotes(step: Step, status: Status, to: string): void {
   const { node } = step;
   const { validators } = node.chain;
   const votes = node.rounds.get(status.round);
   const missing = votes
     ? [
-        ...missingOf(votes.prevote, status.prevotes, validators),
-        ...missingOf(votes.precommit, status.precommits, validators),
+        ...votesMissingFrom(votes.prevote, status.prevotes, validators),
+        ...votesMissingFrom(votes.precommit, status.precommits, validators),
       ]
     : [];
   const current = node.rounds.get(node.round);
@@ -252,8 +248,8 @@ function sendMissing(step: Step, status: Status, to: string): void {
   for (const vote of [...missing, ...ahead]) send(step, { type: "vote", vote }, to);
 }
 
-/** Returns the votes missing from a peer's bit array. It arrives several times a second, and mostly lacks none. */
-function missingOf(votes: VoteSet, peerBits: string, validators: ValidatorSet): readonly Vote[] {
+/** Returns the votes that a peer's bit array lacks. The common case, equal arrays, is checked first. */
+function votesMissingFrom(votes: VoteSet, peerBits: string, validators: ValidatorSet): readonly Vote[] {
   if (votes.all.length === 0 || votes.bitArray(validators) === peerBits) return [];
   const missingVoters = new Set(
     validators.members.filter((_, i) => peerBits[i] !== "1").map(({ publicKey }) => publicKey),
@@ -262,8 +258,8 @@ function missingOf(votes: VoteSet, peerBits: string, validators: ValidatorSet): 
 }
 
 /**
- * Asks one question at a time, so that not every peer sends the same block. Repeats a question to another peer if there
- * is one, because the last may have lied.
+ * Sends a request, unless it repeats the last one before its timeout: otherwise every peer would send the same block.
+ * The timeout is doubled for the peer that was asked last, so that another is preferred over one that may have lied.
  */
 function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
   const { node } = step;

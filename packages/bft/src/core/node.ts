@@ -23,7 +23,7 @@ export interface RoundVotes {
   readonly precommit: VoteSet;
 }
 
-/** A block of this height that fits the chain. The application is asked only once whether it accepts it. */
+/** A valid successor of the last block, and whether the application, which is asked only once, accepts it. */
 export interface CandidateBlock {
   readonly block: Block;
   verdict: "not asked" | "asked" | "accepted" | "refused";
@@ -77,15 +77,12 @@ export interface Node {
   /** Pending evidence, and the heights at which evidence was committed. Both by `evidenceKey`. */
   readonly evidence: Map<string, Evidence>;
   readonly committedEvidence: Map<string, number>;
-  /**
-   * Votes for the next height, and its first proposal, because they may come before this height is over. Keeps one of
-   * each type per validator.
-   */
+  /** Messages that came early for the next height: its first proposal, and one vote per type and validator. */
   readonly nextHeightMessages: Map<string, { readonly from: string; readonly message: Message }>;
   /** Blocks of later heights that were fetched ahead. */
   readonly fetchedBlocks: Map<number, { readonly block: Block; readonly commit: Commit }>;
   ticks: number;
-  /** The questions that peers have asked since the last tick. Each peer gets one answer of each type per tick. */
+  /** The requests that peers have made since the last tick. Each peer gets one answer of each type per tick. */
   readonly answeredRequests: Set<string>;
   /** The tick at which this height began. */
   heightStartTick: number;

@@ -18,10 +18,7 @@ export function advance(step: Step): void {
   while (step.node.step !== "commit" && rules.some((rule) => rule(step)));
 }
 
-/**
- * Waits between two heights, so that late precommits get into the commit. With `skipsPause`, the pause ends once all
- * validators have signed.
- */
+/** Waits between heights, so that late precommits get into the commit. `skipsPause` ends it once all have signed. */
 export function pause({ node, out }: Step): void {
   const { config, chain } = node;
   const ms = config.skipsPause && isSignedByAll(chain) ? 0 : config.pauseMs;
@@ -35,21 +32,19 @@ export const isSignedByAll = ({ commit, lastValidators }: ChainState): boolean =
 export function begin(step: Step): void {
   const { node } = step;
   node.hasBegun = true;
-  // The application is still executing a decided block. A new round would decide that block a second time. The next
-  // height begins by itself.
+  // A decided block is being executed, and a new round would decide it again. The next height begins by itself.
   if (node.step === "commit") return;
   if (node.round === -1) startRound(step, 0);
   else if (node.step === "propose") scheduleTimeout(step, "propose");
 }
 
-/** Line 11. */
+/** Line 11: starts a round, and proposes if it is this node's turn. */
 function startRound(step: Step, round: number): void {
   const { node } = step;
   node.round = round;
   node.step = "propose";
   node.startedTimers.clear();
-  // Keep the votes of the last round, because peers that lag behind may need them. If an older round still decides a
-  // block, this node fetches that block.
+  // Keep the previous round for peers that lag. If an older round still decides a block, this node fetches it.
   for (const old of node.rounds.keys()) if (old < round - 1) node.rounds.delete(old);
   for (const old of node.proposals.keys()) if (old < round - 1) node.proposals.delete(old);
   pruneBlocks(step);
@@ -57,17 +52,14 @@ function startRound(step: Step, round: number): void {
   if (node.config.key?.publicKey === node.rotation.proposerOf(round)) propose(step);
 }
 
-/**
- * Drops blocks of past rounds: a height can take thousands of rounds, each with its own block. If one is needed after
- * all, it is fetched again.
- */
+/** Drops blocks of past rounds, since a height can take thousands. A block that is needed again is fetched. */
 function pruneBlocks({ node }: Step): void {
   const kept = new Set([...node.proposals.values()].map(({ proposal }) => proposal.hash));
   for (const hash of node.candidates.keys())
     if (!kept.has(hash) && hash !== node.valid?.hash && hash !== node.locked?.hash) node.candidates.delete(hash);
 }
 
-/** Lines 14 to 19. */
+/** Lines 14 to 19: proposes the valid block again if there is one, or asks the application for a new payload. */
 function propose(step: Step): void {
   const { node, now, out } = step;
   const { valid, chain, round } = node;
@@ -130,7 +122,7 @@ export function commit(step: Step, hash: Hash, commit: Commit, isLive: boolean):
  * Line 55: validators with more than a third of the power are in later rounds, so at least one honest validator is.
  * Votes of different rounds count together, because all those rounds are later than this one.
  */
-const skip: Rule = (step) => {
+const skipToLaterRound: Rule = (step) => {
   const { node } = step;
   if (!node.isBehind) return false;
   node.isBehind = false;
@@ -174,10 +166,7 @@ const prevote: Rule = (step) => {
   return true;
 };
 
-/**
- * Line 36: more than two thirds prevoted a block. It becomes the valid block, and a node that has not precommitted yet
- * locks it.
- */
+/** Line 36: a block with a quorum of prevotes becomes the valid block, and is locked unless this node precommitted. */
 const lock: Rule = (step) => {
   const { node } = step;
   const { round } = node;
@@ -201,7 +190,7 @@ export function onExtended(step: Step, { height, round, data }: Extract<Input, {
   if (node.locked?.round === round) castVote(step, "precommit", node.locked.hash, data);
 }
 
-/** Line 44. */
+/** Line 44: more than two thirds prevoted nil. */
 const precommitNil: Rule = (step) => {
   const { node } = step;
   if (node.step !== "prevote" || !isQuorum(node, votesOf(node, node.round).prevote.powerFor(undefined))) return false;
@@ -229,7 +218,7 @@ function scheduleTimeout({ node, out }: Step, step: "propose" | "prevote" | "pre
 
 const RULES: readonly Rule[] = [
   decide,
-  skip,
+  skipToLaterRound,
   processProposal,
   prevote,
   lock,
@@ -238,7 +227,7 @@ const RULES: readonly Rule[] = [
   startPrecommitTimer,
 ];
 
-/** Lines 57 to 67. */
+/** Lines 57 to 67: a propose or prevote timeout leads to a nil vote, and a precommit timeout to the next round. */
 export function onTimeout(step: Step, timer: Timer): void {
   const { node } = step;
   const isPast = timer.height !== heightOf(node) || timer.round !== node.round || node.step === "commit";
@@ -254,6 +243,6 @@ function voteNil(step: Step, at: "propose" | "prevote"): void {
   castVote(step, type, undefined);
 }
 
-/** Whether a proposal that has just arrived is timely. */
+/** Whether the block time of a proposal that has just arrived is close to this node's clock. */
 export const isTimelyNow = ({ node, now }: Step, time: number, round: number): boolean =>
   isTimely(node.config, time, round, now);

@@ -17,10 +17,11 @@ import { extensionSignBytes, proposalSignBytes, voteSignBytes } from "./sign-byt
 import type { Commit, Proposal, SignState, Vote } from "./types.ts";
 import { hasTwoThirds, powerOf } from "./validators.ts";
 
+/** How many heights a `stale` validator must see decided before it signs again. */
 const WATCHED_HEIGHTS = 2;
 const CAUGHT_UP_TICKS = 3;
-/** The longest time that a peer can hold a validator back by claiming to be ahead without sending a block. */
-const TIMEOUT_TICKS = 60;
+/** The longest time that a peer can keep a validator syncing by claiming to be ahead without sending a block. */
+const MAX_AHEAD_CLAIM_TICKS = 60;
 export const SIGN_STEPS = { proposal: 1, prevote: 2, precommit: 3 };
 
 type SignPosition = Pick<SignState, "height" | "round" | "step">;
@@ -103,10 +104,7 @@ function reportRefusal({ node, out }: Step, height: number): void {
   node.refusalReportedAt = height;
 }
 
-/**
- * Reports that the sign state is ahead of the chain, which happens when the chain's data was lost. Does so once per
- * signed height.
- */
+/** Reports, once per signed height, a sign state that is ahead of the chain, as after a loss of the chain's data. */
 function reportSignStateAhead({ node, out }: Step, height: number): void {
   const last = node.signed?.height ?? 0;
   if (last <= height || node.refusalReportedAt === last) return;
@@ -123,7 +121,7 @@ export function onDecided(node: Node, commit: Commit, isLive: boolean): void {
     node.signingState = "allowed";
 }
 
-/** A validator that can decide alone has nobody to listen to. */
+/** A validator with more than two thirds of the power skips `syncing`: the chain can't have gone on without it. */
 export function signingStateAtStart(
   { config, signed, chain }: Pick<Node, "config" | "signed" | "chain">,
   lastSeenSigning: number,
@@ -140,15 +138,12 @@ export function countSyncingTick(node: Node): void {
   if (node.signingState !== "syncing") return;
   const { peerProgress } = node;
   node.peerProgress = undefined;
-  if (peerProgress === "ahead" && node.ticks - node.heightStartTick < TIMEOUT_TICKS) node.signingProgress = 0;
+  if (peerProgress === "ahead" && node.ticks - node.heightStartTick < MAX_AHEAD_CLAIM_TICKS) node.signingProgress = 0;
   else if (peerProgress) node.signingProgress++;
   if (node.signingProgress >= CAUGHT_UP_TICKS) node.signingState = "allowed";
 }
 
-/**
- * Replaces the votes that were refused in this round by votes for no block, which are always safe. Others may be
- * waiting for them.
- */
+/** Casts nil votes, which are always safe, for this round's steps in which signing was refused. Peers may need them. */
 export function castMissedNilVotes(step: Step): void {
   const { node } = step;
   const missedSteps = { pause: 0, propose: 0, commit: 0, prevote: 1, precommit: 2 }[node.step];

@@ -1,13 +1,10 @@
 /**
- * The types of the consensus, and the interface between the core and its driver. `core.ts` explains how the parts fit
- * together.
+ * Tendermint's data (votes, commits, blocks), the messages between peers, the state that is kept on disk, and the
+ * interface between the core and its driver (`Input` and `Batch`). `core.ts` explains how the parts fit together.
  */
 import type { Validator, ValidatorSet } from "./validators.ts";
 
-/**
- * Hashes and keys are hex, signatures and extensions base64. As strings they can be compared, used as map keys, and
- * sent without conversion.
- */
+/** Hashes and keys are hex, signatures and extensions base64: strings can be compared, used as keys, and sent as is. */
 export type Hash = string;
 
 /** If `hash` is undefined, this is a vote for no block. */
@@ -18,10 +15,7 @@ export interface Vote {
   readonly hash: Hash | undefined;
   readonly validator: string;
   readonly signature: string;
-  /**
-   * The application's addition to a precommit for a block. It is signed separately, so that it can be dropped while the
-   * vote still counts.
-   */
+  /** The application's data in a precommit for a block. Signed separately, so the vote still counts without it. */
   readonly extension?: Extension | undefined;
 }
 
@@ -119,7 +113,7 @@ export interface ChainState {
   readonly commit: Commit | undefined;
 }
 
-/** The state of the height that is being decided, for people who ask why it takes so long. */
+/** The progress of the height that is being decided, for diagnostics. */
 export interface HeightState {
   readonly height: number;
   /** -1 between two heights. */
@@ -139,7 +133,7 @@ export interface HeightState {
   }[];
 }
 
-/** The last message signed. Invariant: (height, round, step) only grows, and each has only one text. */
+/** The last message signed (`text`). Invariant: (height, round, step) only grows, and is signed with one text only. */
 export interface SignState {
   readonly height: number;
   readonly round: number;
@@ -169,7 +163,7 @@ export interface ValidBlock {
   readonly prevotes: readonly Vote[];
 }
 
-/** Pure functions. */
+/** Hashing and signature checks. Both must be pure functions. */
 export interface Crypto {
   hash(data: string | Uint8Array): Hash;
   verify(publicKey: string, text: string, signature: string): boolean;
@@ -220,7 +214,7 @@ export type Input =
   | { readonly type: "tick" }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   | { readonly type: "timeout"; readonly timer: Timer }
-  /** The application's answers. Each belongs to the field of `Batch` with the same verb. */
+  /** The application's answers to `Batch.prepare`, `process`, `extend` and `commit`. */
   | { readonly type: "prepared"; readonly request: PrepareRequest; readonly payload: Uint8Array }
   | { readonly type: "processed"; readonly hash: Hash; readonly isAccepted: boolean }
   | { readonly type: "extended"; readonly height: number; readonly round: number; readonly data: string }
@@ -233,7 +227,7 @@ export type Input =
   /** A person confirms that nothing else signs, or has signed, with this key at this height. */
   | { readonly type: "allow-signing" };
 
-/** The answer's `lastCommit` may have fewer extensions, without those that the application does not accept. */
+/** Asks the application for a payload. The answer's `lastCommit` omits extensions that the application rejects. */
 export interface PrepareRequest {
   readonly height: number;
   readonly round: number;

@@ -17,10 +17,7 @@ export class ApplicationCalls {
     this.#settings = settings;
   }
 
-  /**
-   * Leaves out extensions that the application does not accept, because all validators would refuse a proposal with one
-   * of them.
-   */
+  /** Leaves out extensions that the application rejects, because validators would refuse a proposal with one. */
   async prepare(request: PrepareRequest, { lastValidators }: ChainState): Promise<Answer<"prepared">> {
     const { application, limits } = this.#settings;
     const lastCommit = await this.#withValidExtensions(request.lastCommit, lastValidators);
@@ -99,7 +96,7 @@ export class ApplicationCalls {
     }
   }
 
-  /** Returns the same object if all extensions are sound. */
+  /** Removes the extensions that the application rejects. Returns the same object if there are none. */
   async #withValidExtensions(commit: Commit | undefined, set: ValidatorSet): Promise<Commit | undefined> {
     const { application } = this.#settings;
     if (!commit || !application.verifyVoteExtension) return commit;

@@ -1,6 +1,6 @@
 /**
  * Encodes messages and stored blocks: the length of the head (u32, big-endian), the head as JSON, and the block's raw
- * payload.
+ * payload. A peer's message is checked against the schema ("shape", see shapes.ts) of its type when it is decoded.
  */
 import { WireError } from "@coracle/wire";
 import type {
@@ -17,7 +17,7 @@ import type {
 import { MAX_VALIDATORS } from "../core/validators.ts";
 import { bool, list, number, oneOf, optional, record, type Shape, text } from "./shapes.ts";
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 /** The application chooses the length of its hashes: 32 bytes in most cases, and never more than 64. */
 const hash = text(128);
 const signature = text(128);
@@ -52,12 +52,12 @@ const header = record<Header>({
   evidence: hash,
   payload: hash,
 });
-/** The payload is added after the check. */
+/** The payload is not part of the JSON: `decodeMessage` attaches it after the check. */
 const block = record<Block>({
   header,
   lastCommit: optional(commit),
   evidence: list(record<Evidence>({ first: vote, second: vote }), 64),
-  payload: () => NOTHING,
+  payload: () => EMPTY,
 });
 const proposal = record<Proposal>({ height: number, round: number, validRound: number, hash, signature });
 
@@ -91,7 +91,7 @@ export function pack(value: object): Buffer {
   const head = Buffer.from(JSON.stringify(packed ? { ...value, block: { ...packed, payload: undefined } } : value));
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(head.length);
-  return Buffer.concat([length, head, packed?.payload ?? NOTHING]);
+  return Buffer.concat([length, head, packed?.payload ?? EMPTY]);
 }
 
 /** Throws RangeError or SyntaxError if the bytes are corrupt. The payload shares their memory. */

@@ -47,9 +47,9 @@ export interface DecidedBlock {
   readonly commit: Commit;
 }
 
-/** How many signed texts to remember; the oldest are forgotten first. Five validators sign 15 per height. */
-const MAX_POSITIONS = 200_000;
-const ANSWER_MS = 1000;
+/** How many signed texts to remember; the oldest are forgotten first. Five validators sign 11 per round. */
+const MAX_SIGNED_TEXTS = 200_000;
+const ANSWER_TIMEOUT_MS = 1000;
 const MAX_TRIES = 20;
 
 /** Keeps connecting to all peers until `stop`. */
@@ -77,9 +77,9 @@ class Monitor implements EquivocationMonitor {
       listen: false,
       proof: identityOf(key),
       connect: async ({ id }) => {
-        const position = options.locate(id);
-        if (!position) throw new BftError("failed", `nobody knows where ${id} is`);
-        return connect(position);
+        const address = options.locate(id);
+        if (!address) throw new BftError("failed", `nobody knows where ${id} is`);
+        return connect(address);
       },
       // Reconnect quickly, so that no signature of a restarted validator is missed.
       limits: { retryMaxMs: 100 },
@@ -98,7 +98,7 @@ class Monitor implements EquivocationMonitor {
     let height = from;
     for (let tries = 0; height <= to && tries < MAX_TRIES; tries++) {
       this.#endpoint.send(peer, encodeMessage({ type: "ask-decided", height }));
-      const end = performance.now() + ANSWER_MS;
+      const end = performance.now() + ANSWER_TIMEOUT_MS;
       while (!blocks.has(height) && performance.now() < end) await new Promise((resolve) => setTimeout(resolve, 20));
       if (blocks.has(height)) tries = 0;
       while (blocks.has(height)) height++;
@@ -145,6 +145,6 @@ class Monitor implements EquivocationMonitor {
     this.heardAt.set(validator, performance.now());
     if (before !== undefined) this.contradictions.push({ validator, texts: [before, text] });
     this.#signed.set(name, text);
-    if (this.#signed.size > MAX_POSITIONS) this.#signed.delete(this.#signed.keys().next().value as string);
+    if (this.#signed.size > MAX_SIGNED_TEXTS) this.#signed.delete(this.#signed.keys().next().value as string);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * A BFT node: connects the consensus core with the disk, the peers and the application. Takes one input at a time. The
- * core answers with a batch of effects, whose `save` is durable before any other of them is carried out.
+ * A BFT node: connects the consensus core (../core) with the disk, the peers and the application. Messages, timeouts
+ * and the application's answers are queued as inputs, and `#run` steps the core with one at a time. Each step returns a
+ * batch of effects. Its `save` (what this validator signed) is made durable before `#perform` runs the others.
  */
 import type { Core } from "../core/core.ts";
 import { MAX_FETCHED } from "../core/gossip.ts";
@@ -55,12 +56,9 @@ export interface Bft {
   broadcast(data: Uint8Array): void;
   /** @deprecated Use `broadcast`. */
   tell(data: Uint8Array): void;
-  /**
-   * Returns a decided block with the commit that proves it and the chain's state before it. Undefined if this node does
-   * not have it.
-   */
+  /** Returns a decided block with its commit and the chain's state before it; undefined if this node lacks it. */
   block(height: number): Promise<StoredBlock | undefined>;
-  /** Call this when the application has something to decide. Ends a pause that `isIdle` made longer. */
+  /** Call this when the application has something to decide. Ends the wait between blocks that `isIdle` extended. */
   wake(): void;
   /**
    * Confirms that no other process has this validator's key, and that earlier signatures can't do harm any more. Only a
@@ -78,11 +76,11 @@ export interface NodeDependencies {
   readonly unlock: () => Promise<void>;
 }
 
-/** Maximum number of queued messages. Further ones are dropped, and requested again when needed. */
-const MAX_WAITING = 10_000;
-const MAX_WAITING_BYTES = 64 << 20;
+/** Limits of the input queue. Further messages are dropped, and requested again when needed. */
+const MAX_QUEUED_INPUTS = 10_000;
+const MAX_QUEUED_BYTES = 64 << 20;
 /** Maximum size of the decided blocks in one answer. The peer would drop any beyond `MAX_FETCHED` blocks. */
-const SERVED_BYTES = 4 << 20;
+const MAX_SERVED_BYTES = 4 << 20;
 const FULL_DISK_RETRY_MS = 250;
 
 export class BftNode implements Bft {
@@ -90,7 +88,7 @@ export class BftNode implements Bft {
   readonly #peers: Peers;
   readonly #inputs: Input[] = [];
   /** The bytes of messages that came since the queue was last empty. */
-  #waitingBytes = 0;
+  #queuedBytes = 0;
   readonly #timers: Timers;
   /** Pending answers of the application, and pending disk reads. */
   readonly #tasks = new Set<Promise<void>>();
@@ -103,18 +101,18 @@ export class BftNode implements Bft {
   #stopping: Promise<void> | undefined;
   #error: BftError | undefined;
   readonly ended: Promise<BftError | undefined>;
-  #end: (error: BftError | undefined) => void = () => {};
+  #resolveEnded: (error: BftError | undefined) => void = () => {};
 
   constructor(deps: NodeDependencies) {
     this.#deps = deps;
     this.ended = new Promise((resolve) => {
-      this.#end = resolve;
+      this.#resolveEnded = resolve;
     });
     const { settings, store } = deps;
     const snapshots = new SnapshotSource(settings.application, store, (...args) => this.#peers.stream(...args));
     const onMessage = (from: string, message: Message, sizeBytes: number) => {
-      if (this.#inputs.length >= MAX_WAITING || this.#waitingBytes > MAX_WAITING_BYTES) return;
-      this.#waitingBytes += sizeBytes;
+      if (this.#inputs.length >= MAX_QUEUED_INPUTS || this.#queuedBytes > MAX_QUEUED_BYTES) return;
+      this.#queuedBytes += sizeBytes;
       if (isOfHeight(message, deps.core.chain.height + 1)) this.wake();
       this.#enqueue({ type: "message", from, message });
     };
@@ -141,7 +139,7 @@ export class BftNode implements Bft {
   #tick(): void {
     this.#peers.sharePeerList();
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
-    if (this.#inputs.length < MAX_WAITING) this.#enqueue({ type: "tick" });
+    if (this.#inputs.length < MAX_QUEUED_INPUTS) this.#enqueue({ type: "tick" });
   }
 
   stop(): Promise<void> {
@@ -151,7 +149,7 @@ export class BftNode implements Bft {
 
   async #stop(): Promise<void> {
     this.#stopTimers();
-    this.#end(undefined);
+    this.#resolveEnded(undefined);
     await this.#peers.stop();
     await this.#running;
     await Promise.all(this.#tasks);
@@ -210,12 +208,12 @@ export class BftNode implements Bft {
     this.#enqueue({ type: "allow-signing" });
   }
 
-  get #isOver(): boolean {
+  get #hasEnded(): boolean {
     return this.#error !== undefined || this.#stopping !== undefined;
   }
 
   #enqueue(input: Input): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#inputs.push(input);
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -225,7 +223,7 @@ export class BftNode implements Bft {
   async #run(): Promise<void> {
     const { core, signStateFile, settings } = this.#deps;
     try {
-      for (let input = this.#inputs.shift(); input && !this.#isOver; input = this.#inputs.shift()) {
+      for (let input = this.#inputs.shift(); input && !this.#hasEnded; input = this.#inputs.shift()) {
         const { round, chain } = core;
         const batch = core.step(input, Date.now());
         if (input.type === "committed" && isHaltReached(core.chain, settings.halt)) this.#haltChain();
@@ -233,14 +231,14 @@ export class BftNode implements Bft {
           this.#serveOthers(batch);
           continue;
         }
-        if (core.chain.height === chain.height && core.round > round) this.#logFailure(round);
+        if (core.chain.height === chain.height && core.round > round) this.#logFailedRound(round);
         if (batch.save) await this.#retryWhileDiskFull(() => writeSignState(signStateFile, batch.save as DurableState));
-        if (!this.#isOver) this.#perform(batch);
+        if (!this.#hasEnded) this.#perform(batch);
       }
     } catch (error) {
       this.#fail(error);
     } finally {
-      this.#waitingBytes = 0;
+      this.#queuedBytes = 0;
       this.#isRunning = false;
     }
   }
@@ -254,7 +252,7 @@ export class BftNode implements Bft {
   /** Waits while the disk is full. Nothing of the batch has been sent yet, and nothing is signed in the meantime. */
   async #retryWhileDiskFull(write: () => Promise<void>): Promise<void> {
     const { logger } = this.#deps.settings;
-    for (let wasFull = false; !this.#isOver; wasFull = true) {
+    for (let wasFull = false; !this.#hasEnded; wasFull = true) {
       try {
         await write();
         if (wasFull) logger.info({}, "the disk has room again: this validator signs again");
@@ -317,12 +315,12 @@ export class BftNode implements Bft {
 
   async #serve(to: string, from: number): Promise<void> {
     this.#deps.store.joiningNodes.asked(to, from);
-    for (const { block, commit } of await this.#deps.store.read(from, SERVED_BYTES, MAX_FETCHED))
+    for (const { block, commit } of await this.#deps.store.read(from, MAX_SERVED_BYTES, MAX_FETCHED))
       if (!this.#peers.send(to, { type: "decided", block, commit })) return;
   }
 
-  /** A halted chain can go through rounds for days. So after the first few, only one failure in ten is logged. */
-  #logFailure(round: number): void {
+  /** A stalled chain can go through rounds for days. So after the first few, only one failure in ten is logged. */
+  #logFailedRound(round: number): void {
     const { core, settings } = this.#deps;
     if (round < 0 || (round > 3 && round % 10 !== 0)) return;
     const failure = failedRound(core.heightState, round, core.chain.validators);
@@ -342,14 +340,14 @@ export class BftNode implements Bft {
 
   /** Stops signing and sending. After a restart the node continues from what is on the disk. */
   #fail(error: unknown): void {
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     this.#error = error instanceof BftError ? error : new BftError("failed", String(error), { cause: error });
     this.#deps.settings.logger.warn(
       { error: this.#error.message },
       "this node has stopped: remove the cause, and start it again",
     );
     this.#stopTimers();
-    this.#end(this.#error);
+    this.#resolveEnded(this.#error);
   }
 
   #stopTimers(): void {

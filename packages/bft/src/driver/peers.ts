@@ -1,4 +1,7 @@
-/** Connections to other nodes: dials those in `peers`, and accepts any node that proves its id. */
+/**
+ * Connections to other nodes: dials those in `peers`, and accepts any node that proves its id. Consensus messages
+ * travel as one-way messages. The application's broadcasts, lists of peers and state sync use requests.
+ */
 import { createEndpoint, type WireEndpoint, WireError, type WirePeer } from "@coracle/wire";
 import type { Message, Status } from "../core/types.ts";
 import { BftError } from "../errors.ts";
@@ -14,7 +17,7 @@ export const PROTOCOL = "bft/1";
 /** The wire methods for `broadcast`, and for a node's list of peers. Earlier versions refuse the second. */
 const BROADCAST = "tell";
 const PEER_LIST = "peers";
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 export class Peers {
   readonly #endpoint: WireEndpoint;
@@ -53,7 +56,7 @@ export class Peers {
           if (method === BROADCAST) await this.#onBroadcast(from, payload, application);
           else if (method === PEER_LIST) this.#peerLists.onList(from, payload);
           else return onRequest(from, method, payload);
-          return NOTHING;
+          return EMPTY;
         },
         up: (peer) => {
           this.#down.delete(peer);
@@ -97,10 +100,7 @@ export class Peers {
     return [...this.#connected.keys()];
   }
 
-  /**
-   * No peer is connected, and nobody listens at any of the dialled addresses. So the others are down, and this node is
-   * not cut off.
-   */
+  /** No peer is connected, and every dialled address refuses. So the peers are down, and this node is not cut off. */
   get areDown(): boolean {
     return (
       this.#connected.size === 0 && this.#dialled.length > 0 && this.#dialled.every(({ id }) => this.#down.has(id))
@@ -135,10 +135,7 @@ export class Peers {
     this.#batcher.add(data);
   }
 
-  /**
-   * Sends a message, to every connected peer if `to` is undefined. Returns false if one did not take it; that peer will
-   * ask for what it lacks.
-   */
+  /** Sends to `to`, or to all connected peers. Returns false if one did not get it; that peer will catch up later. */
   send(to: string | undefined, message: Message): boolean {
     const targets = to === undefined ? this.connected : [to];
     if (message.type === "status") return this.#sendStatus(targets, message);
@@ -147,12 +144,12 @@ export class Peers {
   }
 
   #sendStatus(targets: readonly string[], status: Status): boolean {
-    const needing = targets.filter((peer) => this.#statusFilter.isNeeded(peer, status));
-    if (needing.length === 0) return true;
+    const recipients = targets.filter((peer) => this.#statusFilter.isNeeded(peer, status));
+    if (recipients.length === 0) return true;
     const bytes = encodeMessage(status);
-    const reached = needing.filter((peer) => this.#endpoint.send(peer, bytes));
+    const reached = recipients.filter((peer) => this.#endpoint.send(peer, bytes));
     for (const peer of reached) this.#statusFilter.onSent(peer, status);
-    return reached.length === needing.length;
+    return reached.length === recipients.length;
   }
 
   /** Call this once per tick. */
@@ -167,10 +164,7 @@ export class Peers {
   }
 }
 
-/**
- * Whether the address was reachable but refused the connection. If the network fails instead, attempts time out or find
- * no route.
- */
+/** Whether the peer is down rather than cut off. In a network failure, attempts time out or find no route. */
 function isRefusal(reason: Error): boolean {
   if (!(reason instanceof WireError) || reason.code !== "unreachable") return false;
   const { code } = (reason.cause ?? {}) as { readonly code?: unknown };

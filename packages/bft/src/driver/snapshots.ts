@@ -56,7 +56,7 @@ export function readOffer(rules: ValidationConfig, trusted: ValidatorSet, bytes:
   return { block, commit, before, previous };
 }
 
-/** Throws BftError `invalid` if it is not the block that `trust` names. */
+/** Returns the validators of the block that `trust` names. Throws BftError `invalid` if the peer sent another. */
 export function readTrustedHeader(
   rules: ValidationConfig,
   trust: { readonly height: number; readonly hash: string },
@@ -82,10 +82,7 @@ function refuseUnless(checks: readonly (readonly [problem: string, isValid: () =
     if (!isValid()) throw new BftError("invalid", `a peer's proof was refused: ${problem}`);
 }
 
-/**
- * Decodes a peer's proof without checking its fields. If one is missing, a later check throws a TypeError, which
- * refuses the proof as well.
- */
+/** Does not check the fields. A missing one makes a later check throw a TypeError, which also refuses the proof. */
 function parseProof<T>(bytes: Buffer): T {
   try {
     return unpack(bytes) as T;
@@ -96,7 +93,7 @@ function parseProof<T>(bytes: Buffer): T {
 
 type SendStream = (to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 /** Sends snapshots to joining nodes. Sends only one at a time, so that they don't slow this node down. */
 export class SnapshotSource {
@@ -127,7 +124,7 @@ export class SnapshotSource {
     } finally {
       this.#isSending = false;
     }
-    return NOTHING;
+    return EMPTY;
   }
 
   async #anchor(height: number): Promise<Buffer> {

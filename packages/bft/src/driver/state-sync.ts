@@ -1,4 +1,8 @@
-/** The requesting side of state sync: finds the first block for a node without blocks. `snapshots.ts` answers. */
+/**
+ * The requesting side of state sync: finds the first block for a node without blocks. It asks peers for `anchor` (the
+ * validators of a trusted block), and for `proof` (a block with its commit) or `snapshot`. `snapshots.ts` answers these
+ * requests, and has the checks for the answers.
+ */
 
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
@@ -15,10 +19,9 @@ import { PROTOCOL, parsePeer } from "./peers.ts";
 import { readOffer, readTrustedHeader, type SnapshotOffer } from "./snapshots.ts";
 
 const TIMEOUT_MS = 60_000;
-const PAUSE_MS = 200;
-/** The time limit for receiving a whole snapshot. */
-const TRANSFER_MS = 6 * 3_600_000;
-const NOTHING = new Uint8Array(0);
+const RETRY_MS = 200;
+const TRANSFER_TIMEOUT_MS = 6 * 3_600_000;
+const EMPTY = new Uint8Array(0);
 
 /**
  * Puts the first block into an empty store, unless the node can begin at the chain's first block. The first block is
@@ -86,8 +89,8 @@ class StateSyncClient {
 
   /** Returns the block at this height and its signers. */
   blockAt(height: number): Promise<SnapshotOffer | undefined> {
-    return this.#askAll(async (endpoint, peer) => {
-      const trusted = await this.#trusted(endpoint, peer);
+    return this.#askEachPeer(async (endpoint, peer) => {
+      const trusted = await this.#trustedValidators(endpoint, peer);
       const offer = readOffer(this.#rules, trusted, await endpoint.request(peer, "proof", Buffer.from(String(height))));
       if (offer.block.header.height === height) return offer;
       throw new BftError("invalid", `a block of height ${offer.block.header.height} came instead of ${height}`);
@@ -96,19 +99,19 @@ class StateSyncClient {
 
   /** Restores a snapshot into the application. Returns the block that follows it. */
   snapshot(): Promise<SnapshotOffer | undefined> {
-    return this.#askAll(async (endpoint, peer) => {
-      this.#asked = { peer, trusted: await this.#trusted(endpoint, peer) };
-      await endpoint.request(peer, "snapshot", NOTHING, { timeoutMs: TRANSFER_MS });
+    return this.#askEachPeer(async (endpoint, peer) => {
+      this.#asked = { peer, trusted: await this.#trustedValidators(endpoint, peer) };
+      await endpoint.request(peer, "snapshot", EMPTY, { timeoutMs: TRANSFER_TIMEOUT_MS });
       return this.#restored;
     });
   }
 
-  async #askAll(
+  async #askEachPeer(
     call: (endpoint: WireEndpoint, peer: string) => Promise<SnapshotOffer | undefined>,
   ): Promise<SnapshotOffer | undefined> {
     const { peers = [], stateSync, logger } = this.#settings;
     const parsedPeers = peers.map(parsePeer);
-    const endpoint = this.#endpoint();
+    const endpoint = this.#createEndpoint();
     endpoint.setPeers(parsedPeers);
     const timeoutMs = stateSync?.timeoutMs ?? stateSync?.patienceMs ?? TIMEOUT_MS; // Former name
     const end = performance.now() + timeoutMs;
@@ -121,7 +124,7 @@ class StateSyncClient {
           );
           if (offer) return offer;
         }
-        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       }
       return undefined;
     } finally {
@@ -129,7 +132,7 @@ class StateSyncClient {
     }
   }
 
-  #endpoint(): WireEndpoint {
+  #createEndpoint(): WireEndpoint {
     const { genesis, nodeKey, tls } = this.#settings;
     return createEndpoint({
       protocol: PROTOCOL,
@@ -142,7 +145,7 @@ class StateSyncClient {
     });
   }
 
-  async #trusted(endpoint: WireEndpoint, peer: string): Promise<ValidatorSet> {
+  async #trustedValidators(endpoint: WireEndpoint, peer: string): Promise<ValidatorSet> {
     const trust = this.#settings.stateSync?.trust;
     if (!trust) return this.#genesis;
     return readTrustedHeader(

@@ -37,9 +37,7 @@ import { MezoError } from "../errors.ts";
 import { beginsWithSystemCall, surplusOf, systemCallAfter } from "./minting.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
-/**
- * Room for the parts of a block that are not from the pool: the header, the lists' prefixes, and the system call.
- */
+/** Room for the parts of a block that are not from the pool: the header, RLP list prefixes, and the system call. */
 const RESERVED_BYTES = 4096;
 
 export interface ApplicationOptions {
@@ -50,9 +48,7 @@ export interface ApplicationOptions {
   readonly publicKey: string;
   /** The chain's revision: the last number of its id, which rises with each restore. Default: 1. */
   readonly revision?: number;
-  /**
-   * Returns this node's extension for its vote on a block, based on the state after that block. Default: no extension.
-   */
+  /** Returns this node's vote extension for a block, given the state after that block. Default: no extension. */
   readonly extensionAfter?: ((state: StateReader) => Uint8Array) | undefined;
   readonly logger?: BftLogger | undefined;
 }
@@ -91,10 +87,7 @@ export class EvmApplication implements Application {
     return this.#options.node.chain;
   }
 
-  /**
-   * The coins that blocks have created out of nothing (or lost, if negative) since this node started. Always 0 unless
-   * there is a fault.
-   */
+  /** Coins that blocks have created out of nothing (lost, if negative) since the start. 0 unless there is a bug. */
   get surplus(): bigint {
     return this.#surplus;
   }
@@ -201,7 +194,7 @@ export class EvmApplication implements Application {
     return this.#cacheExecuted(payload, candidate);
   }
 
-  /** Decodes from a plain array, because each of the many slices of a Buffer takes several times as long. */
+  /** Decodes from a plain Uint8Array, because decoding makes many slices, and a Buffer's are several times slower. */
   #decode({ buffer, byteOffset, length }: Uint8Array): Block {
     return this.#options.node.decodeBlock(new Uint8Array(buffer, byteOffset, length));
   }
@@ -224,8 +217,7 @@ export class EvmApplication implements Application {
     return {
       timestamp: seconds > head.timestamp ? seconds : head.timestamp + 1n,
       coinbase: operatorOf(state, proposer) ?? new Uint8Array(20),
-      // There is no source of randomness, because validators must agree on every byte. A fixed rule leaves the proposer
-      // no choice.
+      // Validators must agree on every byte, so this is not random. The parent's hash leaves the proposer no choice.
       prevRandao: headHash,
       gasLimit: head.gasLimit,
     };

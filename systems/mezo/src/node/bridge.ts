@@ -1,4 +1,8 @@
-/** The bridge on one node: reports deposits ("locks") in its vote extensions, signs withdrawals, and has a status. */
+/**
+ * One node's part of the bridge to Ethereum, which it reaches through a separate process, the "sidecar". `LockWatch`
+ * fetches deposits ("locks") for this validator's vote extensions, `WithdrawalWatch` signs withdrawals until they are
+ * paid, and `IdentityPin` refuses a sidecar on another Ethereum chain or contract. The rest reports their status.
+ */
 
 import type { BftLogger } from "@coracle/bft";
 import type { BridgeHealth } from "@coracle/bridge";
@@ -29,7 +33,7 @@ export interface BridgeOptions {
   readonly depositStart?: bigint;
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
-  /** The accounts whose keys this node has. Each that the contract on Ethereum knows signs withdrawals. */
+  /** The accounts whose keys this node has. Those that are signers of the contract on Ethereum sign withdrawals. */
   readonly accounts?: readonly Account[];
   /** The withdrawals that the operator has paid by hand; see `settledOf`. */
   readonly settled?: ReadonlySet<string>;

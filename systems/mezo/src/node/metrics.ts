@@ -16,7 +16,7 @@ export interface MetricsOptions {
   readonly publicKey: string;
 }
 
-/** Metrics whose values are read when somebody requests them. */
+/** Gauges whose values are read at each scrape. */
 const GAUGES: Readonly<Record<string, readonly [help: string, value: (node: MezoNode) => number]>> = {
   consensus_height: ["Height that is being decided", ({ bft }) => bft.status().height + 1],
   consensus_rounds: ["Current consensus round", ({ bft }) => Math.max(0, bft.status().round)],
@@ -34,7 +34,7 @@ const LABELS = ["validator_address"] as const;
 export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) => void {
   const { registry, namespace, node, isCatchingUp, publicKey } = options;
   const optionsOf = (name: string, help: string) => ({ name: `${namespace}_${name}`, help, registers: [registry] });
-  const gaugeOnRequest = (name: string, help: string, value: () => number) =>
+  const scrapedGauge = (name: string, help: string, value: () => number) =>
     new Gauge({
       ...optionsOf(name, help),
       collect() {
@@ -42,11 +42,11 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
       },
     });
   for (const [name, [help, value]] of Object.entries(GAUGES))
-    gaugeOnRequest(name, help, () => {
+    scrapedGauge(name, help, () => {
       const opened = node();
       return opened ? value(opened) : 0;
     });
-  gaugeOnRequest("blocksync_syncing", "1 while the node is behind its chain", () => Number(isCatchingUp()));
+  scrapedGauge("blocksync_syncing", "1 while the node is behind its chain", () => Number(isCatchingUp()));
 
   const gauge = (name: string, help: string) => new Gauge(optionsOf(`consensus_${name}`, help));
   const validatorGauge = (name: string, help: string) =>

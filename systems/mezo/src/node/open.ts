@@ -1,4 +1,7 @@
-/** A node of the chain: consensus, the EVM chain on whose blocks it decides, and the transaction pool. */
+/**
+ * Assembles a node: opens the EVM chain and its transaction pool, the bridge to Ethereum, and consensus, which calls
+ * the chain through `EvmApplication`. A "revision" is the last number of the chain's id, and rises with each restore.
+ */
 import {
   type Bft,
   type BftLogger,
@@ -71,8 +74,8 @@ export interface MezoNode {
   stop(): Promise<void>;
 }
 
-/** Pruning blocks also prunes their states, which nobody could query any more, but keeps at least this many. */
-const MIN_STATES = 1000;
+/** States of pruned blocks can't be queried, so they are pruned too, but at least this many are kept. */
+const MIN_KEPT_STATES = 1000;
 
 /** Opens the chain and consensus. Call `bft.start` to let the node take part. */
 export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
@@ -82,7 +85,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
   const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
   // The number of blocks whose state is kept.
-  const history = keptStates && Math.min(keptStates, keepFrom ? Math.max(retained, MIN_STATES) : keptStates);
+  const history = keptStates && Math.min(keptStates, keepFrom ? Math.max(retained, MIN_KEPT_STATES) : keptStates);
   const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), history, keepFrom });
   const { limit, oldest } = chain.stateHistory;
   options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
@@ -97,7 +100,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   try {
     const node = new ChainNode(chain, { ...(limits && { limits }) });
     const publicKey = hex.encode(validatorKey.publicKey);
-    if (Number(chain.head.number) === firstHeight - 1) requireSame(validators, votersOf(chain.state));
+    if (Number(chain.head.number) === firstHeight - 1) requireSameValidators(validators, votersOf(chain.state));
     const bridge = new Bridge({
       chain,
       record: identityFile(`${dir}/ethereum.json`),
@@ -134,8 +137,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
         appHash,
         initialHeight: firstHeight,
       },
-      // If the chain lacks blocks from before the first height, it needs a snapshot, because peers can't send these
-      // blocks one by one.
+      // Peers can't send blocks from before this revision's first height, so a node that lacks them needs a snapshot.
       stateSync: options.stateSync ?? (Number(chain.head.number) < firstHeight - 1 ? {} : undefined),
       nodeKey: createKey(nodeKey.seed),
       // The node votes only while the validator pool contains this key.
@@ -177,11 +179,8 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   }
 }
 
-/**
- * Checks that the genesis names the same validators as the state. In a file that was edited by hand they could differ.
- * Those in the file would then vote, and nobody could remove them.
- */
-function requireSame(named: readonly Validator[], voters: readonly Validator[]): void {
+/** In a genesis that was edited by hand, validators that the state lacks would vote, and could never be removed. */
+function requireSameValidators(named: readonly Validator[], voters: readonly Validator[]): void {
   const keysOf = (validators: readonly Validator[]) =>
     validators
       .map(({ publicKey }) => publicKey)

@@ -1,4 +1,8 @@
-/** `mezod start`: runs a node from its home folder. Its interfaces run on separate threads. */
+/**
+ * `mezod start`: runs a node from its home folder. `runNode` reads the settings, genesis and keys, and
+ * `RunningNode.phases` lists the parts in the order in which they start. Ethereum's JSON-RPC and CometBFT's RPC run on
+ * threads of their own. The "sidecar" is the separate process through which the bridge talks to Ethereum.
+ */
 import type { BftLogger } from "@coracle/bft";
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import {
@@ -85,16 +89,15 @@ interface RunOptions {
   readonly log: BftLogger;
 }
 
-/** The parts of a running node. They start and stop in phases. */
 class RunningNode {
   readonly #options: RunOptions;
   readonly #publicKey: string;
   readonly #sidecar: SidecarClient;
   #mezo: MezoNode | undefined;
-  #ethereum: RpcServer | undefined;
+  #jsonRpc: RpcServer | undefined;
   #comet: CometServer | undefined;
   #metrics: readonly MetricsServer[] = [];
-  #stopPermits: (() => void) | undefined;
+  #stopPermitWatch: (() => void) | undefined;
 
   constructor(options: RunOptions) {
     this.#options = options;
@@ -105,13 +108,13 @@ class RunningNode {
   get phases(): readonly Phase[] {
     const { health } = this.#options;
     return [
-      { name: "health", start: () => void health.ready("chain", () => this.#lag), stop: () => health.stop() },
+      { name: "health", start: () => void health.ready("chain", () => this.#lagReason), stop: () => health.stop() },
       { name: "metrics", start: () => this.#startMetrics(), stop: () => this.#stopMetrics() },
       { name: "chain", start: () => this.#open(), stop: () => this.#mezo?.stop() },
       // Start consensus before the interfaces, because these take longer to start than a block may wait.
-      { name: "consensus", start: (pod) => this.#joinConsensus(pod), stop: () => this.#stopPermits?.() },
+      { name: "consensus", start: (pod) => this.#joinConsensus(pod), stop: () => this.#stopPermitWatch?.() },
       { name: "bridge", start: (pod) => this.#startBridge(pod), stop: () => this.#sidecar.close() },
-      { name: "json-rpc", start: () => this.#startEthereum(), stop: () => this.#ethereum?.stop() },
+      { name: "json-rpc", start: () => this.#startJsonRpc(), stop: () => this.#jsonRpc?.stop() },
       { name: "comet-rpc", start: () => this.#startComet(), stop: () => this.#comet?.close() },
     ];
   }
@@ -120,8 +123,8 @@ class RunningNode {
     return this.#mezo ? { ...statusOf(this.#mezo, Date.now()), bridge: this.#mezo.bridge.health() } : {};
   }
 
-  /** Why this node is not up to date. */
-  get #lag(): string | undefined {
+  /** Why this node is not up to date; undefined if it is. */
+  get #lagReason(): string | undefined {
     return this.#mezo ? lagOf(syncStatusOf(this.#mezo), Date.now()) : "the chain is being opened";
   }
 
@@ -150,7 +153,7 @@ class RunningNode {
       registry: health.metrics,
       namespace: settings["instrumentation.namespace"],
       node: () => this.#mezo,
-      isCatchingUp: () => this.#lag !== undefined,
+      isCatchingUp: () => this.#lagReason !== undefined,
       publicKey: this.#publicKey,
     });
     registerBridgeMetrics(health.metrics, () => this.#mezo);
@@ -179,7 +182,7 @@ class RunningNode {
     });
   }
 
-  get #chain(): Parameters<typeof backendSource>[1] {
+  get #chainOptions(): Parameters<typeof backendSource>[1] {
     const { home, settings, genesis } = this.#options;
     return { dir: `${filesOf(home, settings).data}/evm`, config: evmGenesis(genesis).config, machine: machineUrl };
   }
@@ -189,17 +192,17 @@ class RunningNode {
     if (bridge) pod.supervise("bridge", (signal) => bridge.run(signal));
   }
 
-  async #startEthereum(): Promise<void> {
+  async #startJsonRpc(): Promise<void> {
     const { settings, log, health } = this.#options;
     if (!this.#mezo || !settings["json-rpc.enable"]) return;
-    const backend = backendSource(this.#mezo.service, { ...this.#chain, reads: bridgeReads });
-    this.#ethereum = await serveRpc({
+    const backend = backendSource(this.#mezo.service, { ...this.#chainOptions, reads: bridgeReads });
+    this.#jsonRpc = await serveRpc({
       ...ethereumRpc(settings),
       backend,
       onCalls: registerRpcMetrics([health.metrics], "mezo"),
       onExit: (error) => log.warn({ reason: error?.message }, "restarting the thread of JSON-RPC, which has ended"),
     });
-    log.info({ http: this.#ethereum.http, ws: this.#ethereum.ws }, "JSON-RPC is served");
+    log.info({ http: this.#jsonRpc.http, ws: this.#jsonRpc.ws }, "JSON-RPC is served");
   }
 
   async #startComet(): Promise<void> {
@@ -211,7 +214,7 @@ class RunningNode {
       facts: this.#nodeInfo,
       consensus: consensusOf(this.#mezo),
       service: this.#mezo.service,
-      chain: this.#chain,
+      chain: this.#chainOptions,
       onExit: (reason) => log.warn({ reason }, "restarting the thread of CometBFT's RPC, which has ended"),
     });
     const { host, port } = this.#comet;
@@ -244,7 +247,7 @@ class RunningNode {
       const reason = await bft?.ended;
       if (reason) throw reason;
     });
-    this.#stopPermits = await takePermits(filesOf(home, settings).signState, () => {
+    this.#stopPermitWatch = await takePermits(filesOf(home, settings).signState, () => {
       log.warn({}, "an operator has allowed this validator to sign");
       bft?.allowSigning();
     });

@@ -18,7 +18,7 @@ export const filesOf = ({ dir }: Pick<Home, "dir">, settings: Settings) => ({
   signState: resolve(dir, settings.priv_validator_state_file),
 });
 
-/** Each validator may read deposits from a sidecar of its own, but signatures for a withdrawal must meet in one. */
+/** Each validator may read deposits from its own sidecar, but one shared sidecar collects withdrawals' signatures. */
 export function sidecarOf(settings: Settings): SidecarClient {
   const connect = (address: string) => connectSidecar(address, settings["ethereum-sidecar.client.request-timeout"]);
   const own = connect(settings["ethereum-sidecar.client.server-address"]);
@@ -96,10 +96,7 @@ export const poolLimits = (settings: Settings): Partial<PoolLimits> => ({
   allowUnprotected: settings["json-rpc.allow-unprotected-txs"],
 });
 
-/**
- * In a cluster, clients use various host names. Allowing all is safe there, because web pages can't misuse anything
- * that is served.
- */
+/** In Kubernetes, clients use various host names. Allowing all is safe: web pages can't misuse what is served. */
 const isInCluster = (): boolean => process.env.KUBERNETES_SERVICE_HOST !== undefined;
 
 const ethereumTls = (settings: Settings) => tlsOf(settings["tls.certificate-path"], settings["tls.key-path"]);
@@ -135,7 +132,7 @@ export const ethereumRpc = (settings: Settings): Omit<ThreadOptions, "backend"> 
 });
 
 /** The HTTP timeout is this plus the time that `broadcast_tx_commit` may wait for its block. */
-const READ_MS = 10_000;
+const HTTP_BASE_TIMEOUT_MS = 10_000;
 
 export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<CometOptions, "dir" | "facts"> {
   const inConfig = (file: string): string => (file === "" ? "" : resolve(join(dir, "config"), file));
@@ -150,7 +147,7 @@ export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<C
       maxBodyBytes: settings["rpc.max_body_bytes"],
       maxHeaderBytes: settings["rpc.max_header_bytes"],
       tls: tlsOf(inConfig(settings["rpc.tls_cert_file"]), inConfig(settings["rpc.tls_key_file"])),
-      timeoutMs: READ_MS + settings["rpc.timeout_broadcast_tx_commit"],
+      timeoutMs: HTTP_BASE_TIMEOUT_MS + settings["rpc.timeout_broadcast_tx_commit"],
       waitingEvents: settings["rpc.experimental_subscription_buffer_size"],
       waitingAnswers: settings["rpc.experimental_websocket_write_buffer_size"],
       closesSlow: settings["rpc.experimental_close_on_slow_client"],
