@@ -59,6 +59,8 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {('hello world'):gsub('o', '0'), ('hello'):gsub('', '-'), ('abc'):gsub('%w', '%0%0'), ('abc'):gsub('b', {b = 'X'})}",
     "return ('abc'):gsub('%w', function(c) if c == 'b' then return nil end return c:byte() end)",
     "local r = {} for k, v in ('a=1, b=2'):gmatch('(%w+)=(%w+)') do r[#r + 1] = k .. v end return r",
+    "return {select('#', ('a('):find('%(')), select('#', ('a('):find('[(]'))}",
+    "local t, n = {1, 2}, 0 t[1.5] = 1 for _ in pairs(t) do n = n + 1 if n > 9 then break end end return n",
     "return {('f(a(b)c)d'):match('%b()'), ('THE (quick) fox'):find('%f[%a]%a+%f[%A]'), ('[x]'):match('%[(.-)%]')}",
     "return string.format('%5d|%-5d|%05d|%x|%X|%o|%5.2f|%e|%g|%s|%q|%c|%%', 42, 42, 42, 255, 255, 8, 3.14159, 12345.678, 0.0001, 'x', 'a\"b\\n', 65)",
     "return string.format('%.3s|%10s|%-10s|%g|%g|%.14g|%i', 'abcdef', 'r', 'l', 1e20, 100000, 0.1, 3.7)",

@@ -136,6 +136,7 @@ const ALIKE: Readonly<Record<string, string>> = {
     xreadgroup GROUP g one STREAMS s none > >
     xgroup CREATE s h 0 FOO
     xgroup SETID s g 0 MKSTREAM
+    xgroup SETID s g constructor
     xgroup CREATE s h 0 ENTRIESREAD x
     xgroup CREATE s h 0 ENTRIESREAD -2
     xclaim s g two 0 1 FOO

@@ -38,7 +38,9 @@ function isInClass(code: number, letter: string): boolean {
 export interface Match {
   readonly start: number;
   readonly end: number;
+  /** The whole match if the pattern has no captures. */
   readonly captures: readonly Value[];
+  readonly hasCaptures: boolean;
 }
 
 /** Finds the first match at or after `from`. Positions count from 0. Throws Lua's errors for an invalid pattern. */
@@ -47,7 +49,8 @@ export function find(machine: Machine, text: string, pattern: string, from: numb
   for (let start = from; start <= text.length; start++) {
     const matcher = new Matcher(machine, text, pattern);
     const end = matcher.match(start, isAnchored ? 1 : 0);
-    if (end !== undefined) return { start, end, captures: matcher.captures(start, end) };
+    if (end !== undefined)
+      return { start, end, captures: matcher.captures(start, end), hasCaptures: matcher.hasCaptures };
     if (isAnchored) return undefined;
   }
   return undefined;
@@ -66,9 +69,12 @@ class Matcher {
     this.#pattern = pattern;
   }
 
-  /** The captures, or the whole match if the pattern has none. */
+  get hasCaptures(): boolean {
+    return this.#captures.length > 0;
+  }
+
   captures(start: number, end: number): readonly Value[] {
-    if (this.#captures.length === 0) return [this.#text.slice(start, end)];
+    if (!this.hasCaptures) return [this.#text.slice(start, end)];
     return this.#captures.map(({ start: at, length }) => {
       if (length === OPEN) throw this.#machine.error("unfinished capture");
       return length === POSITION ? at + 1 : this.#text.substr(at, length);

@@ -72,7 +72,8 @@ export class LuaTable {
 
   /** The key and value after `key`, or the first ones if `key` is nil. Undefined at the end. */
   next(key: Value): readonly [Value, Value] | undefined {
-    let at = key === undefined ? 0 : typeof key === "number" && key <= this.#array.length && key > 0 ? key : -1;
+    const isInArray = typeof key === "number" && Number.isInteger(key) && key > 0 && key <= this.#array.length;
+    let at = key === undefined ? 0 : isInArray ? key : -1;
     if (at >= 0) {
       for (; at < this.#array.length; at++) if (this.#array[at] !== undefined) return [at + 1, this.#array[at]];
       return nextOf(this.#first);

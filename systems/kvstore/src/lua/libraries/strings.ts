@@ -29,7 +29,7 @@ function search(args: Arguments, isFind: boolean): readonly Value[] {
   const match = find(args.machine, text, pattern, Math.min(from, text.length));
   if (!match) return [undefined];
   if (!isFind) return match.captures;
-  return [match.start + 1, match.end, ...(pattern.includes("(") ? match.captures : [])];
+  return [match.start + 1, match.end, ...(match.hasCaptures ? match.captures : [])];
 }
 
 /** All matches from left to right. After an empty match, the search continues one character later. */

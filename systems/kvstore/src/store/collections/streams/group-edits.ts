@@ -1,4 +1,5 @@
 /** Implements XGROUP, XREADGROUP, XACK, XCLAIM and XAUTOCLAIM on the consumer groups that groups.ts stores. */
+import { lookup } from "@coracle/base";
 import { NO_LIST, OK, type Reply, ReplyError } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
 import type { Keyspace } from "../../keyspace.ts";
@@ -86,7 +87,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
     const { stream, groups, group } = openGroupOrThrow(space, key, name);
     if (words.length > 2) throw wrongSubcommand(word, "XGROUP");
     const ends: Readonly<Record<string, Id>> = { "-": 0n, "+": LAST_ID };
-    const lastId = ends[String(start)] ?? parseStartId(start, stream);
+    const lastId = lookup(ends, String(start)) ?? parseStartId(start, stream);
     groups.put({ ...group, lastId, read });
     stream.save();
     return OK;
