@@ -125,6 +125,10 @@ describe("four validators", () => {
     const options = { timing: { ...timing, pauseMs: 3_600_000 } };
     using isNeeded = vi.spyOn(StatusFilter.prototype, "isNeeded");
     const nodes: Awaited<ReturnType<typeof start>>[] = [];
+    // A validator that finishes syncing after a block skips the pause, so no block is accepted before all may sign.
+    using _ = vi.spyOn(Ledger.prototype, "processProposal").mockImplementation(async () => ({
+      accept: nodes.filter(({ node }) => node.status().maySign).length === 4,
+    }));
     for (let n = 0; n < 4; n++) nodes.push(await start(n, addressesOf(nodes), options));
     for (const { node } of nodes) await reach(node, 1);
     // In two ticks, each of four nodes decides twice for each of three peers.

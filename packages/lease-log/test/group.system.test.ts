@@ -126,7 +126,8 @@ describe("a group of three in sync mode", () => {
     expect(group.primary).toBe(primary);
     const { epoch } = primary.log.status();
     group.lease.isAway = false;
-    await until(() => primary.log.status().epoch > epoch, "a new epoch of the same primary");
+    // The status shows the new epoch while it is still being saved, and a write in that moment gets `not-primary`.
+    await until(() => primary.log.status().epoch > epoch && primary.log.canRead(), "a new epoch of the same primary");
     await primary.log.propose(bytes("last"));
     expect(primary.machine.list).toHaveLength(21);
   });
