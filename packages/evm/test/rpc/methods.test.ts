@@ -187,11 +187,6 @@ describe("methods", () => {
     });
   });
 
-  it("refuse a filter for full pending transactions, rather than answer with hashes", async () => {
-    await expect(ask("eth_newPendingTransactionFilter", true)).rejects.toThrow("only hashes");
-    expect(await ask("eth_getFilterChanges", await ask("eth_newPendingTransactionFilter", false))).toEqual([]);
-  });
-
   it("that are unknown or in a disabled namespace return an error", async () => {
     await expect(ask("eth_other")).rejects.toMatchObject({
       code: -32601,

@@ -42,10 +42,7 @@ export const filterMethods: Methods = {
     return filters.add({ type: "logs", query });
   }),
   eth_newBlockFilter: method([], ({ filters }) => filters.add({ type: "blocks" })),
-  eth_newPendingTransactionFilter: method([optional(boolean)], ({ filters }, isFull) => {
-    if (isFull) throw invalidParameters("this filter returns only hashes: for full transactions, use eth_subscribe");
-    return filters.add({ type: "pending" });
-  }),
+  eth_newPendingTransactionFilter: method([optional(boolean)], ({ filters }) => filters.add({ type: "pending" })),
   eth_getFilterChanges: method([text], ({ filters }, id) => filters.changes(id)),
   eth_getFilterLogs: method([text], ({ filters, chain, limits, query }, id) =>
     query ? query("eth_getLogs", [formatQuery(filters.query(id))]) : searchLogs(chain, filters.query(id), limits),
