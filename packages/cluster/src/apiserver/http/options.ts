@@ -1,10 +1,10 @@
 /** Reads the request options of Kubernetes from the query string. For deletions, they can also be in the body. */
 
+import type { IncomingMessage } from "node:http";
 import type { PageOptions, RequestOptions, WatchOptions } from "../../machinery/api-registry.ts";
 import { StatusError } from "../../machinery/errors.ts";
 import { isObject } from "../../machinery/json.ts";
 import type { DeleteOptions } from "../../machinery/types.ts";
-import type { ApiCall } from "../context.ts";
 import { isTrue } from "./request-info.ts";
 
 const MAX_MANAGER_LENGTH = 128;
@@ -51,8 +51,14 @@ export function integer(query: URLSearchParams, name: string): number | undefine
   throw new StatusError("BadRequest", `strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
 }
 
+interface WriteCall {
+  readonly info: { readonly query: URLSearchParams };
+  readonly request: IncomingMessage;
+  readonly user: NonNullable<RequestOptions["user"]>;
+}
+
 /** `kind` is the name of the options in error messages: CreateOptions, UpdateOptions or PatchOptions. */
-export function writeOptions({ info: { query }, request, user }: ApiCall, kind: string): RequestOptions {
+export function writeOptions({ info: { query }, request, user }: WriteCall, kind: string): RequestOptions {
   const fieldManager = (query.size > 0 && query.get("fieldManager")) || managerOf(request.headers["user-agent"]);
   if (query.size === 0) return { fieldManager, user };
   return withoutNullish<RequestOptions>({
