@@ -59,7 +59,7 @@ async function findingsOf({ pod = podOf("a"), leaders = [], error, samples = [] 
   return { calls, ...injection.findings?.() };
 }
 
-it("the heavy fault sends its requests in order and cleans up; re-electing the same leader is allowed", async () => {
+it("`--fault heavy` sends its requests in order, cleans up, and passes if the same leader is re-elected", async () => {
   expect(await findingsOf({ leaders: ["kv-0"] })).toMatchObject({
     calls: ["first", "second", "clean up"],
     requests: [{ name: "first" }, { name: "second" }],

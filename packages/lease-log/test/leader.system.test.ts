@@ -110,7 +110,7 @@ describe("a first boot", () => {
 });
 
 describe("a primary's leadership", () => {
-  it("allows reads only within the term, and once the epoch's first entry is committed and applied", () => {
+  it("allows reads only while it holds the Lease, and once the epoch's first entry is committed and applied", () => {
     const node = leading(["a", "b"]);
     const at = { now: node.now, termLeftMs: 5000 };
     expect(node.core.canRead(at, 10)).toBe(false);

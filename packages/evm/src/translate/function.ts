@@ -73,6 +73,7 @@ export class FunctionWriter {
     this.#instructions = new InstructionWriter(this.#emit, this.#stack, options.layout);
   }
 
+  /** The body is `[loop] block (instructions) end, halt`: a branch out of the block fails the frame. */
   write(): Uint8Array {
     const patchOffsets = this.#writePrologue();
     for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#writeInstruction(at);
@@ -86,9 +87,10 @@ export class FunctionWriter {
     return this.#emit.body([...loop, op.block, type.void], [op.end, ...halt, ...end]);
   }
 
-  /** Writes the prologue: it calls `pause` if the stack could underflow or overflow, or the gas slice is used up. */
+  /** Writes the prologue: it calls `pause` if the stack could underflow or overflow, or it is time to yield. */
   #writePrologue() {
     const emit = this.#emit;
+    // Offsets of two fields of a frame: the bottom of its stack, and the gas below which translated code yields.
     const { frameFloor, framePause } = this.#options.layout;
     const reserve = () => {
       emit.code(op.i32Const);
@@ -202,7 +204,7 @@ export class FunctionWriter {
     return isJumpHotPath ? to : next;
   }
 
-  /** Writes calls, creations, and instructions that end the frame. */
+  /** Leaves the rest to the core: `departAt` runs a call or creation, and `finish` ends the frame. */
   #writeCallOrHalt(opcode: number, { takes }: Rule, next: number): undefined {
     const emit = this.#emit;
     const stack = this.#stack;

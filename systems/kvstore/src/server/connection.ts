@@ -1,7 +1,7 @@
 /**
  * A client's connection. Pipelined requests are executed in groups of consecutive reads, or of consecutive
  * writes. Each group waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
- * while every command still sees the effects of those before it.
+ * while every command still sees the effects of those before it. Other kinds of request (session/call.ts) end a group.
  *
  * Backpressure: while a group is being executed, only a little more is read from the socket. While the client does not
  * accept its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself

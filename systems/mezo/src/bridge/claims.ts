@@ -13,7 +13,10 @@ export class PayoutClaim {
   /** When a validator first and last asked about the withdrawal. */
   readonly firstAskedAt: number;
   askedAt: number;
-  /** The contract's record at each block tag, once read: `UNPAID`, `PAID_TO_SOMEBODY`, or a payout's fingerprint. */
+  /**
+   * The contract's record at each block tag, once read: `UNPAID`, a hash of the recipient and amount that were paid (a
+   * "fingerprint"), or `PAID_TO_SOMEBODY` if version 1 of the contract paid, which left those only in a log.
+   */
   latest: bigint | undefined;
   final: bigint | undefined;
   /** A finalized block in which the withdrawal was still unpaid, or 0. */
@@ -71,6 +74,7 @@ export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: Pay
         "the operator, who must pay it and list it in bridge.settled-withdrawals: the contract has paid its number to another withdrawal, which the chain has lost in a restore",
     };
   }
+  // The sequence number was paid, but the log that says to whom has not been found yet.
   if (claim.isLogSearchStarted) return { ...UNKNOWN, isSpent: true };
   if (!signers || latest === undefined) return UNKNOWN;
   if (!claim.isOpen) {

@@ -1,4 +1,7 @@
-/** The state of the settlement on Bitcoin, from the records that every sequencer has. */
+/**
+ * Reports how far the rollup's batches are recorded on Bitcoin, from the records that every sequencer has. The
+ * "committer" is the Bitcoin account that pays for this; its ledger lists its coins and mined transactions.
+ */
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import { newestKey } from "../leader/rotation.ts";
@@ -83,6 +86,7 @@ export const lastCommitted = (records: Records): number =>
 export function newestTransactions(records: Records): readonly string[] {
   const last = recordedLedger(records)?.minedTransactions.at(-1);
   if (!last) return [];
+  // `commitment/` has the transactions for single batches, `post/` those for spans of consecutive batches.
   const signed = [
     ...records.list("commitment/", { after: recordNames.commitment(last.batch) }),
     ...records.list("post/", { after: recordNames.spanReveal(BigInt(last.spanReveals ?? 0)) }),

@@ -223,7 +223,7 @@ describe("after a sequencer of the previous release has been the leader during a
     expect(fixture.status).toMatchObject({ satoshis: "500000", shortfall: wei(400_000n) });
   });
 
-  it("and recorded a Bitcoin payment as unexplained, that payment still completes its withdrawal", async ({
+  it("a Bitcoin payment that it could not match to a withdrawal still completes that withdrawal", async ({
     fixture,
   }) => {
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), (payout, id) => [

@@ -25,7 +25,8 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
 
 /**
  * Whether the condition holds. In a range, every key must satisfy it. An empty range counts as one key with only zeros,
- * but has no value to compare.
+ * but has no value to compare. A range may be huge, so this yields after each piece, to let other work run. It yields
+ * the piece's cost in keys, with compared bytes converted to keys.
  */
 export function* comparisonHolds(keys: Keyspace, comparison: Compare, revision: number): Steps<boolean> {
   if (comparison.rangeEnd === "") return holdsFor(keys.get(comparison.key, revision), comparison);

@@ -19,6 +19,7 @@ export type Call =
   | CallOf<"session", SessionCommand>
   /** Queued until EXEC. */
   | CallOf<"queue", Command>
+  /** Answered without running anything, such as an unknown command. */
   | { readonly kind: "reply"; readonly reply: Reply; readonly isPlain: boolean };
 
 export type OnReplies = (replies: readonly Reply[]) => void;

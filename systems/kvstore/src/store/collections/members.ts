@@ -3,6 +3,7 @@
  * map is "packed" into the key's row in insertion order, as in Redis. In a large one, each member has its own row (a
  * "part", see parts.ts), ordered by a checksum of its name. So a checksum serves as a scan's cursor, and a random
  * checksum selects a random member. `Members` writes both forms; `PackedMembers` and `UnpackedMembers` read them.
+ * The key's own row is the "head", and a "run" is a string of length-prefixed items. A part's key and value:
  *
  *     checksum (32 bit) | 0 | member              value
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `MAX_SHORT_NAME_BYTES`
