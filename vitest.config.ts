@@ -17,6 +17,8 @@ const onRequest = Object.entries({
 /** Tests that only compute go first, so that none of them runs beside a test that depends on real time. */
 const computes = { sequence: { groupOrder: 0 } };
 const waits = { sequence: { groupOrder: 1 } };
+/** Long tests wait for leases and timeouts so often that two workers leave two cores partly idle. */
+const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 /** One process runs many files in turn, which saves half a second of CPU time for each. */
 const sharesProcess = { isolate: false };
 const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
@@ -33,11 +35,11 @@ const kinds = {
   "quick:smoke": { ...waits, ...takesMinutes, include: [named("smoke")] },
   "quick:system": { ...waits, ...sharesProcess, include: [named("system")] },
   "quick:isolated": { ...waits, include: [named("isolated")] },
-  "long:end-to-end": { ...waits, ...takesMinutes, include: [END_TO_END] },
-  "long:rest": { ...waits, include: [named("long"), ...onRequest], exclude: [PACKING] },
+  "long:end-to-end": { ...waitsLong, ...takesMinutes, include: [END_TO_END] },
+  "long:rest": { ...waitsLong, include: [named("long"), ...onRequest], exclude: [PACKING] },
   // It keeps the machine's extra certificates, which npm may need to reach its registry.
-  "long:packing": { ...waits, env: {}, include: [PACKING] },
-  "long:slow": { ...waits, ...sharesProcess, include: [named("slow")] },
+  "long:packing": { ...waitsLong, env: {}, include: [PACKING] },
+  "long:slow": { ...waitsLong, ...sharesProcess, include: [named("slow")] },
 };
 
 export default defineConfig(({ mode }) => ({
@@ -50,7 +52,7 @@ export default defineConfig(({ mode }) => ({
         name,
         pool: "forks" as const,
         setupFiles: ["packages/testing/vitest/each-file.ts"],
-        // Each Node.js program that a test starts would spend 60 ms on reading these certificates.
+        // Each Node.js program that a test starts would spend time on reading these certificates.
         env: { NODE_EXTRA_CA_CERTS: "" },
         // Bounds, not expectations: the machine may be busy, and a poll ends as soon as it is satisfied.
         testTimeout: 60_000,

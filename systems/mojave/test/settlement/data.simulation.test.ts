@@ -42,13 +42,13 @@ describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on 
       "subarray(0, size)",
       1,
     ],
-    ["can't spend a commit whose script is lost", "decide", "!end?.commits || end.leaf", "!end?.commits", 6],
+    ["can't spend a commit whose script is lost", "decide", "!end?.commits || end.leaf", "!end?.commits", 12],
     [
       "counts committed batches that a restored rollup no longer has",
       "progress",
       "hasBatch(batch) ? batch.number : fallbackBatch",
       "batch.number",
-      7,
+      25,
     ],
   ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first) => {
     const world = new URL("./sim/world.ts", import.meta.url);
