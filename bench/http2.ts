@@ -83,7 +83,7 @@ async function compare(rounds: number): Promise<string[]> {
   });
   const rows = servers.map(({ name }, i) => [name, spread(costs[i] ?? [])]);
   return [
-    `Processor time of the server for one put of 1 KiB that is answered with fixed bytes, ${CLIENTS} connections, the three in turn, median of ${rounds} rounds of ${SECONDS} s.`,
+    `CPU time of the server for one put of 1 KiB that is answered with fixed bytes, ${CLIENTS} connections, the three in turn, median of ${rounds} rounds of ${SECONDS} s.`,
     table(["server", "µs a call"], rows),
   ];
 }

@@ -169,7 +169,7 @@ describe("a primary's leadership", () => {
     expect([node.core.isLeading, canReadAt(node)]).toEqual([true, false]);
     confirmAll();
     expect(canReadAt(node)).toBe(true);
-    // This node gets no processor time, for longer than any confirmation lasts.
+    // This node gets no CPU time, for longer than any confirmation lasts.
     node.now += 60_000;
     expect(canReadAt(node)).toBe(false);
     const { lost, sends } = node.step({ type: "tick" });

@@ -104,7 +104,7 @@ describe("a replica whose primary is silent", () => {
     hear();
     pass(node, 900);
     expect(isReplacedAfter(1350)).toBe(true);
-    // This node itself got no processor time, so the silence says nothing about the primary.
+    // This node itself got no CPU time, so the silence says nothing about the primary.
     node.now += 4000;
     node.step({ type: "tick" });
     expect(isReplacedAfter(1350)).toBe(true);

@@ -14,7 +14,7 @@ export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): Ma
 export const nextTurn = (): Promise<void> => immediate().then(() => immediate());
 
 const TURN_MS = 20;
-/** Reading the processor time takes a system call, so it is skipped for shorter work. */
+/** Reading the CPU time takes a system call, so it is skipped for shorter work. */
 const UNMEASURED_MS = 2;
 
 /** A time slice, measured in CPU time. With wall-clock time, a busy machine would split short work too. */
@@ -23,7 +23,7 @@ export class Turn {
   #checkAt: number;
   #usage: NodeJS.CpuUsage | undefined;
 
-  /** The turn has `lengthMs` of processor time after the first `unmeasuredMs` of wall-clock time. */
+  /** The turn has `lengthMs` of CPU time after the first `unmeasuredMs` of wall-clock time. */
   constructor(lengthMs = TURN_MS, unmeasuredMs = UNMEASURED_MS) {
     this.#lengthMs = lengthMs;
     this.#checkAt = performance.now() + unmeasuredMs;

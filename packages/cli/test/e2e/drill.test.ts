@@ -13,7 +13,7 @@ import { type Installation, install } from "./installation.ts";
 import { lost, startWriter } from "./writer.ts";
 
 /**
- * As short as possible on a machine that also runs other tests. A member that gets no processor time for this long
+ * As short as possible on a machine that also runs other tests. A member that gets no CPU time for this long
  * rightly loses its term.
  */
 const LEASE_TTL_SECONDS = 5;

@@ -10,7 +10,7 @@ export interface Writer {
 }
 
 /**
- * The pause between two writes. Without it, the writer would take processor time from the servers that it waits for.
+ * The pause between two writes. Without it, the writer would take CPU time from the servers that it waits for.
  */
 const PAUSE_MS = 2;
 

@@ -1,6 +1,6 @@
 /**
  * The Kubernetes API becomes unavailable for all members and returns late, while members stall now and then, as on a
- * machine with too little processor time. Nothing else happens, so members that can talk to each other must continue.
+ * machine with too little CPU time. Nothing else happens, so members that can talk to each other must continue.
  */
 import { FaultSource, GOOD_API, GOOD_NETWORK } from "./fault-source.ts";
 

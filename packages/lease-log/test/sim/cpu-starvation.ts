@@ -1,5 +1,5 @@
 /**
- * A machine with too little processor time: now and then, a member gets none for up to a second and a half. No member
+ * A machine with too little CPU time: now and then, a member gets none for up to a second and a half. No member
  * has failed, so every change of the primary is unnecessary.
  */
 import { FaultsOnGoodNetwork } from "./fault-source.ts";

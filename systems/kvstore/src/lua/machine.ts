@@ -7,7 +7,7 @@ import { LuaError, type Value } from "./values.ts";
 const MAX_DEPTH = 190;
 /** How many steps run between two checks of the time. */
 const STEPS_PER_CHECK = 10_000;
-/** Shorter runs are not measured: asking for the processor time takes as long as a short script. */
+/** Shorter runs are not measured: asking for the CPU time takes as long as a short script. */
 const UNMEASURED_MS = 1;
 /** The longest string that a script may build. */
 const MAX_STRING_BYTES = 64 * 1024 * 1024;
@@ -45,7 +45,7 @@ export class Machine {
   json: JsonSettings = JSON_DEFAULTS;
   #deadline = Number.POSITIVE_INFINITY;
   #timeMs = Number.POSITIVE_INFINITY;
-  /** The processor time when the measurement began. */
+  /** The CPU time when the measurement began. */
   #usage: NodeJS.CpuUsage | undefined;
   #steps = STEPS_PER_CHECK;
   #interval = STEPS_PER_CHECK;
@@ -57,7 +57,7 @@ export class Machine {
     this.name = name;
   }
 
-  /** Call this before each run of the program. The run ends with ScriptLimitError after `timeMs` of processor time. */
+  /** Call this before each run of the program. The run ends with ScriptLimitError after `timeMs` of CPU time. */
   start(timeMs: number): void {
     this.#timeMs = timeMs;
     this.#usage = undefined;
@@ -108,7 +108,7 @@ export class Machine {
   /** Throws ScriptLimitError if the time is over. */
   checkDeadline(): void {
     if (performance.now() <= this.#deadline) return;
-    // Only count processor time: the process may have had to wait for others.
+    // Only count CPU time: the process may have had to wait for others.
     this.#usage ??= process.cpuUsage();
     const { user, system } = process.cpuUsage(this.#usage);
     const leftMs = this.#timeMs - (user + system) / 1000;

@@ -24,7 +24,7 @@ export interface HandshakeLimits {
 }
 
 const DEFAULT_LIMITS: HandshakeLimits = { timeoutMs: 10_000, maxPending: 2048 };
-/** A handshake takes milliseconds of processor time. */
+/** A handshake takes milliseconds of CPU time. */
 const HANDSHAKES_PER_TURN = 8;
 /** The type of TLS' first record (RFC 8446, 5.1). No request of Redis begins with this byte. */
 const HANDSHAKE_RECORD = 0x16;

@@ -104,9 +104,9 @@ function interrupt(): never {
   throw INTERRUPTION;
 }
 
-/** The processor time after which a command moves to another thread, however few steps it has taken. */
+/** The CPU time after which a command moves to another thread, however few steps it has taken. */
 export const MAX_ATTEMPT_MS = 40;
-/** The processor time is read only every this many steps, since that takes a system call. */
+/** The CPU time is read only every this many steps, since that takes a system call. */
 const UNTIMED_STEPS = 5000;
 
 /**

@@ -11,7 +11,7 @@ export interface RunContext {
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
   readonly host: ScriptHost;
-  /** How much processor time the program may use. */
+  /** How much CPU time the program may use. */
   readonly timeMs: number;
 }
 
