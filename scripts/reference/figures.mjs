@@ -1,6 +1,6 @@
 /**
- * The README's table of figures, computed from the tables of bench/results. The pauses of a failover and what Bitcoin
- * can take are written by hand: they are those of the guides that their rows link to.
+ * The README's table of figures, computed from the tables of bench/results. Only the rate that Bitcoin can take is
+ * written by hand: it is that of the guide that its row links to.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,17 +8,18 @@ import { root } from "./tables.mjs";
 
 const NOTE = "<!-- `npm run reference` computes this table from bench/results (scripts/reference/figures.mjs). -->";
 
-const FAILOVER_ROW = [
-  "kvstore's primary fails",
-  "writes pause for 0.2 s if its pod is deleted, and for 1.1 s if it is killed or cut off ([medians](docs/guides/kvstore-guarantees.md#failover)); none is lost",
-];
-
 /** Replaces the table below the note. `read` returns a page of results by its name. */
 export function withFigures(readme, read = (name) => readFileSync(join(root, "bench/results", `${name}.md`), "utf8")) {
   const [before, after] = readme.split(`${NOTE}\n\n`);
   if (after === undefined) throw new TypeError(`The README lacks the line ${NOTE}`);
-  const rows = [upRow(read("up")), FAILOVER_ROW, kvstoreRow(read("kvstore")), whitewaterRow(read("whitewater"))];
-  rows.push(evmRow(read("evm")), chainsRow(read("mezo"), read("mojave")));
+  const rows = [
+    upRow(read("up")),
+    failoverRow(read("up")),
+    kvstoreRow(read("kvstore")),
+    whitewaterRow(read("whitewater")),
+    evmRow(read("evm")),
+    chainsRow(read("mezo"), read("mojave")),
+  ];
   const table = ["| | |", "|---|---|", ...rows.map((cells) => `| ${cells.join(" | ")} |`)].join("\n");
   return `${before}${NOTE}\n\n${table}\n${after.replace(/^(\|.*\n)*/, "")}`;
 }
@@ -50,6 +51,14 @@ function upRow(page) {
   return [
     "[`coracle up kvstore`](bench/results/up.md), once installed",
     `the cluster answers after ${seconds(/^cluster/)} s, three replicas serve ${seconds(/^three pods/)} s later; ${Math.round(memory / 10) * 10} MB in all`,
+  ];
+}
+
+function failoverRow(page) {
+  const seconds = (row) => (Math.max(...medians(page, row, "measured")) / 1000).toFixed(1);
+  return [
+    "[kvstore's primary fails](bench/results/up.md)",
+    `writes pause for ${seconds(/^leader's pod deleted/)} s if its pod is deleted, and for ${seconds(/^leader's process killed/)} s if it is killed; [longer](docs/guides/kvstore-guarantees.md#failover) if it hangs or the machine is busy`,
   ];
 }
 
