@@ -30,7 +30,7 @@ export function openContext(backend: Backend, limits: RpcLimits): Context {
     chain,
     limits,
     caller: new CallExecutor({ chain, machine: backend.machine }, limits),
-    filters: new Filters({ chain, subscribe: backend.subscribe.bind(backend), limits }),
+    filters: new Filters({ chain, pool: backend.pool, subscribe: backend.subscribe.bind(backend), limits }),
     subscriptions: new Subscriptions(backend, limits),
     client: undefined,
   };

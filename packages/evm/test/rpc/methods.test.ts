@@ -240,12 +240,12 @@ describe("a filter for full pending transactions", () => {
     const pool = { transaction: async (hash) => (toHex(hash) === toHex(waiting.hash) ? waiting : undefined) };
     const filters = new Filters({
       chain: context.chain,
+      pool,
       subscribe,
       limits: { ...limits, maxAnswerBytes },
       now: () => 0,
     });
-    const call = async (name, ...params) =>
-      callMethod({ ...context, backend: { pool }, filters } as never, undefined, name, params);
+    const call = async (name, ...params) => callMethod({ ...context, filters } as never, undefined, name, params);
     const id = await call("eth_newPendingTransactionFilter", true);
     subscribe.mock.calls[0][0]({ type: "pending", transactions: hashes });
     return () => call("eth_getFilterChanges", id);

@@ -2,10 +2,9 @@
 import { randomBytes } from "node:crypto";
 import type { Backend, ChainEvent } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
-import type { Transaction } from "../../transaction/transaction.ts";
-import type { Hash } from "../../types.ts";
 import { ResponseBudget } from "../budget.ts";
 import { busy, failed, invalidParameters, OverLimitError } from "../errors.ts";
+import { findTransaction } from "../find-transaction.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import type { RpcLimits } from "../limits.ts";
 import { HashLog, type HashLogEntry } from "./hash-log.ts";
@@ -35,7 +34,7 @@ interface Filter {
   usedAt: number;
 }
 
-export type FiltersOptions = Pick<Backend, "chain" | "subscribe"> & {
+export type FiltersOptions = Pick<Backend, "chain" | "pool" | "subscribe"> & {
   readonly limits: Pick<RpcLimits, "filterCap" | "logsCap" | "maxAnswerBytes">;
   readonly now?: () => number;
 };
@@ -72,14 +71,17 @@ export class Filters {
   }
 
   /** Returns the changes since the last poll. Logs of reorged blocks are returned again, marked as removed. */
-  changes(id: string): readonly unknown[] {
+  changes(id: string): readonly unknown[] | Promise<readonly unknown[]> {
     const filter = this.#get(id);
     const { kind, test } = filter;
     const items = this.#unread(id, filter);
-    if (!test) {
-      filter.position = this.#hashLogFor(kind).end;
-      return items.filter(({ isRemoved }) => !isRemoved).map(({ hash }) => toHex(hash));
-    }
+    if (test) return this.#logs(id, filter, test, items);
+    if (kind.type === "pendingInFull") return this.#transactions(filter, items);
+    filter.position = this.#hashLogFor(kind).end;
+    return items.filter(({ isRemoved }) => !isRemoved).map(({ hash }) => toHex(hash));
+  }
+
+  #logs(id: string, filter: Filter, test: LogTest, items: readonly HashLogEntry[]): readonly unknown[] {
     const { chain, limits } = this.#options;
     const budget = new ResponseBudget(limits, "the filter has ended; make one that names addresses and topics");
     const end = this.#now() + POLL_MS;
@@ -100,25 +102,25 @@ export class Filters {
   }
 
   /**
-   * Like `changes`, for a filter of full pending transactions. Only hashes are kept between polls, so that such a filter
-   * takes no more memory than others. Unlike geth, it therefore omits transactions that were dropped or replaced.
+   * Only hashes are kept between polls, so that a filter of full transactions takes no more memory than others. Unlike
+   * geth, it therefore omits transactions that were dropped or replaced.
    */
-  async transactions(id: string, find: (hash: Hash) => Promise<Transaction | undefined>): Promise<readonly unknown[]> {
-    const filter = this.#get(id);
+  async #transactions(filter: Filter, items: readonly HashLogEntry[]): Promise<readonly unknown[]> {
+    const { chain, pool, limits } = this.#options;
+    const find = async ({ hash }: HashLogEntry) => (await findTransaction(chain, pool, hash))?.transaction;
     const start = filter.position;
-    const items = this.#unread(id, filter);
     const end = this.#now() + POLL_MS;
     const results: unknown[] = [];
     let bytes = 0;
     for (let at = 0; at < items.length; at += LOOKUP_BATCH) {
-      const found = await Promise.all(items.slice(at, at + LOOKUP_BATCH).map(({ hash }) => find(hash)));
+      const found = await Promise.all(items.slice(at, at + LOOKUP_BATCH).map(find));
       // A concurrent poll has taken these.
       if (filter.position !== start + at) break;
       for (const transaction of found) {
         if (transaction) {
           const result = formatTransaction(transaction);
           bytes += JSON.stringify(result).length + ",".length;
-          if (bytes >= this.#options.limits.maxAnswerBytes && results.length > 0) return results;
+          if (bytes >= limits.maxAnswerBytes && results.length > 0) return results;
           results.push(result);
         }
         filter.position++;
@@ -126,10 +128,6 @@ export class Filters {
       if (this.#now() > end) break;
     }
     return results;
-  }
-
-  typeOf(id: string): FilterKind["type"] {
-    return this.#get(id).kind.type;
   }
 
   /** Returns the query of a log filter, for a search of the whole chain. */

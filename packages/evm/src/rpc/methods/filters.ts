@@ -9,7 +9,6 @@ import type { RpcLimits } from "../limits.ts";
 import { anything, boolean, optional, readParameters, text } from "../parameters.ts";
 import type { Client } from "../server/websocket.ts";
 import { type Methods, method } from "./method.ts";
-import { findAnywhere } from "./transactions.ts";
 
 function clientOf({ client }: Context): Client {
   if (!client) throw new RpcError(codes.methodNotFound, "notifications not supported");
@@ -46,11 +45,7 @@ export const filterMethods: Methods = {
   eth_newPendingTransactionFilter: method([optional(boolean)], ({ filters }, isFull) =>
     filters.add({ type: isFull ? "pendingInFull" : "pending" }),
   ),
-  eth_getFilterChanges: method([text], (context, id) =>
-    context.filters.typeOf(id) === "pendingInFull"
-      ? context.filters.transactions(id, async (hash) => (await findAnywhere(context, hash))?.transaction)
-      : context.filters.changes(id),
-  ),
+  eth_getFilterChanges: method([text], ({ filters }, id) => filters.changes(id)),
   eth_getFilterLogs: method([text], ({ filters, chain, limits, query }, id) =>
     query ? query("eth_getLogs", [formatQuery(filters.query(id))]) : searchLogs(chain, filters.query(id), limits),
   ),

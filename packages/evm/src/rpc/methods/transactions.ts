@@ -8,6 +8,7 @@ import type { Address, Bytes, Hash } from "../../types.ts";
 import { latest, requireHeader } from "../block-id.ts";
 import type { Context } from "../context.ts";
 import { codes, failed, RpcError } from "../errors.ts";
+import { findMined, findTransaction } from "../find-transaction.ts";
 import type { Json } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
@@ -17,24 +18,8 @@ import { requireAffordable } from "../transaction-fee.ts";
 import { type Methods, method } from "./method.ts";
 import { contentOf } from "./pool.ts";
 
-/** Returns a transaction of the canonical chain and its block. */
-function findWithBlock({ chain }: Context, transactionHash: Hash) {
-  const position = chain.position(transactionHash);
-  const block = position && chain.block(position.block);
-  const transaction = block?.transactions[position?.index ?? 0];
-  return position && block && transaction ? { ...position, value: block, transaction } : undefined;
-}
-
-/** Looks for a transaction on the chain, and then in the pool. */
-export async function findAnywhere(context: Context, txHash: Hash) {
-  const mined = findWithBlock(context, txHash);
-  const waiting = mined ? undefined : await context.backend.pool.transaction(txHash);
-  // It may have been mined while the pool was asked.
-  return waiting ? { transaction: waiting } : (mined ?? findWithBlock(context, txHash));
-}
-
 function receiptOf(context: Context, txHash: Hash) {
-  const found = findWithBlock(context, txHash);
+  const found = findMined(context.chain, txHash);
   if (!found) return null;
   const receipts = context.chain.receipts(found.block);
   if (!receipts) throw failed("receipts of this block are not available");
@@ -103,13 +88,13 @@ async function sendAndWait(context: Context, raw: Bytes, timeoutMs = 0n): Promis
 
 export const transactionMethods: Methods = {
   eth_getTransactionByHash: method([hash], async (context, txHash) => {
-    const found = await findAnywhere(context, txHash);
+    const found = await findTransaction(context.chain, context.backend.pool, txHash);
     if (!found) return null;
     if (!("block" in found)) return formatTransaction(found.transaction);
     return formatTransaction(found.transaction, { header: found.value.header, hash: found.block, index: found.index });
   }),
   eth_getRawTransactionByHash: method([hash], async (context, txHash) => {
-    const found = await findAnywhere(context, txHash);
+    const found = await findTransaction(context.chain, context.backend.pool, txHash);
     return found ? toHex(found.transaction.encoded) : "0x";
   }),
   eth_getTransactionReceipt: method([hash], receiptOf),

@@ -1,0 +1,18 @@
+import type { ChainReader, PoolAccess } from "../backend.ts";
+import type { Hash } from "../types.ts";
+
+/** Returns a transaction of the canonical chain and its block. */
+export function findMined(chain: ChainReader, hash: Hash) {
+  const position = chain.position(hash);
+  const block = position && chain.block(position.block);
+  const transaction = block?.transactions[position?.index ?? 0];
+  return position && block && transaction ? { ...position, value: block, transaction } : undefined;
+}
+
+/** Looks for a transaction on the chain, and then in the pool. */
+export async function findTransaction(chain: ChainReader, pool: Pick<PoolAccess, "transaction">, hash: Hash) {
+  const mined = findMined(chain, hash);
+  const pooled = mined ? undefined : await pool.transaction(hash);
+  // It may have been mined while the pool was asked.
+  return pooled ? { transaction: pooled } : (mined ?? findMined(chain, hash));
+}
