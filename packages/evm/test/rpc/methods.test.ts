@@ -264,3 +264,12 @@ describe("a filter for full pending transactions", () => {
     expect([await poll(), await poll(), await poll()]).toMatchObject([[{ nonce: "0x0" }], [{ nonce: "0x1" }], []]);
   });
 });
+
+it("a subscription to full pending transactions sends one that was mined before its event is read", async () => {
+  const subscriptions = { add: (_, source) => source };
+  const source = callMethod({ ...context, client: {}, subscriptions } as never, undefined, "eth_subscribe", [
+    "newPendingTransactions",
+    true,
+  ]);
+  expect(await source.read({ type: "pending", transactions: [transaction.hash] })).toMatchObject([{ from: sender }]);
+});

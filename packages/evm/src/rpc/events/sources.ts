@@ -1,5 +1,6 @@
-import type { Backend, ChainEvent, ChainReader } from "../../backend.ts";
+import type { ChainEvent, ChainReader, PoolAccess } from "../../backend.ts";
 import { toHex } from "../../bytes/hex.ts";
+import { findTransaction } from "../find-transaction.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { boundsOf, countValues, type LogQuery, logTest } from "./log-filter.ts";
@@ -42,13 +43,13 @@ export const subscriptionSources = {
   }),
   /** Logs of blocks that left the chain are sent again, marked as removed, before the logs of new blocks. */
   logs: logsSource,
-  newPendingTransactions: ({ pool }: Pick<Backend, "pool">, isFull: boolean): SubscriptionSource => ({
+  newPendingTransactions: (chain: ChainReader, pool: PoolAccess, isFull: boolean): SubscriptionSource => ({
     key: `newPendingTransactions ${isFull}`,
     read: async (event) => {
       if (event.type !== "pending") return [];
       if (!isFull) return event.transactions.map(toHex);
-      const found = await Promise.all(event.transactions.map((hash) => pool.transaction(hash)));
-      return found.flatMap((transaction) => (transaction ? [formatTransaction(transaction)] : []));
+      const found = await Promise.all(event.transactions.map((hash) => findTransaction(chain, pool, hash)));
+      return found.flatMap((each) => (each ? [formatTransaction(each.transaction)] : []));
     },
   }),
 } as const;

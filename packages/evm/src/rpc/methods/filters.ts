@@ -30,8 +30,12 @@ const subscribable: Readonly<Record<string, (context: Context, options: unknown)
     if (query) requireFuture(withinCap(query, limits));
     return subscriptionSources.logs(chain, query ?? everything);
   },
-  newPendingTransactions: ({ backend }, options) =>
-    subscriptionSources.newPendingTransactions(backend, readParameters([options], [optional(boolean)])[0] ?? false),
+  newPendingTransactions: ({ chain, backend }, options) =>
+    subscriptionSources.newPendingTransactions(
+      chain,
+      backend.pool,
+      readParameters([options], [optional(boolean)])[0] ?? false,
+    ),
 };
 
 /** Methods for logs and events: clients poll filters over HTTP, or subscribe over a WebSocket. */
