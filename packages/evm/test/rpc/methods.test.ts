@@ -9,7 +9,7 @@ import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
 import { signTransaction } from "../../src/transaction/codec.ts";
-import { openSharedNode } from "../chain/support.ts";
+import { accounts, openSharedNode, openTestChain, transfer } from "../chain/support.ts";
 
 const key = fromHex(`0x${"01".repeat(32)}`);
 const sender = toHex(addressOfKey(key));
@@ -154,6 +154,23 @@ describe("traces", () => {
     expect(structLogs[0]).toEqual({ pc: 0, op: "PUSH1", gas: 79_000, gasCost: 3, depth: 1, stack: [] });
     expect(structLogs.find(({ op }) => op === "SLOAD").storage).toEqual({ [word(0)]: word(0) });
     expect(structLogs.find(({ op }) => op === "SSTORE").storage).toEqual({ [word(0)]: word(1) });
+  });
+
+  it("of a call begin before the block's transaction at txIndex", async () => {
+    const other = await openTestChain({ genesis });
+    const transactions = [0, 1].map((nonce) =>
+      transfer(accounts[0], nonce, { chainId: 1337n, to: fromHex(counter), gasLimit: 100_000n }),
+    );
+    other.add(other.build({ timestamp: 12n, transactions }, node.pool));
+    const traceAt = (txIndex) =>
+      callMethod({ ...context, chain: other.reader }, undefined, "debug_traceCall", [
+        { to: counter },
+        "0x1",
+        { txIndex },
+      ]);
+    const traces = await Promise.all(["0x0", "0x1", undefined].map(traceAt));
+    expect(traces.map(({ text }) => JSON.parse(text).returnValue)).toEqual([1, 2, 3].map(word));
+    await expect(traceAt("0x2")).rejects.toThrow("transaction index 2 out of range");
   });
 
   it("report the tree of calls, with logs, and why one failed", async () => {

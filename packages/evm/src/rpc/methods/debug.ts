@@ -5,16 +5,18 @@ import { encodeHeader } from "../../block/header.ts";
 import { encodeReceipt } from "../../block/receipt.ts";
 import { toHex } from "../../bytes/hex.ts";
 import type { Hash } from "../../types.ts";
-import { type BlockId, blockId, blockNumber, findWholeBlock, type Located } from "../block-id.ts";
+import { type BlockId, blockId, blockNumber, findWholeBlock, isPending, type Located, latest } from "../block-id.ts";
 import { blockStateAt, blockStateOrPending } from "../block-state.ts";
 import { ResponseBudget } from "../budget.ts";
 import { callArguments } from "../call/arguments.ts";
+import type { BlockState } from "../call/caller.ts";
+import { overlayState } from "../call/layer.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { hash, optional, uint64OrNumber } from "../parameters.ts";
 import { RawJson } from "../raw-json.ts";
 import { type TraceConfig, traceConfig } from "../trace/config.ts";
-import { beginReplay, replayTransaction } from "../trace/replay.ts";
+import { beginReplay, replayBlock, replayTransaction } from "../trace/replay.ts";
 import { beginTracing, traceBlock } from "../trace/trace.ts";
 import { traceCall } from "../trace/trace-call.ts";
 import { type Methods, method } from "./method.ts";
@@ -49,6 +51,19 @@ function intermediateRoots(context: Context, blockHash: Hash): readonly string[]
     replayTransaction(replayer, transaction);
     return toHex(chain.draft(found.value.header.parentHash, replayer.machine.changes()).root);
   });
+}
+
+/** The state in which the block's transaction at `index` began. As in geth, an empty block has the index 0. */
+function stateAtTransaction(context: Context, id: BlockId, index: bigint): BlockState {
+  if (isPending(id)) throw failed("txIndex is not supported for the pending block");
+  const found = requireBlock(context, id);
+  const { header, transactions } = found.value;
+  if (index > 0n && index >= transactions.length)
+    throw failed(`transaction index ${index} out of range for block ${toHex(found.hash)}`);
+  const parent = parentState(context, found);
+  const replayer = beginTracing(context);
+  replayBlock(replayer, parent, { ...found.value, transactions: transactions.slice(0, Number(index)) });
+  return { header, state: overlayState(parent, replayer.machine.changes()) };
 }
 
 const rawBlock = (context: Context, id: BlockId) => toHex(encodeBlock(requireBlock(context, id).value));
@@ -91,7 +106,11 @@ export const debugMethods: Methods = {
   debug_intermediateRoots: method([hash, optional(traceConfig)], intermediateRoots),
   debug_traceCall: method(
     [callArguments, optional(blockId), optional(traceConfig)],
-    async (context, call, id, config) =>
-      new RawJson(traceCall(context, await blockStateOrPending(context, id), call, config ?? {})),
+    async (context, call, id = latest, config = {}) => {
+      const { txIndex } = config;
+      const base =
+        txIndex === undefined ? await blockStateOrPending(context, id) : stateAtTransaction(context, id, txIndex);
+      return new RawJson(traceCall(context, base, call, config));
+    },
   ),
 };
