@@ -45,10 +45,16 @@ export interface TransactOptions {
    */
   readonly shouldAbort?: () => boolean;
   /**
-   * Checks to skip, as `eth_simulateV1` requires: `code`, that the sender has no code; `nonce`, that the nonce is the
-   * next one; `fee`, that the fees reach the base fee. A transaction that offers no fees then pays none.
+   * Checks to skip in simulations and traces: `code`, that the sender has no code; `nonce`, that the nonce is the next
+   * one; `blockGas`, that the gas fits into the block; `fee`, that the fees reach the base fee. A transaction that
+   * offers no fees then pays none.
    */
-  readonly unchecked?: { readonly code?: boolean; readonly nonce?: boolean; readonly fee?: boolean };
+  readonly unchecked?: {
+    readonly code?: boolean;
+    readonly nonce?: boolean;
+    readonly fee?: boolean;
+    readonly blockGas?: boolean;
+  };
 }
 
 /** A message as in `eth_call`. Nobody signed it, and its changes are discarded. */

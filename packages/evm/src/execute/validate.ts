@@ -66,7 +66,8 @@ function checkGas({ gasLimit }: Executable, { rules, gasLeft, unchecked }: Valid
   if (rules.isOsaka && gasLimit > MAX_TRANSACTION_GAS && !unchecked.code) {
     throw new InvalidTransaction("GAS_LIMIT_TOO_HIGH", `cap ${MAX_TRANSACTION_GAS}, tx ${gasLimit}`);
   }
-  if (gasLimit > gasLeft) throw new InvalidTransaction("GAS_LIMIT_REACHED", `have ${gasLeft}, want ${gasLimit}`);
+  if (gasLimit > gasLeft && !unchecked.blockGas)
+    throw new InvalidTransaction("GAS_LIMIT_REACHED", `have ${gasLeft}, want ${gasLimit}`);
 }
 
 function checkFees(transaction: Executable, { rules, block, unchecked }: ValidationContext): void {

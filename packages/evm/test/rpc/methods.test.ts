@@ -173,6 +173,16 @@ describe("traces", () => {
     await expect(traceAt("0x2")).rejects.toThrow("transaction index 2 out of range");
   });
 
+  it.each([
+    ["the block's gas limit", "45", {}, word(30_000_000)],
+    ["an overridden gas limit", "45", { gasLimit: "0x64" }, word(100)],
+    ["the newest block's hash from the next block", "600140", { number: "0x2" }, toHex(chain.headHash)],
+  ])("let a call read %s", async (_, push, blockOverrides, returnValue) => {
+    const stateOverrides = { [counter]: { code: `0x${push}5f5260205ff3` } };
+    const trace = await ask("debug_traceCall", { to: counter }, "latest", { stateOverrides, blockOverrides });
+    expect(trace.returnValue).toBe(returnValue);
+  });
+
   it("report the tree of calls, with logs, and why one failed", async () => {
     const tracer = { tracer: "callTracer", tracerConfig: { withLog: true } };
     const trace = await ask("debug_traceCall", { from: sender, to: greedy }, "latest", tracer);

@@ -1,3 +1,4 @@
+import { hashHeader } from "../../block/header.ts";
 import { type CallArguments, feesOf, requireChain, zeroAddress } from "../call/arguments.ts";
 import type { BlockState } from "../call/caller.ts";
 import { environmentOf, overrideEnvironment } from "../call/environment.ts";
@@ -12,11 +13,16 @@ export function traceCall(context: Context, base: BlockState, given: CallArgumen
   const { chain, caller } = context;
   requireChain(given, chain.chainId);
   const { stateOverrides: overrides = [] } = config;
-  const environment = overrideEnvironment(environmentOf(chain, base.header), config.blockOverrides);
+  const number = base.header.number + 1n;
+  // Wallets simulate in the next block. As in geth, BLOCKHASH then knows this one.
+  const header =
+    config.blockOverrides?.number === number
+      ? { ...base.header, number, parentHash: hashHeader(base.header) }
+      : base.header;
+  const environment = overrideEnvironment(environmentOf(chain, header), config.blockOverrides);
   const isFree = feesOf(given, environment.baseFee).gasPrice === 0n;
   const gasLimit = caller.capGas(given.gas);
-  // Raise the block's gas limit, because the call may have more gas than a block.
-  const block = { ...environment, gasLimit, ...(isFree && { baseFee: 0n, blobBaseFee: 0n }) };
+  const block = { ...environment, ...(isFree && { baseFee: 0n, blobBaseFee: 0n }) };
   const rules = chain.forks.rulesOf({ ...base.header, number: block.number, timestamp: block.timestamp });
   const state = layerOverrides(base.state, overrides);
   const sender = given.from ?? zeroAddress;
@@ -31,7 +37,7 @@ export function traceCall(context: Context, base: BlockState, given: CallArgumen
   try {
     machine.begin(block, rules, state);
     const traceContext = { rules, coinbase: block.coinbase, state, firstLogIndex: 0 };
-    const unchecked = { code: true, nonce: true, fee: true };
+    const unchecked = { code: true, nonce: true, fee: true, blockGas: true };
     return traceOne(beginTracing(context), transaction, traceContext, config, unchecked).text;
   } finally {
     precompiles.move([], rules);
