@@ -183,6 +183,12 @@ describe("traces", () => {
     expect(trace.returnValue).toBe(returnValue);
   });
 
+  it("count the selector of a CALLCODE in 4byteTracer, but not the input of a precompile", async () => {
+    // A CALLCODE of 0xdead with 4 bytes, and a STATICCALL of the identity precompile with 5.
+    const data = "0x5f5f60045f5f61dead5af25f5f60055f60045afa";
+    expect(await ask("debug_traceCall", { data }, "latest", { tracer: "4byteTracer" })).toEqual({ "0x00000000-0": 1 });
+  });
+
   it("report the tree of calls, with logs, and why one failed", async () => {
     const tracer = { tracer: "callTracer", tracerConfig: { withLog: true } };
     const trace = await ask("debug_traceCall", { from: sender, to: greedy }, "latest", tracer);
