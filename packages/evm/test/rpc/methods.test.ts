@@ -189,6 +189,16 @@ describe("traces", () => {
     expect(await ask("debug_traceCall", { data }, "latest", { tracer: "4byteTracer" })).toEqual({ "0x00000000-0": 1 });
   });
 
+  it.each([
+    ["SLOAD", "out of gas", "0x5f54"],
+    ["ADD", "stack underflow", "0x5f01"],
+    ["REVERT", undefined, "0x5f5ffd"],
+  ])("give a failed %s the error %s", async (op, error, code) => {
+    const config = { stateOverrides: { [counter]: { code } } };
+    const { structLogs } = await ask("debug_traceCall", { to: counter, gas: "0x5300" }, "latest", config);
+    expect([structLogs.at(-1).op, structLogs.at(-1).error]).toEqual([op, error]);
+  });
+
   it("report the tree of calls, with logs, and why one failed", async () => {
     const tracer = { tracer: "callTracer", tracerConfig: { withLog: true } };
     const trace = await ask("debug_traceCall", { from: sender, to: greedy }, "latest", tracer);

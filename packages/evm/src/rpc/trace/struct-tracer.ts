@@ -29,6 +29,9 @@ interface Options {
   readonly limit: number;
 }
 
+/** Geth shows an error at an instruction only if it kept the instruction from starting. */
+const errorsBeforeExecution: ReadonlySet<string> = new Set(["out of gas", "stack underflow", "stack limit reached"]);
+
 /** Records every instruction. This is the default tracer of `debug_traceTransaction`. */
 export const structTracer: TracerFactory = (_, config, budget) =>
   new StructTracer(budget, {
@@ -46,7 +49,6 @@ class StructTracer implements TraceRecorder {
   #size = 0;
   /** The last instruction. It is written later, because its cost and the value it read are known only afterwards. */
   #pendingEntry: Entry | undefined;
-  #hasCost = false;
   #pendingSload: { readonly address: string; readonly key: string } | undefined;
   /** The slots that each contract was seen to read or write. */
   readonly #storage = new Map<string, Record<string, string>>();
@@ -62,18 +64,15 @@ class StructTracer implements TraceRecorder {
     this.#flushEntry();
     if (this.#options.limit > 0 && this.#size > this.#options.limit) return;
     this.#pendingEntry = this.#entryOf(step);
-    this.#hasCost = false;
     if (!this.#options.disableStorage) this.#watchStorage(step);
   }
 
   cost(gas: bigint): void {
     if (this.#pendingEntry) this.#pendingEntry.gasCost = Number(gas);
-    this.#hasCost = true;
   }
 
-  exit({ error }: FrameEnd): void {
-    // If the gas does not suffice for an instruction, the call ends, and the instruction gets the error.
-    if (this.#pendingEntry && !this.#hasCost && error !== undefined) this.#pendingEntry.error = error;
+  exit({ depth, error = "" }: FrameEnd): void {
+    if (this.#pendingEntry?.depth === depth + 1 && errorsBeforeExecution.has(error)) this.#pendingEntry.error = error;
     this.#flushEntry();
   }
 
