@@ -8,6 +8,7 @@ import { Filters } from "../../src/rpc/events/filters.ts";
 import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { createDispatch } from "../../src/rpc/server/dispatch.ts";
+import { timeoutOf } from "../../src/rpc/trace/config.ts";
 import { signTransaction } from "../../src/transaction/codec.ts";
 import { accounts, openSharedNode, openTestChain, transfer } from "../chain/support.ts";
 
@@ -197,6 +198,11 @@ describe("traces", () => {
     const config = { stateOverrides: { [counter]: { code } } };
     const { structLogs } = await ask("debug_traceCall", { to: counter, gas: "0x5300" }, "latest", config);
     expect([structLogs.at(-1).op, structLogs.at(-1).error]).toEqual([op, error]);
+  });
+
+  it("take a timeout with several units, as Go prints it", () => {
+    expect(["1m0s", "1h1.5s", "5ms"].map((timeout) => timeoutOf({ timeout }))).toEqual([60_000, 3_601_500, 5]);
+    for (const timeout of ["", "1m5", "x1s"]) expect(() => timeoutOf({ timeout })).toThrow("invalid duration");
   });
 
   it("report the tree of calls, with logs, and why one failed", async () => {
