@@ -89,6 +89,16 @@ describe("calls", () => {
     );
   });
 
+  it.each(["eth_call", "eth_estimateGas", "eth_createAccessList"])(
+    "refuse state with stateDiff in %s",
+    async (name) => {
+      const overrides = { [counter]: { state: {}, stateDiff: { [word(0)]: word(41) } } };
+      await expect(ask(name, { to: counter, data: "0x01" }, "latest", overrides)).rejects.toThrow(
+        "has both 'state' and",
+      );
+    },
+  );
+
   it("report why they reverted", async () => {
     const reason = concat(
       fromHex("0x08c379a0"),

@@ -1,8 +1,6 @@
-import { toHex } from "../../bytes/hex.ts";
 import { withoutLeadingZeros } from "../../bytes/integers.ts";
 import { EMPTY_CODE_HASH, keccak256 } from "../../crypto/keccak.ts";
 import type { Account, AccountChange, Bytes, Hash, StateChanges, StateReader } from "../../types.ts";
-import { failed } from "../errors.ts";
 import { overlayState } from "./layer.ts";
 import type { StateOverrides } from "./overrides.ts";
 
@@ -22,7 +20,6 @@ export function changesOf(below: StateReader, overrides: StateOverrides): StateC
   const accounts = overrides
     .filter(([, given]) => hasChange(given))
     .map(([address, given]): AccountChange => {
-      if (given.state && given.stateDiff) throw failed(`account ${toHex(address)} has both 'state' and 'stateDiff'`);
       const before = below.account(address) ?? emptyAccount;
       if (given.code) codes.push({ hash: keccak256(given.code), code: given.code });
       const account = {

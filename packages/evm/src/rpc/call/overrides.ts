@@ -1,8 +1,9 @@
+import { toHex } from "../../bytes/hex.ts";
 import type { AccountOverride } from "../../execute/machine.ts";
-import { address, bytes, dictionary, hash, list, record, uint64, uint256 } from "../parameters.ts";
+import { failed } from "../errors.ts";
+import { address, bytes, dictionary, hash, list, type Parameter, record, uint64, uint256 } from "../parameters.ts";
 
-/** The state that a call shall assume for some accounts: the third parameter of `eth_call`. */
-export const stateOverrides = dictionary(
+const overridesByAccount = dictionary(
   address,
   record("OverrideAccount", {
     nonce: uint64,
@@ -13,7 +14,17 @@ export const stateOverrides = dictionary(
     movePrecompileToAddress: address,
   }),
 );
-export type StateOverrides = ReturnType<(typeof stateOverrides)["read"]>;
+export type StateOverrides = ReturnType<(typeof overridesByAccount)["read"]>;
+
+/** The state that a call shall assume for some accounts: the third parameter of `eth_call`. */
+export const stateOverrides: Parameter<StateOverrides> = {
+  read(value) {
+    const overrides = overridesByAccount.read(value);
+    for (const [account, { state, stateDiff }] of overrides)
+      if (state && stateDiff) throw failed(`account ${toHex(account)} has both 'state' and 'stateDiff'`);
+    return overrides;
+  },
+};
 
 const withdrawal = record("Withdrawal", { index: uint64, validatorIndex: uint64, address, amount: uint64 });
 
