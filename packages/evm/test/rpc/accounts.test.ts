@@ -102,6 +102,12 @@ describe("accounts of this node", () => {
     },
   );
 
+  it("accept both data and input only if they are equal", async () => {
+    const fill = (input) => ask("eth_fillTransaction", { from, to, data: "0x12", input });
+    expect(await fill("0x12")).toMatchObject({ tx: { input: "0x12" } });
+    await expect(fill("0x")).rejects.toThrow('both "data" and "input" are set and not equal');
+  });
+
   it("resend a transaction with another gas price", async () => {
     const fields = { from, to, gas: "0x5208", nonce: "0x0", gasPrice: "0x3b9aca00" };
     await expect(ask("eth_resend", fields, "0x77359400")).rejects.toThrow(/^transaction 0x[0-9a-f]{64} not found$/);

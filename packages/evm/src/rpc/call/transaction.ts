@@ -1,3 +1,4 @@
+import { areEqual } from "../../bytes/bytes.ts";
 import { keccak256 } from "../../crypto/keccak.ts";
 import { encodeTyped } from "../../rlp/encode.ts";
 import { formats } from "../../transaction/formats.ts";
@@ -36,10 +37,12 @@ export function fieldsOf(
 }
 
 /**
- * Throws if signing would drop the authorizations, because a gas price makes a legacy transaction. Traces and
- * simulations need no check: they execute the fields, whatever the type can encode.
+ * Throws if signing would drop `data` in favour of `input`, or the authorizations, because a gas price makes a legacy
+ * transaction. Traces and simulations need no check: they execute the fields, whatever the type can encode.
  */
-export function requireSignable({ gasPrice, authorizationList }: CallArguments): void {
+export function requireSignable({ data, input, gasPrice, authorizationList }: CallArguments): void {
+  if (data && input && !areEqual(data, input))
+    throw failed('both "data" and "input" are set and not equal. Please use "input" to pass transaction call data');
   if (gasPrice !== undefined && authorizationList?.length)
     throw failed("both gasPrice and authorizationList specified");
 }
