@@ -17,7 +17,7 @@ export class BlockClock {
   /** Returns the time of the next block after one with the time `parent`. */
   peek(parent: bigint): bigint {
     if (this.#next !== undefined) return this.#next;
-    if (this.#interval !== undefined) return parent + this.#interval;
+    if (this.#interval !== undefined) return parent + (this.#interval || 1n);
     const now = this.#now() + this.#offset;
     return now > parent ? now : parent + 1n;
   }

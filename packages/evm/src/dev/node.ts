@@ -43,6 +43,10 @@ interface Snapshot {
 
 /** How many blocks one call may mine. */
 const MAX_BLOCKS = 100_000n;
+/** Node.js replaces a longer interval with 1 ms. */
+const MAX_INTERVAL_MS = 2 ** 31 - 1;
+/** The next base fee is divided by half the gas limit. */
+const MIN_GAS_LIMIT = 2n;
 /** Half the range of the header's 64-bit timestamp, which leaves room for later blocks. */
 const MAX_TIMESTAMP = 1n << 63n;
 
@@ -111,6 +115,8 @@ export class DevelopmentNode {
   }
 
   setMiningMode(change: Partial<MiningMode>): void {
+    if ((change.intervalMs ?? 0) > MAX_INTERVAL_MS)
+      throw invalidParameters(`the interval must be at most ${MAX_INTERVAL_MS} ms`);
     this.#miner.set(change);
   }
 
@@ -151,6 +157,8 @@ export class DevelopmentNode {
   }
 
   setNext(template: Partial<BlockTemplate>): void {
+    if ((template.gasLimit ?? MIN_GAS_LIMIT) < MIN_GAS_LIMIT)
+      throw invalidParameters(`the gas limit must be at least ${MIN_GAS_LIMIT}`);
     this.#nextTemplate = { ...this.#nextTemplate, ...template };
   }
 

@@ -1,10 +1,11 @@
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
+import { DevelopmentNode } from "../../src/dev/node.ts";
 import { withContracts } from "../../src/dev/predeploy.ts";
-import { accounts, folder, genesis, transfer } from "../chain/support.ts";
+import { accounts, folder, genesis, openTestChain, transfer } from "../chain/support.ts";
 
 const dir = folder();
 afterEach(() => dir.remove());
@@ -35,4 +36,29 @@ it("a genesis constructor is refused if it fails or changes an existing account"
   expect(() => withContracts(genesis, creator, [fromHex("0xfe")])).toThrow(/constructor of contract 0 failed/);
   const known = toHex(accounts[0]!.address).slice(2);
   expect(() => withContracts(genesis, accounts[0]!.address, [first])).toThrow(new RegExp(`changes 0x${known}`));
+});
+
+async function openDevelopmentChain() {
+  const chain = await openTestChain();
+  const node = new DevelopmentNode(new ChainNode(chain), { accounts });
+  onTestFinished(() => node.stop());
+  return { chain, call: node.service.extension!.call };
+}
+
+it.each([
+  ["evm_setIntervalMining", 2 ** 31],
+  ["anvil_setIntervalMining", 30 * 86_400],
+  ["evm_setBlockGasLimit", 1],
+])("a development chain refuses %s of %i, and still mines", async (method, value) => {
+  const { chain, call } = await openDevelopmentChain();
+  await expect(call(method, [value])).rejects.toMatchObject({ code: -32602 });
+  await call("evm_mine", []);
+  expect(chain.head.number).toBe(1n);
+});
+
+it("a development chain's blocks are a second apart if the timestamp interval is 0", async () => {
+  const { chain, call } = await openDevelopmentChain();
+  await call("anvil_setBlockTimestampInterval", [0]);
+  await call("evm_mine", []);
+  expect(chain.head.timestamp).toBe(1_001n);
 });
