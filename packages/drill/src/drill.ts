@@ -63,7 +63,10 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
   const startedAt = new Date().toISOString();
   const recorder = new HistoryRecorder<unknown, unknown>();
   const members = await followMembers(options.context, options.plugin.port);
-  const terms = await followTerms(options.context, options.plugin, members, () => recorder.now());
+  const terms = await followTerms(options.context, options.plugin, members, () => recorder.now()).catch((error) => {
+    members.stop();
+    throw error;
+  });
   members.leader = terms.leader;
   try {
     const run = new FaultRun(options, recorder, members, terms);

@@ -1,9 +1,10 @@
 /** Tracks the members of the system under test through the Kubernetes API while a drill runs. */
-import { type KubeWatch, nameOf, resources, servesTls } from "@coracle/kube";
+import { nameOf, resources, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";
 import type { Access, Member } from "./plugin.ts";
 import { shardOfPod } from "./shards/report.ts";
+import { watchCollection } from "./watch.ts";
 
 export interface Members extends Access {
   pod(name: string): Pod | undefined;
@@ -17,8 +18,14 @@ export async function followMembers(context: DrillContext, port: number): Promis
   const labelSelector = Object.entries(context.labels)
     .map(([key, value]) => `${key}=${value}`)
     .join(",");
-  const watch = context.kube.watch(resources.pods, { namespace: context.namespace, labelSelector });
-  await new Promise<void>((resolve) => void follow(watch, pods, resolve));
+  const { kube, namespace } = context;
+  const stop = await watchCollection(kube, resources.pods, { namespace, labelSelector }, (event) => {
+    if (event.type === "replaced") {
+      pods.clear();
+      for (const pod of event.objects) pods.set(nameOf(pod), pod);
+    } else if (event.type === "deleted") pods.delete(nameOf(event.object));
+    else pods.set(nameOf(event.object), event.object);
+  });
   const member = (pod: Pod): Member[] => {
     const { name = "" } = pod.metadata ?? {};
     const address = pod.status?.podIP;
@@ -32,19 +39,8 @@ export async function followMembers(context: DrillContext, port: number): Promis
     pod: (name) => pods.get(name),
     pods: () => [...pods.values()],
     secret: createSecretCache(context),
-    stop: () => watch.stop(),
+    stop,
   };
-}
-
-async function follow(watch: KubeWatch<Pod>, pods: Map<string, Pod>, onKnown: () => void): Promise<void> {
-  for await (const event of watch) {
-    if (event.type === "replaced") {
-      pods.clear();
-      for (const pod of event.objects) pods.set(nameOf(pod), pod);
-      onKnown();
-    } else if (event.type === "deleted") pods.delete(nameOf(event.object));
-    else pods.set(nameOf(event.object), event.object);
-  }
 }
 
 /**

@@ -3,7 +3,7 @@
  * source is a Kubernetes Lease, term numbers that the members report, or each member's claim to lead.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { type KubeWatch, resources } from "@coracle/kube";
+import { resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { DrillContext } from "./context.ts";
 import { DrillError } from "./errors.ts";
@@ -11,6 +11,7 @@ import { LeaderClaims } from "./leader-claims.ts";
 import { followMembers, type Members } from "./members.ts";
 import type { Access, DrillPlugin, Leader, LeaderRule, Member } from "./plugin.ts";
 import { reasonOf } from "./wait.ts";
+import { watchCollection } from "./watch.ts";
 
 export interface Term {
   readonly holder: string;
@@ -124,11 +125,6 @@ async function followNumbered(log: TermLog, query: () => Promise<Leader | undefi
 }
 
 async function followLease(log: TermLog, context: DrillContext, name: string, access: Access): Promise<void> {
-  const watch = context.kube.watch(resources.leases, {
-    namespace: context.namespace,
-    fieldSelector: `metadata.name=${name}`,
-  });
-  log.signal.addEventListener("abort", () => watch.stop());
   let last = "";
   const onLease = ({ spec }: Lease): void => {
     // client-go's holders are the pod's name, an underscore and a random id.
@@ -144,16 +140,12 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
     access.members().some((member) => member.name === log.holder)
       ? undefined
       : `a member to hold the Lease ${name}${log.holder ? ` in place of ${log.holder}` : ""}`;
-  await new Promise<void>((resolve) => void follow(watch, onLease, resolve));
-}
-
-async function follow(watch: KubeWatch<Lease>, onLease: (lease: Lease) => void, onKnown: () => void): Promise<void> {
-  for await (const event of watch) {
-    if (event.type === "replaced") {
-      for (const lease of event.objects) onLease(lease);
-      onKnown();
-    } else if (event.type !== "deleted") onLease(event.object);
-  }
+  const selection = { namespace: context.namespace, fieldSelector: `metadata.name=${name}` };
+  const stop = await watchCollection(context.kube, resources.leases, selection, (event) => {
+    if (event.type === "replaced") for (const lease of event.objects) onLease(lease);
+    else if (event.type !== "deleted") onLease(event.object);
+  });
+  log.signal.addEventListener("abort", stop);
 }
 
 interface LeaderQuery {

@@ -1,7 +1,9 @@
+import { KubeError, resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
+import { runDrill } from "../src/drill.ts";
 import { selects } from "../src/faults/partition.ts";
 import { operationPicker, readBack, startLoad } from "../src/load.ts";
 import { createNames } from "../src/names.ts";
@@ -11,6 +13,7 @@ import { missingReadyPods } from "../src/readiness.ts";
 import { HistoryRecorder } from "../src/recorder.ts";
 import { type DrillReport, violatedGuarantees } from "../src/report.ts";
 import { summaryOf } from "../src/summary.ts";
+import { findLeader } from "../src/terms.ts";
 import { checkHistory } from "../src/verdict.ts";
 import { isRolledOut } from "../src/workloads.ts";
 
@@ -259,5 +262,33 @@ describe("the wait for pods after a fault", () => {
   it("names a pod that is not ready or is terminating", () => {
     expect(missingReadyPods([pod("a", "True"), pod("b", "False")], 2)).toBe("b to be ready");
     expect(missingReadyPods([pod("a", "True", "2026-01-01T00:00:00Z")], 1)).toBe("a to be ready");
+  });
+});
+
+describe("the watches of pods and of the Lease", () => {
+  function clusterWithout(forbidden?: object) {
+    const open = new Set();
+    const pod = { metadata: { name: "a-0" }, status: { podIP: "a" } };
+    const watch = (resource, { onInterrupt }) => ({
+      stop: () => open.delete(resource),
+      async *[Symbol.asyncIterator]() {
+        open.add(resource);
+        if (resource === forbidden) return onInterrupt?.(new KubeError("forbidden", "no access"));
+        yield { type: "replaced", objects: [resource === resources.pods ? pod : { spec: { holderIdentity: "a-0" } }] };
+      },
+    });
+    return { open, context: { kube: { watch }, labels: {}, reach: () => ({}) } as never };
+  }
+
+  it("find the leader, and then stop", async () => {
+    const { open, context } = clusterWithout();
+    expect(await findLeader(context, registers(1))).toMatchObject({ members: ["a-0"], leader: "a-0" });
+    expect(open.size).toBe(0);
+  });
+
+  it.each(["pods", "leases"])("end the drill with the API's error if it may not list %s", async (name) => {
+    const { open, context } = clusterWithout(resources[name]);
+    await expect(runDrill({ context, plugin: registers(1), faults: [] } as never)).rejects.toThrow("no access");
+    expect(open.size).toBe(0);
   });
 });
