@@ -78,8 +78,7 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     try {
       earlyEnd = await run.injectAll().then(() => undefined, earlyEndOf);
     } finally {
-      await running.stop();
-      endProgress();
+      await running.stop().finally(endProgress);
     }
     const slices = recorder.slices();
     if (!earlyEnd) options.report("reading back what was written");

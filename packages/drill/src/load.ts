@@ -36,21 +36,25 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   let isStopping = false;
   const run = async (id: string, clientRandom: Random): Promise<void> => {
     const client = plugin.connect(options.access);
-    while (!isStopping) {
-      const { plan, isWrite } = pick(clientRandom);
-      const { key, input } = plan(names, clientRandom);
-      const calledAt = recorder.now();
-      const outcome = await client.perform(key, input);
-      recorder.note({ client: id, key, input, calledAt }, isWrite, outcome);
-      await delay(outcome.kind === "done" ? THINK_MS : RETRY_MS);
+    try {
+      while (!isStopping) {
+        const { plan, isWrite } = pick(clientRandom);
+        const { key, input } = plan(names, clientRandom);
+        const calledAt = recorder.now();
+        const outcome = await client.perform(key, input);
+        recorder.note({ client: id, key, input, calledAt }, isWrite, outcome);
+        await delay(outcome.kind === "done" ? THINK_MS : RETRY_MS);
+      }
+    } finally {
+      client.close();
     }
-    client.close();
   };
-  const running = Array.from({ length: clients }, (_, n) => run(`c${n}`, random.fork()));
+  // An unhandled rejection would end the process with a fault still in force, so a plug-in's error waits for `stop`.
+  const running = Promise.allSettled(Array.from({ length: clients }, (_, n) => run(`c${n}`, random.fork())));
   return {
     stop: async () => {
       isStopping = true;
-      await Promise.all(running);
+      for (const result of await running) if (result.status === "rejected") throw result.reason;
     },
   };
 }

@@ -292,3 +292,14 @@ describe("the watches of pods and of the Lease", () => {
     expect(open.size).toBe(0);
   });
 });
+
+it("a client that throws is closed, and its error is kept until the load stops", async () => {
+  let isClosed = false;
+  const client = { perform: () => Promise.reject(new TypeError("a bug")), close: () => (isClosed = true) };
+  const plugin = { ...registers(1), connect: () => client };
+  const recorder = new HistoryRecorder<Input, string | null>();
+  const load = startLoad({ plugin, access, recorder, random: new Random(7), clients: 1, mix: { set: 1 }, prefix: "p" });
+  await new Promise((resolve) => setImmediate(resolve));
+  await expect(load.stop()).rejects.toThrow("a bug");
+  expect(isClosed).toBe(true);
+});
