@@ -14,6 +14,10 @@ const MAX_COMPACT_SIZE = 0x02000000;
 
 const malformed = (message: string): BlockchainError => new BlockchainError("malformed", message);
 
+/** Undefined unless the text is pairs of hex digits. `Buffer.from` alone would stop silently at anything else. */
+export const bytesFromHex = (text: string): Buffer | undefined =>
+  text.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(text) ? Buffer.from(text, "hex") : undefined;
+
 export class ByteReader {
   readonly #bytes: Buffer;
   readonly #end: number;

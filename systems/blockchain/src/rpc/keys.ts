@@ -3,6 +3,7 @@ import { isPoint, isPrivate } from "tiny-secp256k1";
 import { AddressError } from "../address/errors.ts";
 import type { AddressPrefixes } from "../address/prefixes.ts";
 import { decodeWif, type WifKey } from "../address/wif.ts";
+import { bytesFromHex } from "../primitives/bytes.ts";
 import { RpcError } from "./errors.ts";
 
 /** Throws RpcError, which never quotes the key. */
@@ -17,7 +18,7 @@ export function readPrivateKey(text: string, prefixes: AddressPrefixes): WifKey 
 }
 
 export function readPublicKey(text: string): Buffer {
-  const key = /^[0-9a-fA-F]*$/.test(text) ? Buffer.from(text, "hex") : undefined;
-  if (key && text.length === key.length * 2 && (key.length === 33 || key.length === 65) && isPoint(key)) return key;
+  const key = bytesFromHex(text);
+  if (key && (key.length === 33 || key.length === 65) && isPoint(key)) return key;
   throw new RpcError("invalidAddressOrKey", `Invalid public key: ${text.slice(0, 200)}`);
 }

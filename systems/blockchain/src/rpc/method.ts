@@ -1,4 +1,6 @@
 /** Declares JSON-RPC methods with typed parameters, and checks a call's arguments, by position or by name. */
+
+import { bytesFromHex } from "../primitives/bytes.ts";
 import { hashFromText } from "../primitives/hash.ts";
 import type { RpcCode } from "../rpc-codes.ts";
 import { RpcError } from "./errors.ts";
@@ -120,7 +122,8 @@ export const param = {
   hex: (help: string, errorCode: RpcCode = "deserialization", what = "TX") =>
     defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
-      if (value.length % 2 === 0 && /^[0-9a-fA-F]*$/.test(value)) return Buffer.from(value, "hex");
+      const bytes = bytesFromHex(value);
+      if (bytes) return bytes;
       const failure = errorCode === "deserialization" ? `${what} decode failed. ` : "";
       throw new RpcError(errorCode, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
     }),

@@ -11,6 +11,8 @@ it("JSON-RPC refuses invalid calls with Bitcoin Core's codes and messages", { ti
   await call("generatetodescriptor", 1, "raw(51)");
   const { tx } = await call("getblock", await call("getbestblockhash"));
   const mined = await call("getrawtransaction", tx[0]);
+  const { hex: block } = await call("generateblock", "raw(51)", [], false);
+  expect(await call("getblocktemplate", { mode: "proposal", data: block })).toBeNull();
   const refusals: [string, unknown[], number, string][] = [
     ["getblockhash", [-1], -8, "Block height out of range"],
     ["getblockhash", [2], -8, "Block height out of range"],
@@ -20,6 +22,8 @@ it("JSON-RPC refuses invalid calls with Bitcoin Core's codes and messages", { ti
     ["sendrawtransaction", [mined], -27, "Transaction already in block chain"],
     ["sendrawtransaction", [mined, 1], -8, "Fee rates larger than or equal to 1BTC/kvB are not accepted"],
     ["sendrawtransaction", [raw], -25, "bad-txns-inputs-missingorspent"],
+    ["generateblock", ["raw(51)", [`${raw}zz`]], -22, "Transaction decode failed"],
+    ["getblocktemplate", [{ mode: "proposal", data: `${block}0` }], -22, "Block decode failed"],
     ["combinepsbt", [[]], -8, "Parameter 'txs' cannot be empty"],
     ["decodepsbt", ["x"], -22, "TX decode failed invalid base64"],
     ["estimaterawfee", [1009], -8, "Invalid conf_target, must be between 1 and 1008"],

@@ -4,6 +4,7 @@ import { MAX_BLOCK_SIG_OP_COST, MAX_BLOCK_WEIGHT } from "../../consensus/limits.
 import { BlockchainError } from "../../errors.ts";
 import type { BlockTemplate } from "../../miner/types.ts";
 import { decodeBlockSteps } from "../../primitives/block.ts";
+import { bytesFromHex } from "../../primitives/bytes.ts";
 import { hashFromText, hashKey, hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, type Transaction } from "../../primitives/transaction.ts";
 import { inSlices } from "../../time-slices.ts";
@@ -37,8 +38,10 @@ export async function blockTemplate(context: RpcContext, request: TemplateReques
 
 async function propose({ chain }: RpcContext, data: unknown): Promise<string | null> {
   if (typeof data !== "string") throw new RpcError("type", "Missing data String key for proposal");
+  const bytes = bytesFromHex(data);
+  if (!bytes) throw new RpcError("deserialization", "Block decode failed");
   try {
-    const block = await inSlices(decodeBlockSteps(Buffer.from(data, "hex")));
+    const block = await inSlices(decodeBlockSteps(bytes));
     if (!block.header.previous.equals(chain.tip.hash)) return "inconclusive-not-best-prevblk";
     const result = await chain.testBlock(block);
     return result.ok ? null : result.reason;

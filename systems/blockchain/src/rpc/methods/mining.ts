@@ -7,6 +7,7 @@ import { DescriptorError } from "../../descriptors/errors.ts";
 import { BlockchainError } from "../../errors.ts";
 import { BlockRefused } from "../../miner/generate.ts";
 import { type Block, blockHash, decodeBlockSteps, decodeHeader, encodeBlock } from "../../primitives/block.ts";
+import { bytesFromHex } from "../../primitives/bytes.ts";
 import { hashFromText, hashText, zeroHash } from "../../primitives/hash.ts";
 import { committedWitness } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
@@ -77,7 +78,8 @@ async function generateBlock(
 /** A transaction, given as its id in the mempool or in hexadecimal. */
 function* lookUpOrDecode({ mempool }: RpcContext, text: string): Steps<Transaction> {
   const hash = hashFromText(text);
-  if (hash === undefined) return yield* decodeOr(Buffer.from(text, "hex"), `Transaction decode failed for ${text}`);
+  if (hash === undefined)
+    return yield* decodeOr(bytesFromHex(text) ?? Buffer.alloc(0), `Transaction decode failed for ${text}`);
   const entry = mempool.get(hash);
   if (entry === undefined) throw new RpcError("invalidAddressOrKey", `Transaction ${text} not in mempool.`);
   return entry.tx;

@@ -1,6 +1,7 @@
 /** JSON-RPC methods for tests of the node itself. Bitcoin Core's functional tests call them. */
 import { isIP } from "node:net";
 import { COMMAND_BYTES } from "../../p2p/wire/frame.ts";
+import { bytesFromHex } from "../../primitives/bytes.ts";
 import { type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { param, withDefault } from "../method.ts";
@@ -53,10 +54,9 @@ export const testingMethods: readonly RpcMethod[] = [
     ({ network }, { peer_id: peer, msg_type: command, msg }) => {
       if (Buffer.byteLength(command) > COMMAND_BYTES)
         throw new RpcError("invalidParameter", `Error: msg_type too long, max length is ${COMMAND_BYTES}`);
-      if (msg.length % 2 !== 0 || !/^[0-9a-f]*$/i.test(msg))
-        throw new RpcError("invalidParameter", "Error parsing input for msg");
-      if (!network.sendTo(peer, command, Buffer.from(msg, "hex")))
-        throw new RpcError("misc", "Error: Could not send message to peer");
+      const payload = bytesFromHex(msg);
+      if (!payload) throw new RpcError("invalidParameter", "Error parsing input for msg");
+      if (!network.sendTo(peer, command, payload)) throw new RpcError("misc", "Error: Could not send message to peer");
       return {};
     },
   ),

@@ -6,6 +6,7 @@ import { BlockchainError } from "../../errors.ts";
 import type { Mempool } from "../../mempool/types.ts";
 import type { Miner } from "../../miner/types.ts";
 import type { Network } from "../../p2p/types.ts";
+import { bytesFromHex } from "../../primitives/bytes.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import type { Wallets } from "../../wallet/api.ts";
@@ -221,8 +222,10 @@ function notReady({ state, tip, bestHeader, snapshot }: Chain, network: Network)
 }
 
 function decoded(hex: string): Transaction {
+  const bytes = bytesFromHex(hex);
+  if (!bytes) throw new BlockchainError("bad-request", "the transaction is not hexadecimal");
   try {
-    return decodeTransaction(Buffer.from(hex, "hex"));
+    return decodeTransaction(bytes);
   } catch (cause) {
     throw new BlockchainError("bad-request", "the bytes are not a transaction", { cause });
   }
