@@ -34,7 +34,7 @@ export type FaultRunOptions = Pick<
 /** Fault-free time before the first fault and after the last. */
 const QUIET_MS = 1000;
 /** How long a fault that forces a failover stays in force after the new leader's first write. */
-const HOLD_MS = 500;
+const HOLD_AFTER_FAILOVER_MS = 500;
 const POLL_MS = 25;
 
 export class FaultRun {
@@ -154,7 +154,7 @@ export class FaultRun {
       if (faults[name].endsTerm)
         await this.#waitForElection(input, termBefore, () => injection.isCut && this.#checkPartition(since));
       await injection.completed?.();
-      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : HOLD_MS);
+      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : HOLD_AFTER_FAILOVER_MS);
     } finally {
       await injection.heal?.();
     }

@@ -64,7 +64,7 @@ export function longestGap(times: readonly number[], from: number, to: number): 
 }
 
 /** Longer than any of the systems' settings let an isolated leader continue. */
-const CUT_MS = 25_000;
+const MAX_ISOLATED_LEADER_MS = 25_000;
 const RECENT_MS = 1_000;
 
 /**
@@ -72,4 +72,6 @@ const RECENT_MS = 1_000;
  * ascending.
  */
 export const writesContinue = (times: readonly number[], since: number, now: number): boolean =>
-  now - since > CUT_MS && now - (times.at(-1) ?? 0) < RECENT_MS && longestGap(times, since, now) < CUT_MS / 10;
+  now - since > MAX_ISOLATED_LEADER_MS &&
+  now - (times.at(-1) ?? 0) < RECENT_MS &&
+  longestGap(times, since, now) < MAX_ISOLATED_LEADER_MS / 10;

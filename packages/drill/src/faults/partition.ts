@@ -21,9 +21,9 @@ import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicies");
-const ISOLATION = "coracle-drill-isolation";
+const ISOLATION_POLICY_NAME = "coracle-drill-isolation";
 /** The StatefulSet controller puts this label on every pod. */
-const POD_NAME = "statefulset.kubernetes.io/pod-name";
+const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
 
 type PolicyContext = Pick<FaultContext, "kube" | "namespace">;
 type PolicyRules = Omit<NetworkPolicySpec, "podSelector">;
@@ -47,7 +47,7 @@ function minority({ context, leader }: FaultInput): readonly string[] {
 }
 
 const selectorOf = (pods: readonly string[]): LabelSelector => ({
-  matchExpressions: [{ key: POD_NAME, operator: "In", values: [...pods] }],
+  matchExpressions: [{ key: POD_NAME_LABEL, operator: "In", values: [...pods] }],
 });
 
 const PARTITIONS = {
@@ -136,7 +136,7 @@ async function restrict(
  * test.
  */
 async function checkCuttable(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
-  if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME] === undefined))
+  if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME_LABEL] === undefined))
     throw new DrillError("impossible", "a NetworkPolicy can select a single pod only in a StatefulSet");
   if (!(await canInject(context))) return;
   const delay = { kind: "network-delay", delayMs: 1, namespace: context.namespace, pods };
@@ -163,13 +163,13 @@ export const partitionFaults = {
 const isolationOf = (spec: NetworkPolicySpec): NetworkPolicy => ({
   apiVersion: "networking.k8s.io/v1",
   kind: "NetworkPolicy",
-  metadata: { name: ISOLATION },
+  metadata: { name: ISOLATION_POLICY_NAME },
   spec,
 });
 
 async function restore(context: PolicyContext, affected: readonly NetworkPolicy[]): Promise<void> {
   for (const policy of affected) await setSelector(context, policy, policy.spec?.podSelector ?? {});
-  await context.kube.delete(policies, ISOLATION, { namespace: context.namespace }).catch(ifFound);
+  await context.kube.delete(policies, ISOLATION_POLICY_NAME, { namespace: context.namespace }).catch(ifFound);
 }
 
 function setSelector({ kube, namespace }: PolicyContext, policy: NetworkPolicy, selector: LabelSelector) {
@@ -180,7 +180,10 @@ function setSelector({ kube, namespace }: PolicyContext, policy: NetworkPolicy, 
 
 const excludingPods = (selector: LabelSelector, pods: readonly string[]): LabelSelector => ({
   ...selector,
-  matchExpressions: [...(selector.matchExpressions ?? []), { key: POD_NAME, operator: "NotIn", values: [...pods] }],
+  matchExpressions: [
+    ...(selector.matchExpressions ?? []),
+    { key: POD_NAME_LABEL, operator: "NotIn", values: [...pods] },
+  ],
 });
 
 /** Whether a label selector selects a pod, by Kubernetes' rules. */

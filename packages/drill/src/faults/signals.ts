@@ -26,7 +26,7 @@ export interface Target {
 
 const FIRST_PROCESS = 1;
 /** The command that sends the signal is killed together with its container. */
-const KILLED = 137;
+const SIGKILL_EXIT_CODE = 137;
 
 /** Shell script that sends the signal `$0` to all other processes in this container's mount namespace. */
 const SIGNAL_ALL_SCRIPT = `for p in /proc/[0-9]*; do
@@ -51,7 +51,7 @@ async function send(context: SignalContext, target: Target, signal: Signal, pid:
   const { code, output } = command
     ? await context.exec(nameOf(target), target.container, command)
     : { code: 1, output: "" };
-  if (code === 0 || code === KILLED) return;
+  if (code === 0 || code === SIGKILL_EXIT_CODE) return;
   const why = `SIG${signal} can't be sent inside ${nameOf(target)}${output.trim() && ` (${output.trim()})`}`;
   const otherwise = signal === "KILL" ? "; or use kill-pod, which lets the program stop cleanly" : "";
   throw new DrillError("impossible", `${why}. Give its pods \`shareProcessNamespace: true\` and a shell${otherwise}`);

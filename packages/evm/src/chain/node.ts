@@ -56,7 +56,7 @@ export class ChainNode {
     this.chain = chain;
     this.#now = now;
     this.#limits = limits;
-    this.#throttle = new TimeThrottle({ part: callerShare, now });
+    this.#throttle = new TimeThrottle({ share: callerShare, now });
     this.#hasBuildDeadline = callerShare < 1;
     this.#poolHead = this.#nextPoolHead();
     this.pool = new Pool(this.#poolHead, (address) => chain.state.account(address), limits);

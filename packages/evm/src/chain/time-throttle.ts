@@ -3,7 +3,7 @@ import { createSerialQueue } from "@coracle/base/async";
 
 export interface TimeThrottleOptions {
   /** The share of the thread's time, more than 0 and at most 1. */
-  readonly part: number;
+  readonly share: number;
   readonly now: () => number;
   readonly wait?: (ms: number) => Promise<unknown>;
 }
@@ -26,14 +26,14 @@ export class TimeThrottle {
   }
 
   async #next<T>(work: () => T): Promise<T> {
-    const { part, now, wait: pause = wait } = this.#options;
+    const { share, now, wait: pause = wait } = this.#options;
     const start = now();
     if (start < this.#freeAt) await pause(this.#freeAt - start);
     const begin = now();
     try {
       return work();
     } finally {
-      this.#freeAt = now() + (now() - begin) * (1 / part - 1);
+      this.#freeAt = now() + (now() - begin) * (1 / share - 1);
     }
   }
 }

@@ -8,7 +8,7 @@ export interface SignedHash {
   readonly signature: Signature;
 }
 
-const states = { open: 0, signed: 1, unsigned: 2 } as const;
+const states = { pending: 0, recovered: 1, invalid: 2 } as const;
 
 /** Byte offsets in an item. The result must not overwrite the input: two threads may work on the same item. */
 const offsets = { hash: 0, r: 32, s: 64, parity: 96, address: 97 } as const;
@@ -59,9 +59,9 @@ export class SharedBatch {
   /** Returns the signers in order; undefined for an invalid signature. */
   results(): readonly (Address | undefined)[] {
     return Array.from({ length: this.length }, (_, index) => {
-      if (Atomics.load(this.#states, index) === states.open) this.#recover(index);
+      if (Atomics.load(this.#states, index) === states.pending) this.#recover(index);
       const start = index * ITEM_BYTES + offsets.address;
-      return this.#states[index] === states.signed ? this.#items.slice(start, start + 20) : undefined;
+      return this.#states[index] === states.recovered ? this.#items.slice(start, start + 20) : undefined;
     });
   }
 
@@ -75,6 +75,6 @@ export class SharedBatch {
     };
     const address = recoverAddress(part(offsets.hash), signature);
     if (address) this.#items.set(address, start + offsets.address);
-    Atomics.store(this.#states, index, address ? states.signed : states.unsigned);
+    Atomics.store(this.#states, index, address ? states.recovered : states.invalid);
   }
 }

@@ -30,7 +30,8 @@ export function blockStateAt({ chain }: Pick<Context, "chain">, id: BlockId = la
 export const blockStateOrPending = (
   context: Context,
   id: BlockId = latest,
-): StoredBlockState | Promise<StoredBlockState> => (isPending(id) ? pendingBase(context) : blockStateAt(context, id));
+): StoredBlockState | Promise<StoredBlockState> =>
+  isPending(id) ? pendingBlockState(context) : blockStateAt(context, id);
 
 /** The state in which gas is estimated. */
 export const stateForEstimate = (context: Context, id?: BlockId): StoredBlockState | Promise<StoredBlockState> =>
@@ -49,7 +50,7 @@ export function withBlockState<T>(
   return base instanceof Promise ? base.then(use) : use(base);
 }
 
-async function pendingBase(context: Context): Promise<StoredBlockState> {
+async function pendingBlockState(context: Context): Promise<StoredBlockState> {
   const { block } = await context.backend.pool.pendingBlock();
   const parent = blockStateAt(context, { hash: block.header.parentHash, requireCanonical: false });
   const { machine } = context.caller;

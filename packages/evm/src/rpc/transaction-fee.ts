@@ -2,7 +2,7 @@ import type { Transaction } from "../transaction/transaction.ts";
 import { failed } from "./errors.ts";
 
 /** Throws if the maximum fee exceeds `cap`, which guards against typos. `cap` is in ether; 0 means no limit. */
-export function requireAffordable(
+export function requireFeeWithinCap(
   { maxFeePerGas, gasLimit }: Pick<Transaction, "maxFeePerGas" | "gasLimit">,
   cap: number,
 ): void {

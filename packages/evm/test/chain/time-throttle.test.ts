@@ -3,8 +3,8 @@ import { TimeThrottle } from "../../src/chain/time-throttle.ts";
 
 it("TimeThrottle limits callers to a share of a thread's time, and runs them in order", async () => {
   let time = 0;
-  const share = new TimeThrottle({
-    part: 0.1,
+  const throttle = new TimeThrottle({
+    share: 0.1,
     now: () => time,
     wait: async (ms) => {
       time += ms;
@@ -15,13 +15,13 @@ it("TimeThrottle limits callers to a share of a thread's time, and runs them in 
     time += ms;
     return start;
   };
-  expect(await Promise.all([share.run(take(5)), share.run(take(1)), share.run(take(1))])).toEqual([0, 50, 60]);
-  const failed = share.run(() => {
+  expect(await Promise.all([throttle.run(take(5)), throttle.run(take(1)), throttle.run(take(1))])).toEqual([0, 50, 60]);
+  const failed = throttle.run(() => {
     time += 2;
     throw new TypeError("no");
   });
   await expect(failed).rejects.toThrow("no");
-  expect(await share.run(take(0))).toBe(90);
+  expect(await throttle.run(take(0))).toBe(90);
   time = 500;
-  expect(await share.run(take(0))).toBe(500);
+  expect(await throttle.run(take(0))).toBe(500);
 });

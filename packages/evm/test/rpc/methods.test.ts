@@ -147,7 +147,7 @@ describe("calls", () => {
 });
 
 describe("traces", () => {
-  it("and simulations execute the lists of a call that has a gas price", async () => {
+  it("and simulations charge for the access list and authorizations of a call with a gas price", async () => {
     const lists = { accessList: [{ address: counter }], authorizationList: [{ address: counter }] };
     const call = { from: sender, to: at("ee"), gas: "0x20000", gasPrice: "0x3b9aca00", ...lists };
     const gas = 21_000 + 2_400 + 25_000;

@@ -12,7 +12,7 @@ import { unsignedTransaction } from "../call/transaction.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { formatTransaction } from "../format/transaction.ts";
-import { requireAffordable } from "../transaction-fee.ts";
+import { requireFeeWithinCap } from "../transaction-fee.ts";
 import { complete } from "./complete.ts";
 import { type TypedData, typedDataDigest } from "./typed-data.ts";
 
@@ -34,7 +34,7 @@ async function completeForSigning(context: Context, given: CallArguments) {
 export async function send(context: Context, given: CallArguments): Promise<string> {
   const signer = signerOf(context);
   const transaction = await completeForSigning(context, given);
-  requireAffordable(transaction, context.limits.txFeeCap);
+  requireFeeWithinCap(transaction, context.limits.txFeeCap);
   return toHex(await signer.send({ ...transaction, isNonceFree: given.nonce === undefined }));
 }
 
@@ -45,7 +45,7 @@ export async function signTransaction(context: Context, given: CallArguments) {
     throw failed("missing gasPrice or maxFeePerGas/maxPriorityFeePerGas");
   if (given.nonce === undefined) throw failed("nonce not specified");
   const { sender, ...fields } = await completeForSigning(context, given);
-  requireAffordable(fields, context.limits.txFeeCap);
+  requireFeeWithinCap(fields, context.limits.txFeeCap);
   const signed = await signer.sign(sender, signingHash(fields));
   const transaction = withSignature(fields, {
     r: toInteger(signed.subarray(0, 32)),
@@ -71,7 +71,7 @@ export async function resend(
     throw failed(`transaction ${toHex(unsignedTransaction(old, sender).hash)} not found`);
   const price = gasPrice ? { maxFeePerGas: gasPrice, maxPriorityFeePerGas: gasPrice } : {};
   const next = { ...old, ...price, ...(gasLimit && { gasLimit }), sender };
-  requireAffordable(next, context.limits.txFeeCap);
+  requireFeeWithinCap(next, context.limits.txFeeCap);
   return toHex(await signer.send(next));
 }
 

@@ -16,7 +16,7 @@ const LIFETIME_MS = 5 * 60_000;
 /** How many hashes are kept for all filters. A filter that misses some is deleted; its owner must query the chain. */
 const HASH_LOG_CAPACITY = 100_000;
 /** A poll stops reading blocks or transactions after this time. The next poll returns the rest. */
-const POLL_MS = 100;
+const MAX_POLL_MS = 100;
 /** How many transactions a poll looks up at once. The pool may be on another thread, so one at a time would be slow. */
 const LOOKUP_BATCH = 32;
 
@@ -84,7 +84,7 @@ export class Filters {
   #logs(id: string, filter: Filter, test: LogTest, items: readonly HashLogEntry[]): readonly unknown[] {
     const { chain, limits } = this.#options;
     const budget = new ResponseBudget(limits, "the filter has ended; make one that names addresses and topics");
-    const end = this.#now() + POLL_MS;
+    const end = this.#now() + MAX_POLL_MS;
     const logs: unknown[] = [];
     // What does not fit into this answer is returned by the next call.
     for (const { hash, isRemoved } of items) {
@@ -109,7 +109,7 @@ export class Filters {
     const { chain, pool, limits } = this.#options;
     const find = async ({ hash }: HashLogEntry) => (await findTransaction(chain, pool, hash))?.transaction;
     const start = filter.position;
-    const end = this.#now() + POLL_MS;
+    const end = this.#now() + MAX_POLL_MS;
     const results: unknown[] = [];
     let bytes = 0;
     for (let at = 0; at < items.length; at += LOOKUP_BATCH) {
@@ -184,7 +184,7 @@ export class Filters {
 export const newId = (): string => `0x${randomBytes(16).toString("hex")}`;
 
 /** Throws if the query asks for pending logs, for which no filter or subscription exists, or its range is reversed. */
-export function requireFuture(query: LogQuery): void {
+export function requireWatchableRange(query: LogQuery): void {
   const { fromBlock, toBlock } = query;
   const isPending = [fromBlock, toBlock].some((id) => id !== undefined && "tag" in id && id.tag === "pending");
   if (isPending) throw invalidParameters("pending logs are not supported");

@@ -57,7 +57,7 @@ class Feed {
     }
     const number = this.#receivedCount++;
     if (this.#receivedCount - this.#processedCount > MAX_WAITING_EVENTS) {
-      this.#disconnectAll("news come faster than they can be sent: connect again");
+      this.#disconnectAll("events come faster than they can be sent: connect again");
       return;
     }
     this.#queueTail = this.#queueTail

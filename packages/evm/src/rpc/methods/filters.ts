@@ -1,7 +1,7 @@
 /** The JSON-RPC methods for logs, filters and subscriptions. */
 import type { Context } from "../context.ts";
 import { codes, failed, invalidParameters, RpcError } from "../errors.ts";
-import { requireFuture } from "../events/filters.ts";
+import { requireWatchableRange } from "../events/filters.ts";
 import { formatQuery, type LogQuery, logQuery } from "../events/log-filter.ts";
 import { searchLogs } from "../events/search.ts";
 import { type SubscriptionSource, subscriptionSources } from "../events/sources.ts";
@@ -27,7 +27,7 @@ const subscribable: Readonly<Record<string, (context: Context, options: unknown)
   newHeads: ({ chain }) => subscriptionSources.newHeads(chain),
   logs: ({ chain, limits }, options) => {
     const [query] = readParameters([options], [optional(logQuery)]);
-    if (query) requireFuture(withinCap(query, limits));
+    if (query) requireWatchableRange(withinCap(query, limits));
     return subscriptionSources.logs(chain, query ?? everything);
   },
   newPendingTransactions: ({ chain, backend }, options) =>
@@ -42,7 +42,7 @@ const subscribable: Readonly<Record<string, (context: Context, options: unknown)
 export const filterMethods: Methods = {
   eth_getLogs: method([logQuery], ({ chain, limits }, query) => searchLogs(chain, withinCap(query, limits), limits)),
   eth_newFilter: method([logQuery], ({ filters, limits }, query) => {
-    requireFuture(withinCap(query, limits));
+    requireWatchableRange(withinCap(query, limits));
     return filters.add({ type: "logs", query });
   }),
   eth_newBlockFilter: method([], ({ filters }) => filters.add({ type: "blocks" })),

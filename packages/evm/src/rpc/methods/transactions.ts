@@ -14,7 +14,7 @@ import { formatReceipt } from "../format/receipt.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import { bytes, hash, optional, uint64OrNumber } from "../parameters.ts";
 import { receiptContext, requireRoomFor } from "../receipts.ts";
-import { requireAffordable } from "../transaction-fee.ts";
+import { requireFeeWithinCap } from "../transaction-fee.ts";
 import { type Methods, method } from "./method.ts";
 import { contentOf } from "./pool.ts";
 
@@ -30,7 +30,7 @@ function receiptOf(context: Context, txHash: Hash) {
 /** Validates and submits a transaction. The slow checks run here, to keep them off the chain's thread. */
 function send({ backend, chain, limits }: Context, raw: Bytes): Promise<Hash> {
   const transaction = decodeTransaction(raw);
-  requireAffordable(transaction, limits.txFeeCap);
+  requireFeeWithinCap(transaction, limits.txFeeCap);
   if (!limits.allowUnprotectedTxs && transaction.chainId === undefined)
     throw failed("only replay-protected (EIP-155) transactions allowed over RPC");
   const sender = senderOf(transaction);

@@ -2,17 +2,17 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { RequestGuard } from "./access.ts";
 
-const MAX_SECONDS = 60;
+const MAX_CLOCK_SKEW_SECONDS = 60;
 
 /** Refuses requests without a valid token, with status 401 and geth's text. `now` is in milliseconds since 1970. */
 export const bearerGuard =
   (secret: Uint8Array, now: () => number = Date.now): RequestGuard =>
   ({ headers }) => {
-    const message = faultOf(headers.authorization, secret, now() / 1000);
+    const message = tokenErrorOf(headers.authorization, secret, now() / 1000);
     return message === undefined ? undefined : { status: 401, message };
   };
 
-function faultOf(authorization: string | undefined, secret: Uint8Array, now: number): string | undefined {
+function tokenErrorOf(authorization: string | undefined, secret: Uint8Array, now: number): string | undefined {
   const [, token] = /^Bearer (\S{1,4096})$/.exec(authorization ?? "") ?? [];
   if (token === undefined) return "missing token";
   const [header = "", claims = "", signature = ""] = token.split(".");
@@ -24,8 +24,8 @@ function faultOf(authorization: string | undefined, secret: Uint8Array, now: num
   const { iat, exp } = decodePart(claims) ?? {};
   if (typeof exp === "number" && exp < now) return "token is expired";
   if (typeof iat !== "number") return "missing issued-at";
-  if (now - iat > MAX_SECONDS) return "stale token";
-  return iat - now > MAX_SECONDS ? "future token" : undefined;
+  if (now - iat > MAX_CLOCK_SKEW_SECONDS) return "stale token";
+  return iat - now > MAX_CLOCK_SKEW_SECONDS ? "future token" : undefined;
 }
 
 function decodePart(part: string): Readonly<Record<string, unknown>> | undefined {

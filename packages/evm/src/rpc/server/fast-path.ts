@@ -10,7 +10,7 @@ import type { RpcLimits } from "../limits.ts";
 import type { Access } from "./access.ts";
 import type { Backlog } from "./backlog.ts";
 import type { Dispatch } from "./dispatch.ts";
-import { HEIGHT, refusalOf } from "./http.ts";
+import { BLOCK_HEIGHT_HEADER, refusalOf } from "./http.ts";
 
 export interface FastPathOptions {
   readonly access: Access;
@@ -77,7 +77,7 @@ function serve(
     isBusy = false;
     if (!socket.writable) return;
     const size = Buffer.byteLength(text);
-    const heightLine = blockHeight === undefined ? "" : `${HEIGHT}: ${blockHeight}\r\n`;
+    const heightLine = blockHeight === undefined ? "" : `${BLOCK_HEIGHT_HEADER}: ${blockHeight}\r\n`;
     const head = `HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: ${size}\r\n${heightLine}Date: ${dateNow()}\r\n`;
     // If all characters are ASCII, both encodings give the same bytes, and latin1 is faster.
     socket.write(head + keepAlive + text, size === text.length ? "latin1" : "utf8");

@@ -16,7 +16,7 @@ export interface HttpOptions {
  * The height of the newest block, sent with every answer. Behind a load balancer, the next answer may come from a node
  * that is a block behind. It is a header, because clients check the body's content.
  */
-export const HEIGHT = "x-block-height";
+export const BLOCK_HEIGHT_HEADER = "x-block-height";
 
 /** Serves JSON-RPC over POST. Answers GET with an empty 200, which load balancers use as a health check. */
 export function httpListener(dispatch: Dispatch<never>, options: HttpOptions): RequestListener {
@@ -53,7 +53,7 @@ async function answer(
       ...cors,
       "content-type": "application/json",
       "content-length": bytes,
-      ...(blockHeight !== undefined && { [HEIGHT]: `${blockHeight}` }),
+      ...(blockHeight !== undefined && { [BLOCK_HEIGHT_HEADER]: `${blockHeight}` }),
     });
     response.once(
       "close",

@@ -9,8 +9,7 @@ import { boolean, list, record } from "../parameters.ts";
 const MAX_BLOCKS = 256;
 const MAX_CALLS_PER_BLOCK = 5_000;
 const MAX_CALLS = 10_000;
-/** The default time between blocks, in seconds. */
-const INTERVAL = 12n;
+const DEFAULT_BLOCK_SECONDS = 12n;
 
 const blockCalls = record("simBlock", {
   blockOverrides,
@@ -44,10 +43,10 @@ export function planBlocks({ blockStateCalls: given = [] }: Simulation, base: He
       throw new RpcError(codes.blockNumber, `block numbers must be in order: ${targetNumber} <= ${number}`);
     if (targetNumber - base.number > MAX_BLOCKS) throw tooMany("too many blocks");
     for (number++; number < targetNumber; number++) {
-      timestamp += INTERVAL;
+      timestamp += DEFAULT_BLOCK_SECONDS;
       planned.push({ number, timestamp });
     }
-    const time = block.blockOverrides?.time ?? timestamp + INTERVAL;
+    const time = block.blockOverrides?.time ?? timestamp + DEFAULT_BLOCK_SECONDS;
     if (time <= timestamp)
       throw new RpcError(codes.blockTimestamp, `block timestamps must be in order: ${time} <= ${timestamp}`);
     timestamp = time;

@@ -93,7 +93,7 @@ function makeRecorder(
   factory: TracerFactory,
 ) {
   const { sender, to, nonce, gasLimit, authorizationList = [] } = transaction;
-  const present = () => overlayState(state, machine.changes());
+  const currentState = () => overlayState(state, machine.changes());
   const traced: TracedTransaction = {
     from: sender,
     to: to ?? createdAddress(sender, nonce),
@@ -103,8 +103,8 @@ function makeRecorder(
     authorities: authorizationList.flatMap(({ authority }) => (authority ? [authority] : [])),
     rules,
     firstLogIndex,
-    before: present,
-    after: present,
+    before: currentState,
+    after: currentState,
   };
   return factory(traced, tracerConfigOf(config), budget);
 }

@@ -52,5 +52,5 @@ export function tracerFactory(name: string | undefined): TracerFactory {
   const factory = Object.hasOwn(factories, name) ? factories[name] : undefined;
   if (factory) return factory;
   const known = Object.keys(factories).join(", ");
-  throw failed(`tracer not found: there are ${known}, and without a name every instruction is told`);
+  throw failed(`tracer not found: there are ${known}, and without a name every instruction is traced`);
 }
