@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { ruleBudget } from "../../src/machinery/cel/budget.ts";
 import { run } from "../../src/machinery/cel/cel.ts";
+import { withoutMessages } from "../../src/machinery/cel/messages.ts";
 
 const answer = (expression) => run(expression, {}, ruleBudget());
 
@@ -67,4 +68,12 @@ it("CEL's loops with two variables are charged for each iteration", () => {
   const budget = { left: 2_000 };
   const items = new Array(1_000).fill(1n);
   expect(() => run("items.all(i, v, v > 0)", { items }, budget)).toThrow(/cost/);
+});
+
+it.each([
+  ["message literals", 'Object.spec {a: "Object{b: 1}"},', '{"a": "Object{b: 1}"},'],
+  ["type names", "Object. ", "Object. "],
+  ["quotes in an unclosed string", '\\"', '\\"'],
+])("rewriting a CEL expression with 100,000 %s does not hang", (_, part, rewritten) => {
+  expect(withoutMessages(part.repeat(100_000)) === rewritten.repeat(100_000)).toBe(true);
 });
