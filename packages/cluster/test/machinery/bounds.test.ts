@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { systemClock } from "../../src/machinery/clock.ts";
 import { violations } from "../../src/machinery/validation/structural.ts";
 
 it.each([
@@ -22,4 +23,14 @@ it.each([
   [{ type: "string", format: "ipv4" }, "1.2.3.4.", false],
 ])("the schema %j accepts %j: %s", (schema, value, isValid) => {
   expect(violations({ value }, { type: "object", properties: { value: schema } })).toHaveLength(isValid ? 0 : 1);
+});
+
+it("a timer of 30 days does not fire before a later one of 1 ms", async () => {
+  let hasFired = false;
+  const cancel = systemClock.after(30 * 86_400_000, () => {
+    hasFired = true;
+  });
+  await new Promise<void>((resolve) => systemClock.after(1, resolve));
+  cancel();
+  expect(hasFired).toBe(false);
 });
