@@ -13,7 +13,6 @@ import { commandLine, resolveImage } from "../../src/kubelet/images/resolve.ts";
 import { hostTree, resolveInRoot } from "../../src/kubelet/isolation/host-tree.ts";
 import { mapPaths } from "../../src/kubelet/isolation/plain.ts";
 import { hostsFile, resolvConf } from "../../src/kubelet/pod/etc-files.ts";
-import { withServiceAccount } from "../../src/kubelet/pod/service-account.ts";
 import { PodAddressPool } from "../../src/kubelet/pod-addresses.ts";
 import { runProbe } from "../../src/kubelet/probes/run-probe.ts";
 import { msOf } from "../../src/kubelet/programs/stress.ts";
@@ -216,17 +215,6 @@ describe("pod setup", () => {
     const text = hostsFile(pod, "127.77.16.1", plan);
     expect(text).toContain("127.77.16.1\tlocalhost\n");
     expect(text).toContain("127.77.16.1\tweb-0.web.shop.svc.cluster.local\tweb-0\n");
-  });
-
-  it("adds the service account's volume, unless it is present or automounting is off", () => {
-    const bare = { spec: { containers: [{ name: "c" }] } };
-    const added = withServiceAccount(bare);
-    expect(added.spec?.containers[0]?.volumeMounts?.[0]?.mountPath).toBe(
-      "/var/run/secrets/kubernetes.io/serviceaccount",
-    );
-    expect(withServiceAccount(added)).toBe(added);
-    const refusing = { spec: { automountServiceAccountToken: false, containers: [] } };
-    expect(withServiceAccount(refusing)).toBe(refusing);
   });
 
   it("gives each pod its own address, and reuses a pod's former one if it is free", () => {

@@ -36,3 +36,17 @@ it.each(["ConfigMap", "label"] as const)("a volume shows a %s that changes while
   const shown = () => readFileSync(join(pods, readdirSync(pods)[0] ?? "", "volumes", "all", name), "utf8");
   await expect.poll(shown).toBe("new");
 });
+
+it("a pod gets no token if its ServiceAccount turns automounting off", async () => {
+  const fixture = await openFixture("plain");
+  onTestFinished(() => fixture.close());
+  await fixture.registry.create("serviceaccounts", {
+    metadata: { name: "tokenless" },
+    automountServiceAccountToken: false,
+  });
+  const containers = [{ name: "main", image: "unknown" }];
+  await fixture.run("web", { serviceAccountName: "tokenless", containers, volumes: [{ name: "data" }] });
+  await fixture.until("web", (pod) => pod?.status?.podIP !== undefined);
+  const pods = join(fixture.dir, "pods");
+  expect(readdirSync(join(pods, readdirSync(pods)[0], "volumes"))).toEqual(["data"]);
+});

@@ -3,6 +3,7 @@ import { mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
+import { TOKEN_MOUNT_PATH } from "../../machinery/kinds/pod/service-account.ts";
 import { readEnvFiles } from "../env/env-file.ts";
 import { containerEnvironment } from "../env/environment.ts";
 import { ContainerError } from "../errors.ts";
@@ -19,7 +20,6 @@ import { hostnameOf } from "./etc-files.ts";
 import type { ContainerFolder, PodFolder } from "./folders.ts";
 import { heapOption, memoryLimitOf } from "./memory-limit.ts";
 import { asUser, wantedUser } from "./security.ts";
-import { SERVICE_ACCOUNT_PATH } from "./service-account.ts";
 
 export interface SpecContext {
   readonly host: KubeletHost;
@@ -159,7 +159,7 @@ async function kubeconfigVariables(
   env: Readonly<Record<string, string>>,
   { host, pod, folder }: SpecContext,
 ): Promise<Record<string, string>> {
-  const hostPath = mounts.find(({ mountPath }) => mountPath === SERVICE_ACCOUNT_PATH)?.hostPath;
+  const hostPath = mounts.find(({ mountPath }) => mountPath === TOKEN_MOUNT_PATH)?.hostPath;
   if (host.isolation.level === "namespaces" || hostPath === undefined || env.KUBECONFIG !== undefined) return {};
   const { host: address, port } = host.options.apiServer;
   const kubeconfig = {

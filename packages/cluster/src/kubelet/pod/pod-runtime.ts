@@ -23,7 +23,6 @@ import { PodFolder, removeFolder } from "./folders.ts";
 import type { FoundRun } from "./restore.ts";
 import { type RunRecord, writeRecord } from "./run-record.ts";
 import { RunningContainer } from "./running-container.ts";
-import { withServiceAccount } from "./service-account.ts";
 
 const RUNTIME_NAME = "coracle";
 
@@ -77,7 +76,7 @@ export class PodRuntime {
     const { options } = this.#host;
     const addresses = { podIP: this.podIP, hostIP: this.#host.hostIP(pod) };
     const context = {
-      pod: withServiceAccount(pod),
+      pod,
       addresses,
       sources: volumeSources(options),
       now: options.clock.now(),
@@ -91,8 +90,7 @@ export class PodRuntime {
   async start(pod: Pod, name: string, attempt: number): Promise<RunningContainer> {
     const { isolation, options, timing } = this.#host;
     await this.#leftovers;
-    const podWithToken = withServiceAccount(pod);
-    const container = containersOf(podWithToken).find((each) => each.container.name === name)?.container;
+    const container = containersOf(pod).find((each) => each.container.name === name)?.container;
     if (container === undefined)
       throw new ContainerError("CreateContainerError", `container ${name} is not in the pod`);
     const folder = this.folder.container(name);
@@ -100,7 +98,7 @@ export class PodRuntime {
     const id = randomBytes(32).toString("hex");
     const context = {
       host: this.#host,
-      pod: podWithToken,
+      pod,
       podIP: this.podIP,
       volumes: this.#volumes,
       podFolder: this.folder,

@@ -8,7 +8,7 @@ import { forbiddenObject } from "../../resources/errors.ts";
 import type { WriteContext } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
 
-const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
+export const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 const TOKEN_SECONDS = 3607;
 const pods = { group: "", plural: "pods" };
 
