@@ -7,6 +7,7 @@ import { defaultTiming } from "../../src/kubelet/options.ts";
 import { type Action, decide } from "../../src/kubelet/pod/decide.ts";
 import { eventRecordsFor } from "../../src/kubelet/pod/events.ts";
 import { type LifecycleEvent, reduce } from "../../src/kubelet/pod/lifecycle.ts";
+import { restoreState } from "../../src/kubelet/pod/restore.ts";
 import { haveSameStatus, initialState, type PodState } from "../../src/kubelet/pod/state.ts";
 import { podStatus } from "../../src/kubelet/pod/status.ts";
 
@@ -308,6 +309,19 @@ describe("terminating a pod", () => {
     const machine = new Machine({}).prepare().tell({ type: "starting", name: "main" }, { type: "deleted", graceMs: 0 });
     expect(machine.actions).toEqual([]);
     expect(machine.tell({ type: "started", name: "main", containerID: "x" }).actions).toEqual(["stop main 0"]);
+  });
+
+  it("does not start an evicted pod again after a restart of the cluster", () => {
+    const machine = new Machine({})
+      .prepare()
+      .start()
+      .tell({ type: "failed", reason: "Evicted", message: "full" })
+      .exit(143);
+    const record = { container: "main", attempt: 1, startedAt: epoch };
+    const runs = [{ record, ended: { exitCode: 143, at: epoch } }];
+    const pod = { ...machine.pod, status: machine.status };
+    machine.state = restoreState(pod, { startedAt: epoch }, runs, defaultTiming, epoch);
+    expect(machine.actions).toEqual([]);
   });
 
   it("removes a pod that never started", () => {

@@ -44,6 +44,8 @@ export function restoreState(
     }
   }
   const state: PodState = { ...fresh, podIP: saved.podIP, containers };
+  const { phase, reason = "", message = "" } = pod.status ?? {};
+  if (phase === "Failed") return { ...state, failed: { reason, message } };
   const isAlive = runs.some(({ ended }) => ended === undefined);
   return isAlive || isComplete(pod, state) ? state : withInitContainersReset(state);
 }
