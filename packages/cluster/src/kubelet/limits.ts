@@ -111,7 +111,7 @@ function privateResidentBytes(pid: number): number {
 async function checkVolumes(worker: PodWorker): Promise<void> {
   for (const volume of worker.pod.spec?.volumes ?? []) {
     const limit = volume.emptyDir?.sizeLimit;
-    if (limit === undefined) continue;
+    if (limit === undefined || quantityValue(limit) === 0) continue;
     const used = await sizeOf(join(worker.runtime.folder.volumes, volume.name));
     if (used > quantityValue(limit)) worker.evict(evictionNote(volume, limit));
   }

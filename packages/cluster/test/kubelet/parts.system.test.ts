@@ -12,7 +12,9 @@ import { parseImage } from "../../src/kubelet/images/reference.ts";
 import { commandLine, resolveImage } from "../../src/kubelet/images/resolve.ts";
 import { hostTree, resolveInRoot } from "../../src/kubelet/isolation/host-tree.ts";
 import { mapPaths } from "../../src/kubelet/isolation/plain.ts";
+import { watchLimits } from "../../src/kubelet/limits.ts";
 import { hostsFile, resolvConf } from "../../src/kubelet/pod/etc-files.ts";
+import { memoryLimitIn } from "../../src/kubelet/pod/memory-limit.ts";
 import { PodAddressPool } from "../../src/kubelet/pod-addresses.ts";
 import { runProbe } from "../../src/kubelet/probes/run-probe.ts";
 import { msOf } from "../../src/kubelet/programs/stress.ts";
@@ -305,4 +307,26 @@ it("the gRPC probe asks a server for its health", async () => {
   expect(await runProbe(probe, target)).toEqual({ ok: true, output: "" });
   await new Promise((resolve) => server.close(resolve));
   expect((await runProbe(probe, target)).output).toContain("failed to connect");
+});
+
+it("a memory limit of 0 is no limit", () => {
+  expect(memoryLimitIn({ resources: { limits: { memory: "0" } } })).toBeUndefined();
+});
+
+it.each([
+  ["0", 0],
+  ["1", 1],
+])("an emptyDir with data and the sizeLimit %s causes %d evictions", async (sizeLimit, count) => {
+  const evictions: string[] = [];
+  const worker = {
+    pod: { spec: { volumes: [{ name: "kubelet", emptyDir: { sizeLimit } }] } },
+    // The folder of these tests serves as the volume.
+    runtime: { folder: { volumes: join(import.meta.dirname, "..") } },
+    evict: (message) => evictions.push(message),
+  };
+  const checksByDelay = new Map();
+  const clock = { after: (ms, check) => checksByDelay.set(ms, check) };
+  watchLimits(() => [worker], clock, { memoryCheckMs: 1, volumeCheckMs: 2 });
+  await checksByDelay.get(2)();
+  expect(evictions).toHaveLength(count);
 });

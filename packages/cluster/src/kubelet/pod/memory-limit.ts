@@ -6,10 +6,10 @@ export interface WithMemoryLimit {
   readonly resources?: { readonly limits?: { readonly memory?: string } };
 }
 
-/** In bytes. Undefined if there is none. */
+/** In bytes. Undefined if there is none, which is also what 0 means. */
 export function memoryLimitIn(limited: WithMemoryLimit | undefined): number | undefined {
   const limit = limited?.resources?.limits?.memory;
-  return limit === undefined ? undefined : quantityValue(limit);
+  return quantityValue(limit ?? 0) || undefined;
 }
 
 export function containerLimitOf({ spec }: Pod, name: string): number | undefined {
