@@ -22,6 +22,7 @@ import { quote } from "../../src/kubelet/shell-quote.ts";
 import { writeAtomically } from "../../src/kubelet/volumes/atomic-writer.ts";
 import { containerMounts } from "../../src/kubelet/volumes/mounts.ts";
 import { resolveBelow, safeRelativePath } from "../../src/kubelet/volumes/paths.ts";
+import { project } from "../../src/kubelet/volumes/projections.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { tempDir } from "../temp-dir.ts";
 
@@ -329,4 +330,10 @@ it.each([
   watchLimits(() => [worker], clock, { memoryCheckMs: 1, volumeCheckMs: 2 });
   await checksByDelay.get(2)();
   expect(evictions).toHaveLength(count);
+});
+
+it("a ConfigMap volume with an empty list of items has all keys", async () => {
+  const sources = { configMap: () => ({ data: { a: "1", b: "2" } }) };
+  const { files } = await project({ name: "v", configMap: { name: "c", items: [] } }, { pod: {}, sources });
+  expect([...files.keys()]).toEqual(["a", "b"]);
 });

@@ -93,7 +93,7 @@ function keyFiles(
   optional: boolean | undefined,
   missingKeyMessage: string,
 ): Map<string, ProjectedFile> {
-  const wanted: readonly KeyToPath[] = items ?? [...contents.keys()].map((key) => ({ key, path: key }));
+  const wanted: readonly KeyToPath[] = items?.length ? items : [...contents.keys()].map((key) => ({ key, path: key }));
   const files = new Map<string, ProjectedFile>();
   for (const { key, path, mode: itemMode } of wanted) {
     const content = contents.get(key);
