@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, request, type Server } from "node:http";
 import { request as secureRequest } from "node:https";
-import { connect, createServer as createRawServer, type Socket } from "node:net";
+import { connect, createServer as createRawServer, Socket } from "node:net";
 import { json, text } from "node:stream/consumers";
-import { connect as secureConnect, type TLSSocket } from "node:tls";
+import { connect as secureConnect, TLSSocket } from "node:tls";
 import { eventually } from "@coracle/testing";
 import type { Ingress, IngressSpec } from "kubernetes-types/networking/v1.js";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from "vitest";
@@ -14,6 +14,7 @@ import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
 import { startIngress } from "../../src/network/ingress/ingress.ts";
 import { type ServiceProxy, startServiceProxy } from "../../src/network/proxy/service-proxy.ts";
+import { reset } from "../../src/network/proxy/splice.ts";
 import { FakeRegistry } from "./fake-registry.ts";
 import { type EndpointSpec, service, slice } from "./objects.ts";
 import { oddAnswers, oddRequests } from "./odd-http.ts";
@@ -395,4 +396,10 @@ describe("a WebSocket through an Ingress", () => {
     const [, response] = (await once(socket, "unexpected-response")) as [unknown, IncomingMessage];
     expect(response.statusCode).toBe(404);
   });
+});
+
+test("resetting a client's TLS connection closes it, and does not throw", () => {
+  const client = new TLSSocket(new Socket());
+  reset(client);
+  expect(client.destroyed).toBe(true);
 });
