@@ -1,10 +1,12 @@
 /** Tests the official JavaScript client: exec, and port-forward in its own WebSocket dialect. */
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { Exec, KubeConfig, PortForward, type V1Status } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { commandOverWebSocket } from "../../src/streams/websocket/command.ts";
 import { startKubectlServer } from "./kubectl-server.ts";
 
 let api: { url: string; stop(): Promise<void> };
@@ -51,4 +53,14 @@ test("the JavaScript client's port-forward carries data both ways", async () => 
   });
   await vi.waitFor(() => expect(received).toBe("around and back"), { timeout: 30_000 });
   if (typeof socket !== "function") socket.close();
+});
+
+test("exec over WebSocket ignores input that follows the end of stdin", async () => {
+  const stdin = new PassThrough();
+  const kubelet = { exec: async () => ({ stdin, stdout: new PassThrough(), exitCode: Promise.resolve(0) }) };
+  const socket = Object.assign(new EventEmitter(), { send() {}, close() {}, pause() {}, resume() {} });
+  await commandOverWebSocket({ kubelet, query: new URLSearchParams("stdin=true") }, async () => socket);
+  for (const message of ["\0early", "\xff\0", "\0late"]) socket.emit("message", Buffer.from(message, "latin1"));
+  await setImmediate();
+  expect([String(stdin.read()), stdin.writableEnded]).toEqual(["early", true]);
 });

@@ -41,9 +41,12 @@ export async function commandOverWebSocket(context: StreamContext, upgrade: () =
 /** Channel 0 as a stream. If its reader is slow, the socket is paused. When the socket closes, the input ends. */
 function inputOf(socket: WebSocket): Readable {
   const input = new Readable({ read: () => socket.resume() });
+  // `readableEnded` comes too late: only when the reader has taken everything.
+  let hasEnded = false;
   socket.on("message", (message: Buffer) => {
-    if (input.readableEnded || input.destroyed) return;
-    if (message[0] === channel.close && message[1] === channel.stdin) input.push(null);
+    if (hasEnded || input.destroyed) return;
+    hasEnded = message[0] === channel.close && message[1] === channel.stdin;
+    if (hasEnded) input.push(null);
     else if (message[0] === channel.stdin && message.length > 1 && !input.push(message.subarray(1))) socket.pause();
   });
   socket.once("close", () => input.push(null));
