@@ -408,3 +408,29 @@ describe("a quota", () => {
     );
   });
 });
+
+async function denyConfigMapUpdates({ objectSelector, matchConditions }: ApiObject) {
+  const metadata = { name: "deny" };
+  const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["UPDATE"] }];
+  await registry.create("validatingadmissionpolicies.admissionregistration.k8s.io", {
+    metadata,
+    spec: {
+      matchConstraints: { resourceRules, objectSelector },
+      matchConditions,
+      validations: [{ expression: "false" }],
+    },
+  });
+  await registry.create("validatingadmissionpolicybindings.admissionregistration.k8s.io", {
+    metadata,
+    spec: { policyName: "deny", validationActions: ["Deny"] },
+  });
+  await registry.create("configmaps", { metadata: { name: "a" } });
+}
+
+const setTier = (tier: string) => registry.update("configmaps", { metadata: { name: "a", labels: { tier } } });
+
+it("an admission policy refuses the update that adds the label of its objectSelector", async () => {
+  await denyConfigMapUpdates({ objectSelector: { matchLabels: { tier: "gold" } } });
+  await setTier("silver");
+  await expect(setTier("gold")).rejects.toThrow("denied request");
+});

@@ -126,7 +126,9 @@ export class AdmissionChain {
   ): Promise<WriteResult | undefined> {
     const old = this.#versions.latest(resource, namespace, name);
     const attributes = this.#attributesOf(resource, "UPDATE", namespace, name, options, old, old);
-    if (!old || !this.#matches(attributes)) return this.#writer.replace(resource, namespace, name, change, options);
+    // Selectors may match only the labels that this update sets.
+    const isMatch = old && (this.#matches(attributes) || this.#matches({ ...attributes, object: { ...change(old) } }));
+    if (!isMatch) return this.#writer.replace(resource, namespace, name, change, options);
     const warnings: string[] = [];
     const warn = (text: string) => void warnings.push(text);
     const dryRun = (makeDraft: (old: StoredObject) => ApiObject) =>
