@@ -434,3 +434,13 @@ it("an admission policy refuses the update that adds the label of its objectSele
   await setTier("silver");
   await expect(setTier("gold")).rejects.toThrow("denied request");
 });
+
+it("a matchCondition that fails refuses a write only if no other is false", async () => {
+  const matchConditions = [
+    { name: "fails", expression: "object.data.missing == 'x'" },
+    { name: "gold", expression: "object.metadata.labels.tier == 'gold'" },
+  ];
+  await denyConfigMapUpdates({ matchConditions });
+  await setTier("silver");
+  await expect(setTier("gold")).rejects.toThrow('matchConditions of "deny" failed');
+});

@@ -18,7 +18,7 @@ export const variablesOf = (
   params: params ?? null,
 });
 
-/** If a condition can't be evaluated, the write is refused, unless the failure policy is `Ignore`. */
+/** If none is false but one can't be evaluated, the write is refused, unless the failure policy is `Ignore`. */
 export async function matchConditionsHold(
   owner: ApiObject,
   attributes: AdmissionAttributes,
@@ -29,11 +29,17 @@ export async function matchConditionsHold(
   const { run, toCel } = await loadCel();
   const variables = toCel(variablesOf(attributes, params)) as Record<string, unknown>;
   const budget = conditionBudget();
-  try {
-    return conditions.every(({ expression }) => run(expression, variables, budget) === true);
-  } catch (error) {
-    if (owner.failurePolicy === "Ignore") return false;
-    const why = (error as Error).message;
-    throw new StatusError("Forbidden", `matchConditions of ${JSON.stringify(owner.name ?? "")} failed: ${why}`);
-  }
+  let failure: Error | undefined;
+  for (const { expression } of conditions)
+    try {
+      if (run(expression, variables, budget) !== true) return false;
+    } catch (error) {
+      failure ??= error as Error;
+    }
+  if (failure === undefined) return true;
+  if (owner.failurePolicy === "Ignore") return false;
+  throw new StatusError(
+    "Forbidden",
+    `matchConditions of ${JSON.stringify(owner.name ?? "")} failed: ${failure.message}`,
+  );
 }
