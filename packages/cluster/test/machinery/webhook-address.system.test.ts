@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { createServer } from "node:https";
 import { networkInterfaces } from "node:os";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
 import { askWebhook } from "../../src/machinery/webhooks/call.ts";
+import { configMap, openTestRegistry } from "./support.ts";
 
 const hasIPv6 = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === "::1"));
 
@@ -20,3 +21,30 @@ it.runIf(hasIPv6)(
     server.close();
   },
 );
+
+it.each([
+  ["Ignore", "stored"],
+  ["Fail", "webhook response was absent"],
+])("a webhook's invalid response follows the failurePolicy %s", async (failurePolicy, expected) => {
+  const authority = issueAuthority();
+  const { certificatePem: cert, keyPem: key } = issueServingCertificate(authority, ["127.0.0.1"]);
+  const server = createServer({ cert, key }, (request, response) =>
+    request.resume().on("end", () => response.end("{}")),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const hook = {
+    name: "hook.example.com",
+    failurePolicy,
+    sideEffects: "None",
+    admissionReviewVersions: ["v1"],
+    clientConfig: { url: `https://127.0.0.1:${server.address().port}/`, caBundle: btoa(authority.certificatePem) },
+    rules: [{ apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"], operations: ["CREATE"] }],
+  };
+  const registry = await openTestRegistry();
+  await registry.create("validatingwebhookconfigurations.admissionregistration.k8s.io", {
+    metadata: { name: "hook" },
+    webhooks: [hook],
+  });
+  expect(await registry.create("configmaps", configMap("a")).then(() => "stored", String)).toContain(expected);
+});

@@ -20,42 +20,40 @@ export const reviewOf = (request: JsonObject, accepted: readonly string[]): ApiO
   request,
 });
 
-/** Throws the webhook's refusal, or InternalError if the answer is invalid. */
-export function readAdmissionResponse(
-  hook: string,
-  review: ApiObject,
-  answer: ApiObject,
-  subject?: ApiObject,
-): AdmissionResponse {
-  const { response } = answer;
-  const webhook = `webhook ${JSON.stringify(hook)}`;
-  if (!isObject(response)) throw invalidResponse(webhook, "webhook response was absent");
+/** Throws InternalError if the answer has no response to this review. */
+export function responseTo(hook: string, review: ApiObject, { response }: ApiObject): JsonObject {
+  if (!isObject(response)) throw invalidResponse(hook, "webhook response was absent");
   if (response.uid !== review.request.uid)
     throw invalidResponse(
-      webhook,
+      hook,
       `expected response.uid=${JSON.stringify(review.request.uid)}, got ${JSON.stringify(response.uid ?? "")}`,
     );
+  return response;
+}
+
+/** Throws the webhook's refusal, or InternalError if its patch is invalid. */
+export function readAdmissionResponse(hook: string, response: JsonObject, subject?: ApiObject): AdmissionResponse {
   if (response.allowed !== true) throw denied(hook, isObject(response.status) ? response.status : {});
   const warnings = Array.isArray(response.warnings) ? response.warnings.map(String) : [];
   return {
     warnings,
-    object: subject && typeof response.patch === "string" ? patched(webhook, subject, response) : undefined,
+    object: subject && typeof response.patch === "string" ? patched(hook, subject, response) : undefined,
   };
 }
 
-function patched(webhook: string, subject: ApiObject, { patch, patchType }: ApiObject): ApiObject {
+function patched(hook: string, subject: ApiObject, { patch, patchType }: ApiObject): ApiObject {
   if (patchType !== "JSONPatch")
-    throw invalidResponse(webhook, `unsupported patch type ${JSON.stringify(patchType ?? "")}`);
+    throw invalidResponse(hook, `unsupported patch type ${JSON.stringify(patchType ?? "")}`);
   try {
     const operations = parseJsonText(Buffer.from(patch, "base64"));
     return applyJsonPatch(jsonClone(subject), operations) as ApiObject;
   } catch (error) {
-    throw invalidResponse(webhook, `its patch does not apply: ${(error as Error).message}`);
+    throw invalidResponse(hook, `its patch does not apply: ${(error as Error).message}`);
   }
 }
 
-const invalidResponse = (webhook: string, why: string) =>
-  new StatusError("InternalError", `received invalid webhook response: ${webhook}: ${why}`);
+const invalidResponse = (hook: string, why: string) =>
+  new StatusError("InternalError", `received invalid webhook response: webhook ${JSON.stringify(hook)}: ${why}`);
 
 const MIN_DENIAL_CODE = 400;
 

@@ -9,7 +9,7 @@ import { askWebhook } from "../webhooks/call.ts";
 import { destinationOf } from "../webhooks/destination.ts";
 import { type AdmissionAttributes, matchesScope, requestOf } from "./attributes.ts";
 import { matchConditionsHold } from "./match-conditions.ts";
-import { type AdmissionResponse, readAdmissionResponse, reviewOf } from "./review.ts";
+import { type AdmissionResponse, readAdmissionResponse, responseTo, reviewOf } from "./review.ts";
 
 const MUTATING = "mutatingwebhookconfigurations.admissionregistration.k8s.io";
 const VALIDATING = "validatingwebhookconfigurations.admissionregistration.k8s.io";
@@ -79,13 +79,14 @@ export class AdmissionWebhooks {
     if (!matchesScope(scopeOf(hook), attributes)) return undefined;
     if (!(await matchConditionsHold(hook, attributes))) return undefined;
     const review = reviewOf(requestOf(attributes, randomUUID()), hook.admissionReviewVersions ?? []);
-    let answer: ApiObject;
+    let response: ApiObject;
     try {
-      answer = await askWebhook(destinationOf(this.#storage, hook.clientConfig, hook.timeoutSeconds ?? 10), review);
+      const destination = destinationOf(this.#storage, hook.clientConfig, hook.timeoutSeconds ?? 10);
+      response = responseTo(hook.name, review, await askWebhook(destination, review));
     } catch (error) {
       return applyFailurePolicy(hook, error as Error);
     }
-    return readAdmissionResponse(hook.name, review, answer, attributes.object);
+    return readAdmissionResponse(hook.name, response, attributes.object);
   }
 }
 
