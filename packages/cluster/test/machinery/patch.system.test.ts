@@ -217,3 +217,16 @@ describe("strategic merge patch", () => {
     );
   });
 });
+
+it.each([
+  ["validatingwebhookconfigurations", "webhooks", (list) => list],
+  ["mutatingwebhookconfigurations", "matchConditions", (list) => ({ webhooks: [{ name: "hook", ...list }] })],
+  ["validatingadmissionpolicies", "variables", (spec) => ({ spec })],
+  ["mutatingadmissionpolicies", "matchConditions", (spec) => ({ spec })],
+])("a strategic merge patch of %s merges %s by name", (plural, field, wrap) => {
+  const { mergeSchema } = resourceInfoOf(`${plural}.admissionregistration.k8s.io`);
+  const objectWith = (...items) => wrap({ [field]: items });
+  const live = objectWith({ name: "a", x: 1 }, { name: "b" });
+  const patched = applyStrategicPatch(live, objectWith({ name: "a", y: 2 }), mergeSchema);
+  expect(patched).toEqual(objectWith({ name: "a", x: 1, y: 2 }, { name: "b" }));
+});
