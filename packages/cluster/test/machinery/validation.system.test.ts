@@ -228,3 +228,13 @@ describe("validation on update refuses", () => {
     await expect(registry.modify(resource, "default", "x", change)).rejects.toThrow(message);
   });
 });
+
+it("a pod's scheduling gates can be removed, but not added", async () => {
+  await registry.create("pods", pod("a", { schedulingGates: [{ name: "g" }] }));
+  const setGates = (schedulingGates) =>
+    registry.modify("pods", "default", "a", ({ spec }) => void Object.assign(spec, { schedulingGates }));
+  expect((await setGates([])).spec.schedulingGates).toEqual([]);
+  await expect(setGates([{ name: "g" }])).rejects.toThrow(
+    "only deletion is allowed, but found new scheduling gate 'g'",
+  );
+});
