@@ -238,3 +238,8 @@ it("a pod's scheduling gates can be removed, but not added", async () => {
     "only deletion is allowed, but found new scheduling gate 'g'",
   );
 });
+
+it("an init container with the name of a container is refused", async () => {
+  const created = registry.create("pods", pod("a", { initContainers: [{ name: "main", image: "busybox" }] }));
+  await expect(created).rejects.toThrow('spec.initContainers[0].name: Duplicate value: "main"');
+});

@@ -2,11 +2,10 @@
 import { items } from "../defaulting.ts";
 import { isObject } from "../json.ts";
 import type { ApiObject } from "../types.ts";
-import { type FieldError, forbidden, invalid, required } from "../validation/field-error.ts";
+import { duplicate, type FieldError, forbidden, invalid, required } from "../validation/field-error.ts";
 import { validateLabels } from "../validation/metadata.ts";
 import { distinct, each, labelName, labelValue, notNegative, oneOf, qualifiedName } from "../validation/rules.ts";
 import { localPath, validateContainer } from "./container-validation.ts";
-import { containersOf } from "./defaults.ts";
 import { validateSettings } from "./settings-validation.ts";
 
 export const validateTemplate = (path: string, template: ApiObject | undefined): FieldError[] => [
@@ -16,6 +15,7 @@ export const validateTemplate = (path: string, template: ApiObject | undefined):
 
 export function validatePodSpec(path: string, spec: ApiObject): FieldError[] {
   const volumes = new Set(items(spec.volumes).map(({ name }) => name));
+  const containerNames = new Set(items(spec.containers).map(({ name }) => name));
   const containers = (field: string) =>
     each(`${path}.${field}`, items(spec[field]), (itemPath, container) =>
       validateContainer(itemPath, container, volumes),
@@ -26,8 +26,11 @@ export function validatePodSpec(path: string, spec: ApiObject): FieldError[] {
     ...(items(spec.containers).length === 0 ? [required(`${path}.containers`)] : []),
     ...containers("containers"),
     ...containers("initContainers"),
-    ...distinct(`${path}.containers`, containersOf({ containers: spec.containers }), "name"),
-    ...distinct(`${path}.initContainers`, [...items(spec.initContainers)], "name"),
+    ...distinct(`${path}.containers`, items(spec.containers), "name"),
+    ...distinct(`${path}.initContainers`, items(spec.initContainers), "name"),
+    ...each(`${path}.initContainers`, items(spec.initContainers), (itemPath, { name }) =>
+      name && containerNames.has(name) ? [duplicate(`${itemPath}.name`, name)] : [],
+    ),
     ...oneOf(`${path}.restartPolicy`, spec.restartPolicy, ["Always", "OnFailure", "Never"]),
     ...oneOf(`${path}.dnsPolicy`, spec.dnsPolicy, ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]),
     ...notNegative(`${path}.terminationGracePeriodSeconds`, spec.terminationGracePeriodSeconds),
