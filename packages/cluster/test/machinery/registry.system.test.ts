@@ -26,6 +26,12 @@ describe("registry.create", () => {
     });
   });
 
+  it("refuses a name that is taken even if generateName is set too", async () => {
+    const object = { metadata: { name: "a", generateName: "a-" } };
+    await registry.create("configmaps", object);
+    await expect(registry.create("configmaps", object)).rejects.toMatchObject({ reason: "AlreadyExists" });
+  });
+
   it("generates a name from generateName", async () => {
     const { metadata } = await registry.create("configmaps", {
       metadata: { namespace: "default", generateName: "x-" },

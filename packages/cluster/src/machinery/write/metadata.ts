@@ -1,7 +1,6 @@
 /** The metadata fields that only the server sets. */
 import { randomUUID } from "node:crypto";
 import { jsonEqual } from "../json.ts";
-import { generateName } from "../names.ts";
 import type { ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
@@ -10,7 +9,6 @@ import type { Draft } from "./identity.ts";
 /** Sets the metadata of a new object. Fields that only the server may set are discarded from the body. */
 export function initMetadata(resource: ResourceInfo, draft: Draft, now: number): void {
   const { metadata } = draft;
-  if (!metadata.name && metadata.generateName) metadata.name = generateName(metadata.generateName);
   metadata.uid = randomUUID();
   metadata.creationTimestamp = timestamp(now);
   delete metadata.resourceVersion;

@@ -107,8 +107,7 @@ export class ObjectWriter {
     const draft = withIdentity(resource, namespace, body);
     this.#readFields(resource, draft, options, context);
     applyDefaults(resource, draft);
-    const { name, generateName: prefix } = draft.metadata;
-    if (!name && prefix) draft.metadata.name = generateName(prefix);
+    this.#generateNameIfMissing(resource, draft);
     return { draft, warnings };
   }
 
@@ -170,12 +169,13 @@ export class ObjectWriter {
 
   #composeNew(resource: ResourceInfo, draft: Draft, context: WriteContext): Draft {
     if (draft.metadata.resourceVersion) throw badRequest("resourceVersion should not be set on objects to be created");
+    this.#generateNameIfMissing(resource, draft);
     initMetadata(resource, draft, context.now);
     if (hasStatus(resource) && resource.key !== "nodes") delete draft.status;
     this.#checkNamespace(resource, draft);
     applyStrategy(resource, draft, context);
     checkBounds(resource, draft, context);
-    this.#ensureNameIsFree(resource, draft);
+    if (this.#isNameTaken(resource, draft)) throw alreadyExists(resource, draft.metadata.name!);
     return draft;
   }
 
@@ -194,13 +194,17 @@ export class ObjectWriter {
     if (namespaceObject.metadata.deletionTimestamp) throw namespaceTerminating(resource, name, namespace);
   }
 
-  /** If a generated name is taken, generates another. */
-  #ensureNameIsFree(resource: ResourceInfo, { metadata }: Draft): void {
-    const isTaken = () => this.#storage.latest(resource.key, metadata.namespace ?? "", metadata.name!) !== undefined;
-    for (let tries = 1; isTaken(); tries++) {
-      if (!metadata.generateName || tries > MAX_NAME_TRIES) throw alreadyExists(resource, metadata.name!);
-      metadata.name = generateName(metadata.generateName);
+  #generateNameIfMissing(resource: ResourceInfo, draft: Draft): void {
+    const { name, generateName: prefix } = draft.metadata;
+    if (name || !prefix) return;
+    for (let tries = 0; tries < MAX_NAME_TRIES; tries++) {
+      draft.metadata.name = generateName(prefix);
+      if (!this.#isNameTaken(resource, draft)) return;
     }
+  }
+
+  #isNameTaken({ key }: ResourceInfo, { metadata }: Draft): boolean {
+    return this.#storage.latest(key, metadata.namespace ?? "", metadata.name!) !== undefined;
   }
 
   #composeUpdate(
