@@ -218,3 +218,12 @@ describe("registry.subscribe", () => {
     expect(seen).toEqual(["a", "b"]);
   });
 });
+
+it('a Service that is replaced with clusterIP "" and nodePort 0 keeps what was allocated', async () => {
+  const service = {
+    metadata: { name: "a" },
+    spec: { type: "NodePort", clusterIP: "", ports: [{ port: 80, nodePort: 0 }] },
+  };
+  const { spec } = await registry.create("services", service);
+  expect((await registry.update("services", service)).spec).toEqual(spec);
+});

@@ -36,7 +36,7 @@ function preserveAllocations(spec: ApiObject, old: ApiObject): void {
   if (spec.clusterIP && spec.clusterIP !== old.clusterIP && jsonEqual(spec.clusterIPs, old.clusterIPs))
     spec.clusterIPs = [spec.clusterIP];
   if (hasAddress(spec) && hasAddress(old)) {
-    spec.clusterIP ??= old.clusterIP;
+    spec.clusterIP ||= old.clusterIP;
     spec.clusterIPs ??= spec.clusterIP === old.clusterIP ? old.clusterIPs : [spec.clusterIP];
   }
   if (spec.type !== "ExternalName" && old.ipFamilies) {
@@ -58,8 +58,7 @@ function preserveNodePorts(ports: ApiObject[], oldPorts: ApiObject[]): void {
   const requestedPorts = new Set(ports.map(({ nodePort }) => nodePort));
   for (const port of ports) {
     const nodePort = known.get(portKey(port));
-    if (port.nodePort === undefined && nodePort !== undefined && !requestedPorts.has(nodePort))
-      port.nodePort = nodePort;
+    if (!port.nodePort && nodePort !== undefined && !requestedPorts.has(nodePort)) port.nodePort = nodePort;
   }
 }
 
