@@ -41,8 +41,12 @@ function parseRequirement(part: string, supported: readonly string[]): FieldRequ
   return { path, value: value.replace(/\\([\\,=])/g, "$1"), isEqual: operator !== "!=" };
 }
 
-export const matchesFields = (selector: FieldSelector, object: ApiObject): boolean =>
-  selector.every(({ path, value, isEqual }) => (readField(object, path) === value) === isEqual);
+export type FieldReaders = Readonly<Record<string, (object: ApiObject) => string>>;
+
+export const matchesFields = (selector: FieldSelector, object: ApiObject, readers?: FieldReaders): boolean =>
+  selector.every(
+    ({ path, value, isEqual }) => ((readers?.[path]?.(object) ?? readField(object, path)) === value) === isEqual,
+  );
 
 /** The value at a dotted path, as field selectors compare it: `""` if absent. */
 function readField(object: ApiObject, path: string): string {

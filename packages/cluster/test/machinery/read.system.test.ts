@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ApiRegistry, PageOptions, WatchMessage, WatchOptions } from "../../src/machinery/api-registry.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
-import { configMap, descriptor, fixedClock, openTestRegistry, plan, pod } from "./support.ts";
+import { filterOf } from "../../src/machinery/read/filter.ts";
+import { configMap, descriptor, fixedClock, openTestRegistry, plan, pod, resourceInfoOf } from "./support.ts";
 
 let registry: ApiRegistry;
 beforeEach(async () => {
@@ -178,4 +179,14 @@ describe("the JSON of an object", () => {
     expect(JSON.parse(registry.json(object).toString())).toEqual(object);
     expect(registry.json(object)).toBe(registry.json(object));
   });
+});
+
+it.each([
+  ["jobs.batch", "status.successful=1", { status: { succeeded: 1 } }, { status: {} }],
+  ["nodes", "spec.unschedulable=false", { spec: {} }, { spec: { unschedulable: true } }],
+  ["pods", "spec.hostNetwork=false", { spec: {} }, { spec: { hostNetwork: true } }],
+  ["namespaces", "name=a", { metadata: { name: "a" } }, { metadata: { name: "b" } }],
+  ["events", "source=kubelet", { source: { component: "kubelet" } }, { source: {} }],
+])("of %s, the field selector %s selects %j but not %j", (key, fieldSelector, selected, other) => {
+  expect([selected, other].filter(filterOf(resourceInfoOf(key), { fieldSelector }))).toEqual([selected]);
 });

@@ -24,6 +24,7 @@ export const event: Kind = {
     "source",
     "type",
   ],
+  fieldReaders: { source: ({ source, reportingComponent }) => source?.component || reportingComponent || "" },
   isCreatedByPut: true,
   mergeSchema: { involvedObject: atomic },
   printer: printer<Event>(

@@ -16,6 +16,7 @@ export const namespace: Kind = {
   // Namespaces can't be deleted as a collection.
   verbs: ["create", "delete", "get", "list", "patch", "update", "watch"],
   selectableFields: ["status.phase", "name"],
+  fieldReaders: { name: ({ metadata }) => metadata?.name ?? "" },
   nameRule: "label",
   mergeSchema: { status: statusWithConditions },
   admit: admitNamespace,

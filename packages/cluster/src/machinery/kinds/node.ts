@@ -16,6 +16,7 @@ export const node: Kind = {
   shortNames: ["no"],
   subresources: ["status"],
   selectableFields: ["spec.unschedulable"],
+  fieldReaders: { "spec.unschedulable": ({ spec }) => String(spec?.unschedulable ?? false) },
   mergeSchema: {
     spec: { fields: { podCIDRs: setOfValues, configSource: granular } },
     status: { fields: { conditions, addresses: mergedBy("type") } },

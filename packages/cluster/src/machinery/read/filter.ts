@@ -1,7 +1,7 @@
 /** Combines the label and field selectors of a request into one test. */
-import { type FieldSelector, matchesFields, parseFieldSelector } from "../field-selectors.ts";
+import { matchesFields, parseFieldSelector } from "../field-selectors.ts";
 import type { ResourceInfo } from "../resources/resource-info.ts";
-import { matchesSelector, parseSelector, type Selector } from "../selectors.ts";
+import { matchesSelector, parseSelector } from "../selectors.ts";
 import type { ApiObject } from "../types.ts";
 
 export interface FilterOptions {
@@ -20,14 +20,14 @@ export function filterOf(
   const labels = labelSelector ? parseSelector(labelSelector) : [];
   const fields = fieldSelector ? parseFieldSelector(fieldSelector, selectableFields(resource)) : [];
   if (labels.length + fields.length === 0 && !namespace) return undefined;
-  return (object) => isInNamespace(object, namespace) && selects(labels, fields, object);
+  return (object) =>
+    isInNamespace(object, namespace) &&
+    matchesSelector(labels, object.metadata?.labels) &&
+    matchesFields(fields, object, resource.strategy.fieldReaders);
 }
 
 const isInNamespace = (object: ApiObject, namespace: string | undefined) =>
   !namespace || object.metadata?.namespace === namespace;
-
-const selects = (labels: Selector, fields: FieldSelector, object: ApiObject) =>
-  matchesSelector(labels, object.metadata?.labels) && matchesFields(fields, object);
 
 const selectableFields = ({ namespaced, strategy }: ResourceInfo) => [
   "metadata.name",

@@ -5,6 +5,7 @@
 
 import type { AddressPlan, AddressRange } from "../address-plan.ts";
 import type { ResourceDescriptor, ResourceKey } from "../descriptor.ts";
+import type { FieldReaders } from "../field-selectors.ts";
 import type { MergeSchema } from "../merge-schema/merge-schema.ts";
 import type { Printer } from "../print/columns.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
@@ -49,6 +50,8 @@ export interface Allocations {
 export interface Strategy {
   /** The fields that field selectors may use, besides metadata.name and metadata.namespace. */
   readonly selectableFields?: readonly string[];
+  /** For selectable fields that are not at the path of their name, or not `""` if absent. */
+  readonly fieldReaders?: FieldReaders;
   /** The rule for names. If absent, a name must be a DNS subdomain. */
   readonly nameRule?: NameRule;
   /** Whether the generation increases with every change outside metadata and status. */

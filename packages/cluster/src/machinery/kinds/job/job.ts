@@ -33,6 +33,7 @@ export const job: Kind = {
   categories: ["all"],
   subresources: ["status"],
   selectableFields: ["status.successful"],
+  fieldReaders: { "status.successful": ({ status }) => String(status?.succeeded ?? 0) },
   hasGeneration: true,
   propagation: "Orphan",
   mergeSchema: { spec: jobSpec, status: statusWithConditions },

@@ -47,6 +47,7 @@ export const pod: Kind = {
     "status.podIP",
     "status.nominatedNodeName",
   ],
+  fieldReaders: { "spec.hostNetwork": ({ spec }) => String(spec.hostNetwork ?? false) },
   hasGeneration: true,
   mergeSchema: {
     spec: podSpec,
