@@ -86,3 +86,14 @@ describe("CEL validation rules of a custom resource", () => {
     );
   });
 });
+
+it("a custom resource gets defaults in the values of maps, and loses nulls that are not nullable", async () => {
+  const beds = { type: "integer", default: 2 };
+  const cabins = { type: "object", additionalProperties: { type: "object", properties: { beds } } };
+  await registry.create(crds, definition([], { cabins, flag: { type: "string", nullable: true } }));
+  const { spec } = await registry.create(
+    "boats.sea.example",
+    boat({ cabins: { fore: {}, aft: { beds: null } }, name: null, flag: null }),
+  );
+  expect(spec).toEqual({ cabins: { fore: { beds: 2 }, aft: { beds: 2 } }, flag: null });
+});

@@ -1,4 +1,6 @@
 /** Builds the served resources, one for each version, from a CustomResourceDefinition. */
+
+import { lookup } from "@coracle/base";
 import { hasRules } from "../cel/load.ts";
 import { items } from "../defaulting.ts";
 import { schemaOfOpenApi } from "../fields/openapi.ts";
@@ -74,15 +76,18 @@ function mergeSchemaOf(schema: unknown): MergeSchema {
   };
 }
 
-/** Fills in the `default`s of a structural schema. */
+/** Fills in the `default`s of a structural schema. A null counts as absent, unless its field is `nullable`. */
 function applyDefaults(value: unknown, schema: unknown): void {
   if (!isObject(schema)) return;
   if (Array.isArray(value)) for (const item of value) applyDefaults(item, schema.items);
-  if (!isObject(value) || !isObject(schema.properties)) return;
-  for (const [name, field] of Object.entries(schema.properties)) {
-    if (value[name] === undefined && isObject(field) && field.default !== undefined)
-      value[name] = structuredClone(field.default);
-    applyDefaults(value[name], field);
+  if (!isObject(value)) return;
+  const properties = isObject(schema.properties) ? schema.properties : {};
+  for (const name of Object.keys(isObject(schema.additionalProperties) ? { ...value, ...properties } : properties)) {
+    const field = lookup(properties, name) ?? schema.additionalProperties;
+    if (!isObject(field)) continue;
+    if (value[name] === null && !field.nullable) delete value[name];
+    if (value[name] === undefined && field.default !== undefined) value[name] = structuredClone(field.default);
+    applyDefaults(lookup(value, name), field);
   }
 }
 
