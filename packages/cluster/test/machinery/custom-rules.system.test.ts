@@ -80,6 +80,25 @@ describe("CEL validation rules of a custom resource", () => {
     ).rejects.toThrow("keep the name");
   });
 
+  it("compare an item of a keyed list with the old item of the same key", async () => {
+    const items = { type: "object", "x-kubernetes-validations": [{ rule: "self.area == oldSelf.area" }] };
+    const sails = { type: "array", items, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"] };
+    await registry.create(crds, definition([], { sails }));
+    await registry.create("boats.sea.example", boat({ sails: [{ name: "main", area: 9 }] }));
+    const addJib = (mainArea: number) =>
+      registry.update(
+        "boats.sea.example",
+        boat({
+          sails: [
+            { name: "jib", area: 4 },
+            { name: "main", area: mainArea },
+          ],
+        }),
+      );
+    await expect(addJib(8)).rejects.toThrow("spec.sails[1]: Invalid value");
+    await addJib(9);
+  });
+
   it("are parsed when the definition is created", async () => {
     await expect(registry.create(crds, definition([{ rule: "self.(" }]))).rejects.toThrow(
       'spec.versions[0].schema.openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: Invalid value: "self.(": compilation failed',

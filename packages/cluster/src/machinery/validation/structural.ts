@@ -61,10 +61,10 @@ function ownErrors(value: unknown, schema: JsonObject, context: FieldContext): F
 }
 
 function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: FieldContext): readonly FieldError[] {
-  if (Array.isArray(value))
-    return value.flatMap((item, i) =>
-      check(item, schema.items, { path: `${path}[${i}]`, old: childOf(old, i), budget }),
-    );
+  if (Array.isArray(value)) {
+    const oldItems = correlatedItems(value, old, schema);
+    return value.flatMap((item, i) => check(item, schema.items, { path: `${path}[${i}]`, old: oldItems[i], budget }));
+  }
   if (!isObject(value)) return [];
   const properties = isObject(schema.properties) ? schema.properties : {};
   const missing = ((schema.required as string[] | undefined) ?? []).filter((name) => lookup(value, name) === undefined);
@@ -80,8 +80,18 @@ function innerErrors(value: unknown, schema: JsonObject, { path, old, budget }: 
   ];
 }
 
-const childOf = (container: unknown, key: string | number): unknown =>
-  typeof container === "object" && container !== null ? lookup(container as JsonObject, String(key)) : undefined;
+/** The old value of each item: that with the same keys in a list of the type `map`, otherwise that at the same index. */
+function correlatedItems(items: readonly unknown[], old: unknown, schema: JsonObject): readonly unknown[] {
+  if (!Array.isArray(old)) return [];
+  const keys = schema["x-kubernetes-list-map-keys"];
+  if (!Array.isArray(keys)) return old;
+  const keyOf = (item: unknown) => JSON.stringify(keys.map((key) => childOf(item, key)));
+  const oldByKey = new Map(old.map((item) => [keyOf(item), item]));
+  return items.map((item) => oldByKey.get(keyOf(item)));
+}
+
+const childOf = (container: unknown, key: string): unknown =>
+  typeof container === "object" && container !== null ? lookup(container as JsonObject, key) : undefined;
 
 const join = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
