@@ -36,10 +36,10 @@ export function admissionFailureOf(
     other.metadata.uid !== pod.metadata?.uid &&
     !isTerminated(other) &&
     hasAccepted(other.metadata.uid);
-  return reasonFor(pod, { node, pods: registry.list("pods").filter(isOther) });
+  return admissionFailureOn(pod, { node, pods: registry.list("pods").filter(isOther) });
 }
 
-export function reasonFor(pod: Pod, nodeView: NodeView): AdmissionFailure | undefined {
+export function admissionFailureOn(pod: Pod, nodeView: NodeView): AdmissionFailure | undefined {
   const exceeded = demands(pod, nodeView).find(
     ({ requested, used, allocatable }) => requested > 0 && used + requested > allocatable,
   );

@@ -1,7 +1,7 @@
 /** A node's own check of the pods that name it. */
 import type { Pod, PodSpec } from "kubernetes-types/core/v1.js";
 import { expect, it } from "vitest";
-import { reasonFor } from "../../src/kubelet/admission.ts";
+import { admissionFailureOn } from "../../src/kubelet/admission.ts";
 
 const pod = (container: object, spec: Partial<PodSpec> = {}): Pod => ({
   metadata: { name: "p" },
@@ -43,10 +43,10 @@ it.each([
   ],
 ])("the kubelet's admission of a pod that %s", (_, container, spec, expected) => {
   const other = pod({ resources: { requests: { cpu: "1" } }, ...port });
-  const refusal = reasonFor(pod(container, spec), { node, pods: [other] });
+  const refusal = admissionFailureOn(pod(container, spec), { node, pods: [other] });
   expect(refusal && `${refusal.reason}: ${refusal.message}`).toBe(expected);
 });
 
 it("the kubelet refuses a pod beyond the node's pod capacity with OutOfpods", () => {
-  expect(reasonFor(pod({}, { tolerations }), { node, pods: [pod({}), pod({})] })?.reason).toBe("OutOfpods");
+  expect(admissionFailureOn(pod({}, { tolerations }), { node, pods: [pod({}), pod({})] })?.reason).toBe("OutOfpods");
 });

@@ -98,7 +98,7 @@ function put(name: string, spec: IngressSpec, status: Ingress["status"] = {}): v
 const addressOf = (name: string) =>
   registry.get("ingresses.networking.k8s.io", "default", name)?.status?.loadBalancer?.ingress?.[0]?.ip;
 
-/** The URL of the shared site. The ports depend on what this machine permits. */
+/** The URL of the shared frontend. The ports depend on what this machine permits. */
 function urlOf(scheme: "http" | "https", address = base): URL {
   const message = events.findLast((event) => event.startsWith("Sync: Serving") && event.includes(`//${address}`)) ?? "";
   return new URL(/\S+/.exec(message.slice(message.indexOf(`${scheme}://${address}`)))?.[0].replace(/,$/, "") ?? "");

@@ -51,8 +51,8 @@ test("an Ingress gets its address a second after a failed write", async () => {
       onFrontend: (listener) => {
         report = listener;
       },
-      serveIngress: async ({ sites }) => {
-        for (const { address } of sites) report({ address, urls: [`http://${address}`] });
+      serveIngress: async ({ frontends }) => {
+        for (const { address } of frontends) report({ address, urls: [`http://${address}`] });
       },
     },
     isOnLoopback: false,

@@ -19,7 +19,7 @@ export const nextBackoff = ({ delayMs }: Backoff, timing: BackoffTiming): Backof
  * The back-off after a container ended that had run for `ranMs`. As in Kubernetes, the first restart is immediate. A
  * container that ran for `backoffResetMs` counts as healthy, so the back-off starts again.
  */
-export function afterExit(backoff: Backoff | undefined, ranMs: number, timing: BackoffTiming): Backoff {
+export function backoffAfterExit(backoff: Backoff | undefined, ranMs: number, timing: BackoffTiming): Backoff {
   if (backoff === undefined || ranMs >= timing.backoffResetMs) return noBackoff;
   return nextBackoff(backoff, timing);
 }

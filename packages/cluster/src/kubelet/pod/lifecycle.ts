@@ -2,7 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { containerNamed } from "../containers.ts";
 import type { KubeletTiming } from "../options.ts";
-import { afterExit, nextBackoff, noBackoff } from "./backoff.ts";
+import { backoffAfterExit, nextBackoff, noBackoff } from "./backoff.ts";
 import { afterProbe, initialProbes, isFatal } from "./probes.ts";
 import {
   type ContainerState,
@@ -95,7 +95,7 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
   exited: (state, { name, exitCode, reason, message, containerID }, { now, timing }) =>
     changeContainer(state, name, (running) => {
       const before: ContainerState = containerID === undefined ? running : endedBeforeStart(running, containerID, now);
-      const restartBackoff = afterExit(before.restartBackoff, now - (before.startedAt ?? now), timing);
+      const restartBackoff = backoffAfterExit(before.restartBackoff, now - (before.startedAt ?? now), timing);
       return {
         ...before,
         phase: "terminated",

@@ -2,7 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { containerStatusNamed, containersOf } from "../containers.ts";
 import type { BackoffTiming } from "./backoff.ts";
-import { afterExit } from "./backoff.ts";
+import { backoffAfterExit } from "./backoff.ts";
 import { isComplete } from "./decide.ts";
 import { initialProbes } from "./probes.ts";
 import type { PodRecord, RunRecord } from "./run-record.ts";
@@ -53,7 +53,7 @@ export function restoreState(
 const restoredRun = ({ record, ended }: FoundRun, timing: BackoffTiming, now: number): Partial<ContainerState> => {
   const { containerID, attempt, startedAt } = record;
   if (ended === undefined) return { phase: "running", attempt, containerID, startedAt };
-  const restartBackoff = afterExit(undefined, ended.at - startedAt, timing);
+  const restartBackoff = backoffAfterExit(undefined, ended.at - startedAt, timing);
   return {
     phase: "terminated",
     attempt,

@@ -45,7 +45,7 @@ export function podStatus(pod: Pod, state: PodState, hostIP: string, now: number
     conditions: conditionsOf(pod, state, phase, now),
     hostIP,
     hostIPs: [{ ip: hostIP }],
-    ...(state.podIP && hasBegun(state) && { podIP: state.podIP, podIPs: [{ ip: state.podIP }] }),
+    ...(state.podIP && hasAttemptedStart(state) && { podIP: state.podIP, podIPs: [{ ip: state.podIP }] }),
     startTime: pod.status?.startTime ?? timestamp(state.startedAt),
     ...(init.length > 0 && { initContainerStatuses: init }),
     containerStatuses: pick("main"),
@@ -58,7 +58,7 @@ export function podStatus(pod: Pod, state: PodState, hostIP: string, now: number
  * As on a real node, the status contains the pod's address only after the first container has started. So no program
  * can rely on others finding it as soon as it starts.
  */
-const hasBegun = ({ containers }: PodState): boolean =>
+const hasAttemptedStart = ({ containers }: PodState): boolean =>
   Object.values(containers).some(({ attempt, waiting, ended }) => attempt > 0 || waiting || ended);
 
 /** Fields of the status that others write. The kubelet keeps them. */

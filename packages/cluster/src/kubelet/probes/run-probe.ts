@@ -77,7 +77,7 @@ function portNumber(port: number | string, container: Container): number {
   return named ?? Number(port);
 }
 
-/** As in Kubernetes, 200 to 399 is a success, and redirects are not followed. Also used for lifecycle hooks. */
+/** 200 to 399 is a success. Unlike Kubernetes, this follows no redirects. Also used for lifecycle hooks. */
 export function probeHttp(
   action: HTTPGetAction,
   { host, container }: Pick<ProbeTarget, "host" | "container">,

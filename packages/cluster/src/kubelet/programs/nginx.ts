@@ -32,7 +32,7 @@ export const nginx: BuiltInProgram = {
 
 async function start(): Promise<number> {
   await writePages();
-  const virtualServers = await readSites();
+  const virtualServers = await readVirtualServers();
   const ports = [...new Set(virtualServers.flatMap((virtualServer) => virtualServer.ports))];
   return await serve({
     ports,
@@ -56,7 +56,7 @@ async function writePages(): Promise<void> {
   await writeFile(join(folders.html, "50x.html"), errorPage(500));
 }
 
-async function readSites(): Promise<VirtualServer[]> {
+async function readVirtualServers(): Promise<VirtualServer[]> {
   const names = existsSync(folders.conf) ? (await readdir(folders.conf)).filter((name) => name.endsWith(".conf")) : [];
   const texts = await Promise.all(names.sort().map((name) => readFile(join(folders.conf, name), "utf8")));
   const main = await readFile("/etc/nginx/nginx.conf", "utf8").catch(() => "");

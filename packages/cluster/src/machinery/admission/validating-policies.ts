@@ -48,12 +48,16 @@ function enforcePolicy(
   }
 }
 
-function problemOf(rule: ApiObject, value: (expression: string) => unknown, isLenient: boolean): string | undefined {
+function problemOf(
+  rule: ApiObject,
+  value: (expression: string) => unknown,
+  ignoresErrors: boolean,
+): string | undefined {
   const { expression, message, messageExpression } = rule;
   try {
     if (value(expression) === true) return undefined;
   } catch (error) {
-    return isLenient
+    return ignoresErrors
       ? undefined
       : `expression '${expression}' resulted in error: ${(error as Error).message.split("\n")[0]}`;
   }

@@ -16,7 +16,7 @@ const admit = warnOnWrite(
   "this cluster runs no CSI drivers: the object is stored, and volumes are provisioned from this machine's disk",
 );
 const boolean = { type: "boolean" } as const;
-const yesOrNo = (value: unknown): boolean => value === true;
+const isTrue = (value: unknown): boolean => value === true;
 
 export const csiDriver: Kind = {
   apiVersion: API_VERSION,
@@ -44,10 +44,10 @@ export const csiDriver: Kind = {
   printer: printer<ApiObject>(
     nameColumn,
     column("AttachRequired", ({ spec }) => spec?.attachRequired ?? true, boolean),
-    column("PodInfoOnMount", ({ spec }) => yesOrNo(spec?.podInfoOnMount), boolean),
-    column("StorageCapacity", ({ spec }) => yesOrNo(spec?.storageCapacity), boolean),
+    column("PodInfoOnMount", ({ spec }) => isTrue(spec?.podInfoOnMount), boolean),
+    column("StorageCapacity", ({ spec }) => isTrue(spec?.storageCapacity), boolean),
     column("TokenRequests", audiencesOf),
-    column("RequiresRepublish", ({ spec }) => yesOrNo(spec?.requiresRepublish), boolean),
+    column("RequiresRepublish", ({ spec }) => isTrue(spec?.requiresRepublish), boolean),
     column("Modes", ({ spec }) => (spec?.volumeLifecycleModes ?? []).join(",") || NONE),
     ageColumn,
   ),
@@ -110,7 +110,7 @@ export const volumeAttachment: Kind = {
     column("Attacher", ({ spec }) => spec?.attacher ?? ""),
     column("PV", ({ spec }) => spec?.source?.persistentVolumeName ?? ""),
     column("Node", ({ spec }) => spec?.nodeName ?? ""),
-    column("Attached", ({ status }) => yesOrNo(status?.attached), boolean),
+    column("Attached", ({ status }) => isTrue(status?.attached), boolean),
     ageColumn,
   ),
 };

@@ -83,7 +83,7 @@ function validate({ spec }: ApiObject): FieldError[] {
 const validateNodeAffinity = (field: string, selector: ApiObject | undefined): FieldError[] =>
   selector ? validateNodeSelector(field, selector) : [required(field, "must specify required node constraints")];
 
-const formerAnnotations: Readonly<Record<string, string>> = {
+const deprecatedAnnotations: Readonly<Record<string, string>> = {
   "volume.beta.kubernetes.io/storage-class": 'deprecated since v1.8; use "storageClassName" attribute instead',
   "volume.beta.kubernetes.io/mount-options": 'deprecated since v1.31; use "mountOptions" attribute instead',
 };
@@ -94,7 +94,7 @@ const RECYCLED =
 function warnings({ metadata, spec }: ApiObject): string[] {
   return [
     ...Object.keys(metadata?.annotations ?? {}).flatMap((name) =>
-      lookup(formerAnnotations, name) ? [`metadata.annotations[${name}]: ${formerAnnotations[name]}`] : [],
+      lookup(deprecatedAnnotations, name) ? [`metadata.annotations[${name}]: ${deprecatedAnnotations[name]}`] : [],
     ),
     ...nodeTermWarnings(
       "spec.nodeAffinity.required.nodeSelectorTerms",

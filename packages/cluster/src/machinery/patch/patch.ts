@@ -15,14 +15,15 @@ import { applyStrategicPatch } from "./strategic.ts";
  */
 export type PlainPatchType = Exclude<PatchType, "apply">;
 
-const appliers: Readonly<Record<PlainPatchType, (copy: ApiObject, body: unknown, row: ResourceInfo) => unknown>> = {
-  json: applyJsonPatch,
-  merge: applyMergePatch,
-  strategic: (copy, body, row) => {
-    if (row.isCustom) throw unsupportedPatch();
-    return applyStrategicPatch(copy, body, row.mergeSchema);
-  },
-};
+const appliers: Readonly<Record<PlainPatchType, (copy: ApiObject, body: unknown, resource: ResourceInfo) => unknown>> =
+  {
+    json: applyJsonPatch,
+    merge: applyMergePatch,
+    strategic: (copy, body, resource) => {
+      if (resource.isCustom) throw unsupportedPatch();
+      return applyStrategicPatch(copy, body, resource.mergeSchema);
+    },
+  };
 
 /** How Kubernetes quotes a patch whose result it can't decode. */
 export const quotePatch =
@@ -31,8 +32,8 @@ export const quotePatch =
     type === "strategic" ? goFormat(body) : JSON.stringify(patched);
 
 /** Returns the patched object as a new object. Throws BadRequest, Invalid or UnsupportedMediaType. */
-export function patched(row: ResourceInfo, old: StoredObject, type: PlainPatchType, body: unknown): ApiObject {
-  const result = appliers[type](jsonClone<ApiObject>(old), body, row);
+export function patched(resource: ResourceInfo, old: StoredObject, type: PlainPatchType, body: unknown): ApiObject {
+  const result = appliers[type](jsonClone<ApiObject>(old), body, resource);
   if (!isObject(result)) throw badPatch("the patched document is not an object");
   return result as ApiObject;
 }

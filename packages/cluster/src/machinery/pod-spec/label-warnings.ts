@@ -3,7 +3,7 @@ import { lookup } from "@coracle/base";
 import { items } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 
-const formerLabels: Readonly<Record<string, string>> = {
+const deprecatedLabels: Readonly<Record<string, string>> = {
   "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
   "beta.kubernetes.io/os": 'deprecated since v1.14; use "kubernetes.io/os" instead',
   "failure-domain.beta.kubernetes.io/region": 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
@@ -12,12 +12,12 @@ const formerLabels: Readonly<Record<string, string>> = {
 };
 
 export const labelWarning = (path: string, label: string): string[] =>
-  lookup(formerLabels, label) ? [`${path}: ${formerLabels[label]}`] : [];
+  lookup(deprecatedLabels, label) ? [`${path}: ${deprecatedLabels[label]}`] : [];
 
 /** Accepts a single term or a list of them. */
 export function nodeTermWarnings(path: string, terms: ApiObject | readonly ApiObject[] | undefined): string[] {
   if (Array.isArray(terms)) return terms.flatMap((term, i) => nodeTermWarnings(`${path}[${i}]`, term));
   return items((terms as ApiObject | undefined)?.matchExpressions).flatMap(({ key }, i) =>
-    lookup(formerLabels, key) ? [`${path}.matchExpressions[${i}].key: ${key} is ${formerLabels[key]}`] : [],
+    lookup(deprecatedLabels, key) ? [`${path}.matchExpressions[${i}].key: ${key} is ${deprecatedLabels[key]}`] : [],
   );
 }

@@ -9,8 +9,8 @@ import { certificateOf, hostsOf, tlsEntries } from "./certificates.ts";
 import { backendIds, mergeRoutes } from "./routes.ts";
 
 export interface TableInputs {
-  /** The Ingresses of each load-balancer address (a "site"), oldest first. */
-  readonly sites: ReadonlyMap<string, readonly Stored<Ingress>[]>;
+  /** The Ingresses of each load-balancer address, oldest first. */
+  readonly ingressesByAddress: ReadonlyMap<string, readonly Stored<Ingress>[]>;
   /** Finds a Service by `namespace/name`. */
   service(key: string): Service | undefined;
   slices(service: string): readonly EndpointSlice[];
@@ -22,10 +22,10 @@ export interface TableInputs {
 }
 
 export function ingressTable(inputs: TableInputs): IngressTable {
-  const { sites, service, slices } = inputs;
-  const all = [...sites.values()].flat();
+  const { ingressesByAddress, service, slices } = inputs;
+  const all = [...ingressesByAddress.values()].flat();
   return {
-    sites: [...sites].map(([address, ingresses]) => frontendOf(address, ingresses, inputs)),
+    frontends: [...ingressesByAddress].map(([address, ingresses]) => frontendOf(address, ingresses, inputs)),
     backends: backendIds(all).map((id) => resolveBackend(id, service(serviceKey(id)), slices(serviceKey(id)))),
   };
 }

@@ -76,7 +76,7 @@ class IngressController {
   #ingressesByAddress: ReadonlyMap<string, readonly Stored<Ingress>[]> = new Map();
   /** The Services and Secrets that Ingresses refer to, as `services/namespace/name` or `secrets/namespace/name`. */
   #dependencies: ReadonlySet<string> = new Set();
-  #servedTable: IngressTable = { sites: [], backends: [] };
+  #servedTable: IngressTable = { frontends: [], backends: [] };
   #scheduled: NodeJS.Immediate | undefined;
 
   constructor(options: IngressOptions) {
@@ -143,7 +143,7 @@ class IngressController {
       return get(namespace, name);
     };
     return ingressTable({
-      sites: this.#ingressesByAddress,
+      ingressesByAddress: this.#ingressesByAddress,
       service: (key) => lookUp(key, (namespace, name) => registry.get("services", namespace, name)),
       secret: (key) => lookUp(key, (namespace, name) => registry.get("secrets", namespace, name)),
       slices: (service) => this.#slices.of(service),

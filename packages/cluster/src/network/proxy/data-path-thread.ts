@@ -44,7 +44,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   };
   worker.on("message", (message: FromWorker) => {
     if (message.type === "refused") onRefused(message);
-    else if (message.type === "site") onReport(message.report);
+    else if (message.type === "frontend") onReport(message.report);
     else markApplied(message.sequence);
   });
   worker.on("error", (error) =>

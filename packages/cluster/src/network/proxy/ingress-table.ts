@@ -50,7 +50,7 @@ export interface IngressFrontend {
 }
 
 export interface IngressTable {
-  readonly sites: readonly IngressFrontend[];
+  readonly frontends: readonly IngressFrontend[];
   readonly backends: readonly IngressBackend[];
 }
 

@@ -12,7 +12,7 @@ export interface ListenAddress extends Address {
   /** For externalTrafficPolicy: Local. Connections only go to endpoints on this node. */
   readonly node?: string;
   /** For internalTrafficPolicy: Local. Connections only go to endpoints on the client's node. */
-  readonly isByClient?: true;
+  readonly usesClientNode?: true;
 }
 
 export interface Endpoint extends Address {
@@ -49,7 +49,7 @@ export type ToWorker =
 export type FromWorker =
   /** Every listener of the change with this number has been opened or refused. */
   | { readonly type: "applied"; readonly sequence: number }
-  | { readonly type: "site"; readonly report: FrontendReport }
+  | { readonly type: "frontend"; readonly report: FrontendReport }
   | { readonly type: "refused"; readonly id: string; readonly at: ListenAddress; readonly code: string };
 
 /**
@@ -57,7 +57,7 @@ export type FromWorker =
  * endpoints.
  */
 export function endpointsFor(row: ProxyRow, at: ListenAddress, client: string): readonly Endpoint[] {
-  const node = at.isByClient ? row.nodeOfPod?.[client] : at.node;
+  const node = at.usesClientNode ? row.nodeOfPod?.[client] : at.node;
   return node === undefined ? row.endpoints : row.endpoints.filter((endpoint) => endpoint.node === node);
 }
 

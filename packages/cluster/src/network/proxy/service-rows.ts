@@ -55,7 +55,7 @@ const hasLocalExternalPolicy = ({ spec }: Service): boolean => spec?.externalTra
 
 function listenAddresses(service: Service, port: ServicePort, context: TableContext): ListenAddress[] {
   const { clusterIP, type } = service.spec ?? {};
-  const localPolicy = hasLocalTrafficPolicy(service) && ({ isByClient: true } as const);
+  const localPolicy = hasLocalTrafficPolicy(service) && ({ usesClientNode: true } as const);
   const clusterAddresses = clusterIP ? [{ address: clusterIP, port: port.port, optional: false, ...localPolicy }] : [];
   return [
     ...clusterAddresses,

@@ -18,7 +18,7 @@ if (port) {
   if (workerData) translate(workerData as PortMapLocation);
   const send = (message: FromWorker): void => port.postMessage(message);
   const path = new DataPath(send);
-  const gateway = new Gateway((report) => send({ type: "site", report }));
+  const gateway = new Gateway((report) => send({ type: "frontend", report }));
   port.on("message", async (message: ToWorker) => {
     if (message.type === "stop") {
       path.stop();

@@ -36,7 +36,7 @@ export const certificateSigningRequest: Kind = {
 
 const CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client";
 
-const row = { group: "certificates.k8s.io", plural: "certificatesigningrequests" };
+const resource = { group: "certificates.k8s.io", plural: "certificatesigningrequests" };
 const MIN_SECONDS = 600;
 
 const requestOf = ({ spec }: ApiObject) =>
@@ -47,7 +47,7 @@ function admit(object: ApiObject, _context: WriteContext, old?: ApiObject): void
   if (old || object.spec?.signerName !== CLIENT_SIGNER) return;
   if (!requestOf(object)?.organizations.includes("system:masters")) return;
   const why = `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`;
-  throw forbiddenObject(row, object.metadata?.name ?? "", why);
+  throw forbiddenObject(resource, object.metadata?.name ?? "", why);
 }
 
 function prepare(object: ApiObject, _context: WriteContext, old?: ApiObject): void {

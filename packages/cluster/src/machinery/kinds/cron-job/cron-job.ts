@@ -46,7 +46,7 @@ export const cronJob: Kind = {
     nameColumn,
     column("Schedule", ({ spec }) => spec?.schedule ?? ""),
     column("Timezone", ({ spec }) => spec?.timeZone ?? NONE),
-    column("Suspend", ({ spec }) => pythonBoolean(spec?.suspend)),
+    column("Suspend", ({ spec }) => formatBoolean(spec?.suspend)),
     count("Active", ({ status }) => status?.active?.length ?? 0),
     column("Last Schedule", ({ status }, now) =>
       status?.lastScheduleTime ? since(status.lastScheduleTime, now) : NONE,
@@ -89,4 +89,4 @@ function validate({ metadata, spec }: ApiObject): FieldError[] {
   ];
 }
 
-const pythonBoolean = (value: boolean | undefined): string => (value === undefined ? UNSET : value ? "True" : "False");
+const formatBoolean = (value: boolean | undefined): string => (value === undefined ? UNSET : value ? "True" : "False");

@@ -45,11 +45,11 @@ function admit(object: ApiObject, context: WriteContext, old?: ApiObject): void 
   const [chosen] = context
     .list("ingressclasses.networking.k8s.io")
     .filter(({ metadata }) => metadata.annotations?.[IS_DEFAULT_ANNOTATION] === "true")
-    .sort(youngestFirst);
+    .sort(newestFirst);
   if (chosen) object.spec = { ...object.spec, ingressClassName: chosen.metadata.name };
 }
 
-const youngestFirst = ({ metadata: a }: StoredObject, { metadata: b }: StoredObject): number =>
+const newestFirst = ({ metadata: a }: StoredObject, { metadata: b }: StoredObject): number =>
   b.creationTimestamp.localeCompare(a.creationTimestamp) || a.name.localeCompare(b.name);
 
 function warnings({ metadata }: ApiObject): string[] {

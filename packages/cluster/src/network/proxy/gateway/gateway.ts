@@ -1,5 +1,5 @@
 /**
- * The reverse proxy for Ingresses: opens and closes the listeners of each Ingress address ("site") as configured. Runs
+ * The reverse proxy for Ingresses: opens and closes the listeners of each Ingress frontend as configured. Runs
  * in the proxy's worker thread and does not depend on Kubernetes.
  */
 import type { FrontendReport, IngressTable } from "../ingress-table.ts";
@@ -15,12 +15,12 @@ export class Gateway {
     this.#report = report;
   }
 
-  /** Serves exactly what is in `table`. Resolves when all sites listen where they can and have been reported. */
-  async apply({ sites, backends }: IngressTable): Promise<void> {
+  /** Serves exactly what is in `table`. Resolves when all frontends listen where they can and have been reported. */
+  async apply({ frontends, backends }: IngressTable): Promise<void> {
     this.#upstreams.update(backends);
-    const wanted = new Map(sites.map((frontend) => [frontend.address, frontend]));
+    const wanted = new Map(frontends.map((frontend) => [frontend.address, frontend]));
     for (const [address, frontend] of this.#frontends) if (!wanted.has(address)) this.#close(address, frontend);
-    await Promise.all(sites.map((frontend) => this.#put(frontend)));
+    await Promise.all(frontends.map((frontend) => this.#put(frontend)));
   }
 
   stop(): void {
@@ -28,7 +28,7 @@ export class Gateway {
     this.#upstreams.stop();
   }
 
-  async #put(row: IngressTable["sites"][number]): Promise<void> {
+  async #put(row: IngressTable["frontends"][number]): Promise<void> {
     const known = this.#frontends.get(row.address);
     if (known) return known.update(row);
     const frontend = new Frontend(row, this.#upstreams);
