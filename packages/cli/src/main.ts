@@ -1,11 +1,14 @@
 /** The entry point of the `coracle` command: runs the command line, and turns errors into messages and exit codes. */
 import { createProgram } from "./program.ts";
 
-// Ignore that the reader may close the pipe early, as in `coracle logs kvstore | head`.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") throw error;
-  process.exit();
+  // The reader may close the pipe early, as in `coracle logs kvstore | head`.
+  if (error.code === "EPIPE") process.exit();
+  // A closed terminal also sends SIGHUP, after which a command may still have to clean up.
+  if (!process.stdout.isTTY) throw error;
 });
+// Progress that nobody reads is no reason to stop halfway.
+process.stderr.on("error", () => {});
 
 /**
  * For errors that the user can solve, only the message is printed. Any other error is a bug, so its stack trace is

@@ -5,6 +5,8 @@ export interface Step {
   readonly title: string;
   /** Call `report` to show what the step is currently doing. */
   readonly run: (report: (detail: string) => void) => Promise<void>;
+  /** Whether the step cleans up and ends by itself on Ctrl-C. */
+  readonly handlesInterrupt?: boolean;
 }
 
 /** Runs the steps in order, and rejects with the first error. All output goes to stderr. */
@@ -14,9 +16,13 @@ export async function runSteps(steps: readonly Step[]): Promise<void> {
 }
 
 /** Runs a single step, and resolves with its result. */
-export async function runStep<T>(title: string, run: (report: (detail: string) => void) => Promise<T>): Promise<T> {
+export async function runStep<T>(
+  title: string,
+  run: (report: (detail: string) => void) => Promise<T>,
+  options: Pick<Step, "handlesInterrupt"> = {},
+): Promise<T> {
   const results: T[] = [];
-  await runSteps([{ title, run: async (report) => void results.push(await run(report)) }]);
+  await runSteps([{ ...options, title, run: async (report) => void results.push(await run(report)) }]);
   return results[0] as T;
 }
 
@@ -33,6 +39,8 @@ async function runLive(steps: readonly Step[]): Promise<void> {
     rendererOptions: { collapseErrors: false, showErrorMessage: false, suffixSkips: true },
     fallbackRendererCondition: () => false,
     forceTTY: true,
+    // Its listener restores the terminal on Ctrl-C, and exits at once.
+    registerSignalListeners: !steps.some((step) => step.handlesInterrupt),
   }).run();
 }
 

@@ -40,8 +40,8 @@ import type { CommandContext, OptionValues } from "./types.ts";
 const START_TIMEOUT_MS = 30_000;
 /** The exit code that shells use for a command ended by SIGINT. */
 const INTERRUPTED = 130;
-/** A CI job that is cancelled gets SIGTERM, and must not leave the leader frozen or cut off. */
-const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
+/** Neither Ctrl-C, nor a cancelled CI job, nor a closed terminal may leave the leader frozen or cut off. */
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -55,8 +55,12 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
   using kube = await connect(call);
   const abort = new AbortController();
-  const interrupt = (): void => abort.abort();
-  for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
+  const interrupt = (signal: NodeJS.Signals): void => {
+    if (abort.signal.aborted && signal !== "SIGHUP") process.exit(INTERRUPTED);
+    abort.abort();
+  };
+  // Not `once`: the library that restores the terminal's cursor ends the process if it finds no other listener.
+  for (const signal of STOP_SIGNALS) process.on(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
   const record = new DrillRecord(recordFile(call, system), String(options.fault ?? usual));
   let drillContext: OpenDrillContext | undefined;
@@ -152,18 +156,22 @@ async function runInterruptibly<T>(
   run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
 ): Promise<T> {
   try {
-    return await runStep(title, (log) => {
-      let last = title;
-      const logAll = (line: string): void => {
-        last = line;
-        log(line);
-        record.log(line);
-      };
-      const show = (details: string): void => {
-        if (process.stderr.isTTY) log(`${last} (${details})`);
-      };
-      return run(logAll, show);
-    });
+    return await runStep(
+      title,
+      (log) => {
+        let last = title;
+        const logAll = (line: string): void => {
+          last = line;
+          log(line);
+          record.log(line);
+        };
+        const show = (details: string): void => {
+          if (process.stderr.isTTY) log(`${last} (${details})`);
+        };
+        return run(logAll, show);
+      },
+      { handlesInterrupt: true },
+    );
   } catch (error) {
     if (!signal.aborted) throw error;
     throw new CliError("Broken off; the fault under way was undone.", { exitCode: INTERRUPTED });

@@ -85,6 +85,20 @@ describe("coracle drill kvstore", () => {
     expect(await coracle.ok("kubectl get networkpolicy -n kvstore -o name")).not.toContain("coracle-drill");
   });
 
+  it.each(["INT", "HUP"])("undoes a partition when it gets SIG%s on a terminal", async (signal) => {
+    const policies = async () =>
+      JSON.parse(await coracle.ok("kubectl get netpol -n kvstore -o json")).items.map(({ spec }) => spec);
+    const before = await policies();
+    const { code, stderr } = await coracle.sh(`
+      NODE_OPTIONS=--import=data:text/javascript,process.stderr.isTTY=true coracle drill kvstore --fault partition --repeat 50 --clients 1 &
+      until kubectl get netpol -n kvstore coracle-drill-isolation; do sleep 0.3; done
+      kill -${signal} $! && wait $!`);
+    expect(code).toBe(130);
+    expect(stderr).toContain("the fault under way was undone");
+    expect(await policies()).toEqual(before);
+    await settled();
+  });
+
   it("scales to five and back, and restarts every pod, under load without losing a write", async () => {
     const before = (await status()).pods.length;
     const faults = ["scale", "restart"];
