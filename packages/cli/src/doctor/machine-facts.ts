@@ -1,6 +1,7 @@
 /** Collects facts about this machine without changing it. */
 import { execFile } from "node:child_process";
 import { createServer } from "node:net";
+import { freemem } from "node:os";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { freeBytesOn } from "@coracle/base/disk";
@@ -36,7 +37,8 @@ export async function inspectMachine(
     kubectl,
     home: dir,
     freeBytes,
-    freeMemoryBytes: process.availableMemory(),
+    // The first is 0 without /proc.
+    freeMemoryBytes: process.availableMemory() || freemem(),
     hasLoopbackRange: !isSingle,
     hasLoopback,
     hasProc,

@@ -1,5 +1,5 @@
 /** The state that the kubelet shares among its pods, and the sources of their variables and volumes. */
-import { cpus, totalmem } from "node:os";
+import { totalmem } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { pathOf } from "../controllers/volumes/folders.ts";
@@ -8,6 +8,7 @@ import type { EnvFiles } from "./env/env-file.ts";
 import type { EnvironmentSources } from "./env/environment.ts";
 import { filesOfImage, type ImageOptions } from "./images/resolve.ts";
 import type { Isolation } from "./isolation/types.ts";
+import { cpuCount } from "./nodes.ts";
 import type { KubeletOptions, KubeletTiming } from "./options.ts";
 import type { PodAddressPool } from "./pod-addresses.ts";
 import type { VolumeSources } from "./volumes/types.ts";
@@ -24,7 +25,7 @@ export interface KubeletHost {
   hostIP(pod: Pod): string;
 }
 
-const nodeCapacity = (): NodeCapacity => ({ cpu: String(cpus().length), memory: String(totalmem()) });
+const nodeCapacity = (): NodeCapacity => ({ cpu: String(cpuCount()), memory: String(totalmem()) });
 
 export const environmentSources = (
   { registry, apiServer }: KubeletOptions,

@@ -1,7 +1,7 @@
 /** The Node objects. Each is registered once and kept alive by a Lease. */
 
 import { createHash } from "node:crypto";
-import { cpus, hostname, machine, release, totalmem } from "node:os";
+import { availableParallelism, cpus, hostname, machine, release, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Node, NodeCondition } from "kubernetes-types/core/v1.js";
 import { ignoreAlreadyExists } from "../machinery/errors.ts";
@@ -9,6 +9,9 @@ import { microTimestamp, timestamp } from "../machinery/time.ts";
 import type { Stored } from "../machinery/types.ts";
 import { tryReadFile } from "./host-files.ts";
 import type { KubeletOptions, KubeletTiming } from "./options.ts";
+
+/** `cpus()` is empty without /proc. */
+export const cpuCount = (): number => cpus().length || availableParallelism();
 
 export interface RegisteredNodes {
   /** Stops renewing the node's Lease. */
@@ -136,7 +139,7 @@ const architecture = (): string => ({ x86_64: "amd64", aarch64: "arm64" })[machi
 
 function nodeStatus(name: string, address: string, before: readonly NodeCondition[], now: number) {
   const capacity = {
-    cpu: String(cpus().length),
+    cpu: String(cpuCount()),
     memory: `${Math.floor(totalmem() / 1024)}Ki`,
     pods: PODS_PER_NODE,
     "ephemeral-storage": "100Gi",
