@@ -28,6 +28,12 @@ function wantedReplicas(object: StatefulSet | Deploy | DaemonSet, status: Record
 export const podPending = (pod: Pod): string | undefined =>
   isPodReady(pod) || pod.status?.phase === "Succeeded" ? undefined : `pod/${pod.metadata?.name} to be ready`;
 
+/** Why the scheduler finds no node for the pod. That is not fatal: a volume or a node may be on its way. */
+export function schedulingProblem({ metadata, status }: Pod): string | undefined {
+  const message = status?.conditions?.find(({ reason }) => reason === "Unschedulable")?.message;
+  return message && `pod/${metadata?.name} has no node: ${message}`;
+}
+
 /** What the Service still waits for. Undefined once it has a ready endpoint, or if it has no selector. */
 export function servicePending(service: Service, slices: readonly EndpointSlice[]): string | undefined {
   const name = `service/${service.metadata?.name}`;

@@ -13,6 +13,7 @@ import {
   optionalNote,
   podFatalReason,
   podPending,
+  schedulingProblem,
   servicePending,
   statesWithoutProbe,
   workloadPending,
@@ -82,8 +83,11 @@ async function waitFor(
     const isSettled = containers === "" || performance.now() - settling.since >= SETTLE_MS;
     const pending = unready ?? (isSettled ? undefined : "containers to stay up for a second");
     if (pending === undefined) return;
-    if (pending !== last) report(pending);
-    last = pending;
+    // Pods briefly lack a node while their volumes are created, so this is left out at first.
+    const cause = pauseMs === pollBackoff.maxMs && pods.map(schedulingProblem).find(Boolean);
+    const line = cause ? `${pending}; ${cause}` : pending;
+    if (line !== last) report(line);
+    last = line;
     const reason =
       firstFatalReason([...pods, ...(await podsOfJobs(deployment))]) ??
       (performance.now() > deadline ? `still waiting for ${pending}` : undefined);

@@ -4,7 +4,14 @@ import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { describe, expect, it, vi } from "vitest";
 import { podsOf } from "../src/deployment.ts";
 import { selectedLabels } from "../src/objects.ts";
-import { optionalNote, podFatalReason, servicePending, statesWithoutProbe, workloadPending } from "../src/readiness.ts";
+import {
+  optionalNote,
+  podFatalReason,
+  schedulingProblem,
+  servicePending,
+  statesWithoutProbe,
+  workloadPending,
+} from "../src/readiness.ts";
 
 const set = (status: object, replicas = 3): StatefulSet =>
   ({ kind: "StatefulSet", metadata: { name: "db", generation: 2 }, spec: { replicas }, status }) as StatefulSet;
@@ -103,4 +110,14 @@ it("a workload's selected labels include those of its template that an expressio
   const selector = { matchLabels: { tier: "a" }, matchExpressions: [{ key: "app", operator: "Exists" }] };
   const template = { metadata: { labels: { tier: "a", app: "db", role: "replica" } } };
   expect(selectedLabels({ selector, template } as never)).toEqual({ tier: "a", app: "db" });
+});
+
+it("gives the scheduler's reason for a pod without a node", () => {
+  const pod = (condition) => ({
+    metadata: { name: "a" },
+    status: { conditions: [{ type: "PodScheduled", ...condition }] },
+  });
+  const refused = { status: "False", reason: "Unschedulable", message: "3 Insufficient cpu." };
+  expect(schedulingProblem(pod(refused))).toBe("pod/a has no node: 3 Insufficient cpu.");
+  expect(schedulingProblem(pod({ status: "True" }))).toBeUndefined();
 });
