@@ -25,7 +25,7 @@ const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
-  simulation: { ...computes, include: [SIMULATIONS] },
+  simulation: { ...computes, ...sharesProcess, include: [SIMULATIONS] },
   "quick:unit": {
     ...computes,
     ...sharesProcess,

@@ -67,8 +67,8 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
       volumes: [{ name: "work", emptyDir: {} }],
       initContainers: [
         {
-          ...sh("write", "echo \"DB='a b'\" > /work/vars; ln -s /etc/passwd /work/out"),
-          volumeMounts: [{ name: "work", mountPath: "/work" }],
+          ...sh("write", "echo \"DB='a b'\" > /settings/vars; ln -s /etc/passwd /settings/out"),
+          volumeMounts: [{ name: "work", mountPath: "/settings" }],
         },
       ],
       containers: [
