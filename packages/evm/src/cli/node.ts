@@ -19,7 +19,7 @@ import { type ServeOptions, serveOnThisThread } from "../rpc/serve.ts";
 import { serveRpc } from "../rpc/thread.ts";
 import { developmentSetup } from "./development.ts";
 import { UsageError } from "./errors.ts";
-import { developmentOptions, type Values } from "./options.ts";
+import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
 import { loadStateFile, readStateFiles, type StateFiles, startDumping } from "./state-file.ts";
 
@@ -35,8 +35,6 @@ export async function runNode(values: Values): Promise<void> {
   const isDevelopment = values.has("dev");
   if (isDevelopment === values.has("genesis"))
     throw new UsageError("Choose one: --dev for a chain of your own, or --genesis FILE for an existing one.");
-  const developmentOption = developmentOptions.find((name) => values.has(name));
-  if (developmentOption && !isDevelopment) throw new UsageError(`--${developmentOption} works only with --dev.`);
   const listen = readPorts(values);
   const files = readStateFiles(values);
   const output = createOutput(values.has("json"), (text) => process.stdout.write(text));

@@ -39,10 +39,6 @@ const nodeOptions = {
 
 export type OptionName = keyof typeof nodeOptions;
 
-export const developmentOptions = (Object.keys(nodeOptions) as OptionName[]).filter((name) =>
-  nodeOptions[name].about.startsWith("with --dev"),
-);
-
 export interface Values {
   has(name: OptionName): boolean;
   /** Returns the value, or the last one if the option was given several times. */

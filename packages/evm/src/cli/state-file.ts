@@ -23,6 +23,7 @@ export function readStateFiles(values: Values): StateFiles {
   );
   const seconds = values.number("state-interval", { min: 1, max: 1e6 });
   const target = loadAndDump ?? dump;
+  if ((target ?? load) && !values.has("dev")) throw new UsageError("Only a chain of --dev can be loaded or dumped.");
   if (loadAndDump && (load ?? dump))
     throw new UsageError("--state stands for --load-state and --dump-state: give only it.");
   if (seconds && !target) throw new UsageError("--state-interval needs --state or --dump-state.");

@@ -2,8 +2,6 @@ import { afterEach, expect, it, onTestFinished } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
-import { runNode } from "../../src/cli/node.ts";
-import { readOptions } from "../../src/cli/options.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
 import { DevelopmentNode } from "../../src/dev/node.ts";
 import { withContracts } from "../../src/dev/predeploy.ts";
@@ -63,10 +61,4 @@ it("a development chain's blocks are a second apart if the timestamp interval is
   await call("anvil_setBlockTimestampInterval", [0]);
   await call("evm_mine", []);
   expect(chain.head.timestamp).toBe(1_001n);
-});
-
-it.each(["--block-time", "--chain-id", "--state"])("evm node refuses %s with --genesis", async (option) => {
-  await expect(runNode(readOptions(["--genesis", "none.json", option, "5"]))).rejects.toThrow(
-    `${option} works only with --dev`,
-  );
 });
