@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { LeaseWatch } from "../src/driver/lease-watch.ts";
 
-it("LeaseWatch reports each renewal of the Lease once, and marks one for persisting every 30 seconds", () => {
+it("LeaseWatch reports each renewal of the Lease once, and asks to save one to disk every 30 seconds", () => {
   const election = { observed: undefined };
   const told = [];
   let now = 0;

@@ -19,11 +19,11 @@ export type Reply =
   | string
   | Uint8Array
   | null
-  | typeof NO_LIST
+  | typeof NULL_ARRAY
   | readonly Reply[];
 
 /** Null in place of a list. RESP2 distinguishes it from other nulls. */
-export const NO_LIST = Symbol("no list");
+export const NULL_ARRAY = Symbol("null array");
 
 /** A short word such as OK or PONG. */
 export class SimpleString {

@@ -103,7 +103,7 @@ const rowsOf = ({ name, subcommands }: { readonly name: string; readonly subcomm
 
 const { BOUNDED_OTHERWISE, SENTINEL_BOUNDS, BUS_BOUNDS: _, ...lists } = calls;
 
-it("every command and subcommand is listed under exactly one kind of cost limit", () => {
+it("every command and subcommand has exactly one entry that says what bounds its time and memory", () => {
   const containers = new Set(COMMANDS.flatMap(({ name, subcommands }) => (subcommands ? name : [])));
   const named = [...Object.values(lists), ...Object.values(BOUNDED_OTHERWISE)].flat().map((line) => {
     const [name = "", word] = wordsOf(line);

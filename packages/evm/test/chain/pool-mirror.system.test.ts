@@ -117,7 +117,7 @@ it("pool listings come from the mirror, and include a just-acknowledged transact
   expect(asked).not.toHaveBeenCalled();
 });
 
-it("a pool listing omits a replaced transaction even before its removal reaches the mirror", async () => {
+it("a pool listing omits a replaced transaction even before its removal reaches the RPC thread", async () => {
   const { node, pool, disk } = await connected();
   const replacement = transfer(alice, 0, HIGHER_PRICE);
   disk.stall();

@@ -32,7 +32,7 @@ const ask = (at, method, headers = {}) =>
   });
 
 describe("JSON-RPC on a thread of its own", () => {
-  it("answers requests, applies the guard callback, and forwards the chain's events to subscribers", async () => {
+  it("answers requests, checks access, and forwards the chain's events to subscribers", async () => {
     const { server, ports } = await start({ ws: { port: 0 } });
     expect(await (await ask(server.http, "eth_chainId")).json()).toMatchObject({ result: "0x539" });
     expect((await ask(server.http, "eth_chainId", { "x-refuse": "1" })).status).toBe(403);

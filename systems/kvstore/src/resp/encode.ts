@@ -4,7 +4,7 @@ import { latin1 } from "../buffers.ts";
 import {
   EncodedReply,
   MultipleReplies,
-  NO_LIST,
+  NULL_ARRAY,
   PushMessage,
   type Reply,
   ReplyByKey,
@@ -23,7 +23,7 @@ export type RespVersion = 2 | 3;
 
 export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion): void {
   if (reply === null) out.ascii(version === 3 ? "_\r\n" : "$-1\r\n");
-  else if (reply === NO_LIST) out.ascii(version === 3 ? "_\r\n" : "*-1\r\n");
+  else if (reply === NULL_ARRAY) out.ascii(version === 3 ? "_\r\n" : "*-1\r\n");
   else if (reply instanceof Uint8Array) writeBulk(out, reply);
   else if (reply instanceof SimpleString) out.line("+", reply.text);
   else if (typeof reply === "number" || typeof reply === "bigint") out.line(":", `${reply}`);
@@ -106,7 +106,7 @@ export function writePlain(out: OutputBuffer, reply: Reply): void {
 }
 
 function plain(reply: Reply): string {
-  if (reply === null || reply === NO_LIST || reply === 0) return "NOT_FOUND";
+  if (reply === null || reply === NULL_ARRAY || reply === 0) return "NOT_FOUND";
   if (typeof reply === "number" || typeof reply === "bigint") return "OK";
   if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof ReplyError) return `ERROR: ${reply.message}`;

@@ -1,6 +1,6 @@
 /** The command SENTINEL and its subcommands, by which Redis clients discover the primary. */
 import { messageOf } from "../errors.ts";
-import { NO_LIST, OK, type Reply, ReplyError, SimpleString, wrongArity } from "../reply.ts";
+import { NULL_ARRAY, OK, type Reply, ReplyError, SimpleString, wrongArity } from "../reply.ts";
 import { type Args, hasArity, keyword } from "../server/command.ts";
 import { container, type Subcommands } from "../server/commands/container.ts";
 import { masterReport, replicaReports, sentinelIdOf, sentinelReports } from "./reports.ts";
@@ -67,7 +67,7 @@ async function failover(session: SentinelSession): Promise<Reply> {
 }
 
 const SUBCOMMANDS: Subcommands<Answer> = {
-  "GET-MASTER-ADDR-BY-NAME": forMaster(masterAddress, NO_LIST),
+  "GET-MASTER-ADDR-BY-NAME": forMaster(masterAddress, NULL_ARRAY),
   MASTER: forMaster(master),
   MASTERS: { arity: 2, run: masters },
   REPLICAS: forMaster(replicas),

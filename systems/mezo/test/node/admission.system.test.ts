@@ -108,7 +108,7 @@ it("a node refuses a validator's exit that leaves the contract too few signers, 
   admitting({ signers: founders, waiting: [leave(4)], mezoChainId: 31_611n })(leave(3)).toThrow("remove-bridge");
 });
 
-it("without a sidecar report, no validator may leave a used bridge unless withdrawals are paused", () => {
+it("after a deposit, a validator may leave only if the sidecar has reported the signers or withdrawals are paused", () => {
   const admit = admitting({ waiting: [leave(4)] });
   admit(leave(3)).not.toThrow();
   const data = mintingInput([{ sequence: 1n, recipient: fromHex(founders[0]), amount: 1n }], token);

@@ -10,7 +10,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { edit, readUnless } from "./edits.ts";
+import { edit, readOnlyUnless } from "./edits.ts";
 import { valueAt } from "./strings.ts";
 
 const BAD_OFFSET = new ReplyError("ERR bit offset is not an integer or out of range");
@@ -125,7 +125,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     arity: -2,
     access: (args) => [hasWord(args.slice(1), "SET", "INCRBY") ? "rw" : "r"],
     summary: "Reads and changes integer bit fields of a string.",
-    asRead: readUnless(["SET", "INCRBY"], BITFIELD_RO),
+    asRead: readOnlyUnless(["SET", "INCRBY"], BITFIELD_RO),
   }),
   BITFIELD_RO,
   edit({

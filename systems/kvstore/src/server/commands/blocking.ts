@@ -3,7 +3,7 @@
  * throwaway overlay of the data, and returns a reply and the operations to log (session/planned.ts). If the first
  * attempt finds nothing, the client waits in session/waiters.ts, which tries again when one of its keys changes.
  */
-import { itemsOf, NO_LIST, type Reply, ReplyError } from "../../reply.ts";
+import { itemsOf, NULL_ARRAY, type Reply, ReplyError } from "../../reply.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, MAX_ATTEMPT_MS, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
@@ -193,7 +193,7 @@ const blockingPop = ({ name, baseCommand, kind, summary }: PopDefinition, write:
         const rest: readonly Reply[] = kind === "zset" ? itemsOf(reply) : [reply as Reply];
         return { reply: [key, ...rest], operations };
       };
-      return { keys, timeoutMs, timeoutReply: NO_LIST, awaitedType: kind, take };
+      return { keys, timeoutMs, timeoutReply: NULL_ARRAY, awaitedType: kind, take };
     },
   });
 
@@ -222,7 +222,7 @@ const withTimeout = (definition: TimedDefinition, write: Write): SessionCommand 
         const ready = isWaiting ? keysIn(args).find((key) => isOfKind(context.space, key, kind)) : undefined;
         if (isWaiting && !ready) return undefined;
         const outcome = write(session, context, baseCommand, ready ? argsForKey(args, ready) : args);
-        const isNothing = outcome.reply === null || outcome.reply === NO_LIST;
+        const isNothing = outcome.reply === null || outcome.reply === NULL_ARRAY;
         return isNothing ? undefined : outcome;
       };
       return { keys: keysIn(args), timeoutMs, timeoutReply, awaitedType: kind, take };
@@ -250,7 +250,7 @@ const MULTI_POP = {
   arity: -5,
   flags: ["write"],
   isTimeoutFirst: true,
-  timeoutReply: NO_LIST,
+  timeoutReply: NULL_ARRAY,
   keysIn: keysAfterNumkeys,
   argsForKey: (args: Args, key: Buffer): Args => [ONE, key, ...args.slice(1 + keysAfterNumkeys(args).length)],
 } as const;

@@ -25,13 +25,13 @@ export const edit = ({ prepare, ...definition }: EditDefinition): WriteCommand =
 };
 
 /** An `asRead` for commands that only change something if one of these words is among the arguments. */
-export const readUnless =
+export const readOnlyUnless =
   (words: readonly string[], read: ReadCommand): NonNullable<WriteCommand["asRead"]> =>
   (args) =>
     hasWord(args, ...words) ? undefined : read;
 
 /** A `keysIn` for the first key and the key after the last of these options, which begin at argument `from`. */
-export const keysWith =
+export const keysAfterOptions =
   (options: readonly string[], from: number) =>
   (args: Args): Args => {
     let stored: Args = [];

@@ -1,5 +1,5 @@
 /** Redis' geospatial commands, such as GEOADD and GEOSEARCH. */
-import { NO_LIST, type Reply, SYNTAX_ERROR } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
 import { distanceOf, geohashOf, type Point, pointOf } from "../../store/collections/geo.ts";
 import {
@@ -14,7 +14,7 @@ import { type ReadableMembers, readMembers } from "../../store/collections/membe
 import { scoreIn } from "../../store/collections/scores.ts";
 import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { edit, keysWith, readUnless } from "./edits.ts";
+import { edit, keysAfterOptions, readOnlyUnless } from "./edits.ts";
 import { readerOf } from "./members.ts";
 
 const read = readerOf("zset");
@@ -44,9 +44,9 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
       flags: ["touch"],
       access: ["r", "w"],
       // The options begin after the required arguments, whose number follows from the negative arity.
-      keysIn: keysWith(STORE_OPTIONS, -arity - 1),
+      keysIn: keysAfterOptions(STORE_OPTIONS, -arity - 1),
       summary,
-      asRead: readUnless(STORE_OPTIONS, read),
+      asRead: readOnlyUnless(STORE_OPTIONS, read),
     }),
     read,
   ];
@@ -72,7 +72,7 @@ export const GEO_COMMANDS: readonly Command[] = [
     run: (set, names) =>
       names.map((name): Reply => {
         const point = pointOfMember(set, name);
-        return point ? pointReply(point) : NO_LIST;
+        return point ? pointReply(point) : NULL_ARRAY;
       }),
   }),
   read({

@@ -12,11 +12,11 @@ import { collectBounded, upTo } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { withoutRetaining } from "../../store/meter.ts";
+import { refundingMemory } from "../../store/meter.ts";
 import { type Args, at, hasWord, keysCounted, readCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import type { Command } from "../session/command.ts";
-import { edit, readUnless } from "./edits.ts";
+import { edit, readOnlyUnless } from "./edits.ts";
 
 function range(space: ReadableKeyspace, args: Args): Reply {
   const [first, last] = [integer(args[1]), integer(args[2])];
@@ -55,7 +55,7 @@ function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Re
   const indexes: number[] = [];
   let matchesToSkip = Math.abs(rank) - 1;
   let index = isReverse ? list.size - 1 : 0;
-  for (const candidate of upTo(maxLength || list.size, withoutRetaining(list.from(index, isReverse)))) {
+  for (const candidate of upTo(maxLength || list.size, refundingMemory(list.from(index, isReverse)))) {
     if (candidate.equals(item as Buffer) && matchesToSkip-- <= 0) indexes.push(index);
     if (indexes.length >= (count === undefined ? 1 : count || Number.POSITIVE_INFINITY)) break;
     index += isReverse ? -1 : 1;
@@ -122,7 +122,7 @@ export const LIST_COMMANDS: readonly Command[] = [
     readsPatterns,
     keysIn: keysOfSort,
     summary: "Sorts the members of a value, and stores them if wanted.",
-    asRead: readUnless(["STORE"], SORT_RO),
+    asRead: readOnlyUnless(["STORE"], SORT_RO),
   }),
   SORT_RO,
   readCommand({

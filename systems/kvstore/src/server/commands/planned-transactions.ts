@@ -4,7 +4,7 @@
  * returns LONG, and `#planLong` starts over asynchronously, while reads continue and other writes wait.
  */
 import { ScriptLimitError } from "../../lua/machine.ts";
-import { NO_LIST, type Reply, SimpleString } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, SimpleString } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { guardHolds } from "../../store/watch-guards.ts";
@@ -53,7 +53,7 @@ export class PlannedTransaction {
       unlessLong(session.server.workLimits, () =>
         this.#watched.every((watchedKey) => isWatchedKeyUnchanged(watchedKey, context)),
       );
-    if (!isUnchanged) return asCommandResult(NO_LIST);
+    if (!isUnchanged) return asCommandResult(NULL_ARRAY);
     const budget = new ReplyBudget(session, this.#queued);
     // Decided up front, so that commands such as CLIENT SETNAME do not run twice.
     const needsTurns =
@@ -79,7 +79,7 @@ export class PlannedTransaction {
 
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
     const areUnchanged = await mapInTurns(this.#watched, (watchedKey) => isWatchedKeyUnchanged(watchedKey, context));
-    if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NO_LIST);
+    if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NULL_ARRAY);
     const { backend, longScript, connectionOf } = session.server;
     const budget = new ReplyBudget(session, this.#queued);
     const refusalAtStart = checkWritable(backend, undefined);

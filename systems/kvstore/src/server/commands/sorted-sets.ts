@@ -1,5 +1,5 @@
 /** Redis' sorted set commands, such as ZADD and ZRANGE. */
-import { NO_LIST, type Reply, ReplyPairs, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, ReplyPairs, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";
 import { readMembers } from "../../store/collections/members.ts";
 import { type RangeForm, type RangeKind, rangeOf, selectionOf } from "../../store/collections/ranges.ts";
@@ -7,7 +7,7 @@ import { formatScore, scoreIn } from "../../store/collections/scores.ts";
 import { nameIn, readSortedSet, type ScoredMember, scoredIn } from "../../store/collections/sorted.ts";
 import { type Combination, combineSortedSets, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { pairOf, scoreReply } from "../../store/collections/sorted-edits.ts";
-import { withoutRetaining } from "../../store/meter.ts";
+import { refundingMemory } from "../../store/meter.ts";
 import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -58,7 +58,7 @@ const rank = (name: string, summary: string, isReverse: boolean): ReadCommand =>
     const withScore = args.length === 3;
     if (withScore && keyword(args[2]) !== "WITHSCORE") return SYNTAX_ERROR;
     const score = readMembers(space, at(args, 0), "zset").get(at(args, 1));
-    if (!score) return withScore ? NO_LIST : null;
+    if (!score) return withScore ? NULL_ARRAY : null;
     const sorted = readSortedSet(space, at(args, 0));
     const position = sorted.rankOf(Buffer.concat([score, at(args, 1)]));
     const index = isReverse ? sorted.size - 1 - position : position;
@@ -159,7 +159,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
       const form = { name: "zintercard", combination: "inter", isCounted: true } as const;
       const { members, limit } = combineSortedSets(space, args, form);
       let common = 0;
-      for (const _ of withoutRetaining(members)) if (++common === limit) break;
+      for (const _ of refundingMemory(members)) if (++common === limit) break;
       return common;
     },
   },

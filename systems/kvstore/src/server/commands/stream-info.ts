@@ -1,5 +1,5 @@
 /** XPENDING and XINFO: information about streams and their groups. */
-import { NO_LIST, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { type Args, integer, keyword, refusal } from "../../store/collections/arguments.ts";
 import { upTo } from "../../store/collections/bounds.ts";
 import { type Group, GroupsReader } from "../../store/collections/streams/groups.ts";
@@ -64,7 +64,7 @@ function summary(groups: GroupsReader, { name }: Group): Reply {
     if (id < firstId) firstId = id;
     lastId = id;
   }
-  if (total === 0) return [0, null, null, NO_LIST];
+  if (total === 0) return [0, null, null, NULL_ARRAY];
   const consumers = groups.consumers(name).filter((consumer) => consumer.pending > 0);
   return [
     total,

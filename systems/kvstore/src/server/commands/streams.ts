@@ -1,5 +1,5 @@
 /** Redis' stream commands, such as XADD and XRANGE. Most of this file is XREAD and XREADGROUP, which can block. */
-import { NO_LIST, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
 import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
@@ -30,7 +30,7 @@ const range =
     readOptions(words, { COUNT: [1, (word) => (limit = Math.max(0, integer(word)))] });
     const stream = readStream(space, key as Buffer);
     if (!stream) return [];
-    return limit === 0 ? NO_LIST : [...stream.range({ start, end, limit, isReverse })].map(entryReply);
+    return limit === 0 ? NULL_ARRAY : [...stream.range({ start, end, limit, isReverse })].map(entryReply);
   };
 
 interface ReadOptions {
@@ -117,7 +117,7 @@ const xread = blocking({
       return {
         keys: parsed.keys,
         timeoutMs: timeoutOf(parsed),
-        timeoutReply: NO_LIST,
+        timeoutReply: NULL_ARRAY,
         take: (_, { space }, isWaiting) => {
           const streams = parsed.keys.map((key, i) => {
             const isSkipped = isWaiting && !isOfKind(space, key, "stream");
@@ -176,9 +176,9 @@ function readForGroup(
   const options = [Buffer.from(String(parsed.count ?? 0)), Buffer.from(parsed.noAck ? "NOACK" : "")];
   const read = (id: Buffer) => write([key, group, consumer, id, ...options]);
   return andThen(read(parsed.ids[i] as Buffer), (outcome) => {
-    if (outcome.reply !== NO_LIST) return outcome;
-    if (isWaiting || wasSeenLately(space, key, group, consumer)) return { reply: NO_LIST, operations: [] };
-    return andThen(read(MAX_ID), ({ operations }): CommandResult => ({ reply: NO_LIST, operations }));
+    if (outcome.reply !== NULL_ARRAY) return outcome;
+    if (isWaiting || wasSeenLately(space, key, group, consumer)) return { reply: NULL_ARRAY, operations: [] };
+    return andThen(read(MAX_ID), ({ operations }): CommandResult => ({ reply: NULL_ARRAY, operations }));
   }) as MaybePromise<CommandResult>;
 }
 
@@ -188,10 +188,10 @@ function joinOutcomes(keys: Args, outcomes: readonly CommandResult[]): CommandRe
   const operations: Operation[] = [];
   for (const [i, { reply, operations: logged }] of outcomes.entries()) {
     if (reply instanceof ReplyError) return { reply, operations: [] };
-    if (reply !== NO_LIST) found.push([keys[i] as Buffer, reply]);
+    if (reply !== NULL_ARRAY) found.push([keys[i] as Buffer, reply]);
     operations.push(...logged);
   }
-  return { reply: found.length > 0 ? new ReplyByKey(found) : NO_LIST, operations };
+  return { reply: found.length > 0 ? new ReplyByKey(found) : NULL_ARRAY, operations };
 }
 
 const xreadgroup = blocking({
@@ -230,7 +230,7 @@ const xreadgroup = blocking({
       };
       const readsOnlyNewEntries = parsed.ids.every((id) => String(id) === ">");
       const timeoutMs = readsOnlyNewEntries ? timeoutOf(parsed) : -1;
-      return { keys: parsed.keys, timeoutMs, timeoutReply: NO_LIST, wakesOnDelete: true, take, takeLong };
+      return { keys: parsed.keys, timeoutMs, timeoutReply: NULL_ARRAY, wakesOnDelete: true, take, takeLong };
     }),
 });
 

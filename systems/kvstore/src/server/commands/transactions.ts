@@ -4,7 +4,7 @@
  * planned-transactions.ts. Session commands, such as PUBLISH or CLIENT, touch no data and may run last (`finish`). Long
  * work yields to other clients after each time slice (`Turn`); `LONG` means that an attempt overran its slice.
  */
-import { NO_LIST, OK, type Reply, ReplyError } from "../../reply.ts";
+import { NULL_ARRAY, OK, type Reply, ReplyError } from "../../reply.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
 import { encodeOperation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
@@ -278,7 +278,7 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
   const outcome = await session.commit(transaction, { isCancelled, respVersion });
   // A watched key has changed.
-  if (outcome === null) return NO_LIST;
+  if (outcome === null) return NULL_ARRAY;
   if (!Array.isArray(outcome)) return outcome;
   const results = outcome.values();
   const replies = planned.map((item, index) =>

@@ -8,7 +8,7 @@ import {
   itemsOf,
   MAX_REPLY_BYTES,
   MultipleReplies,
-  NO_LIST,
+  NULL_ARRAY,
   PushMessage,
   type Reply,
   ReplyByKey,
@@ -25,7 +25,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 
 /** What `redis.call` returns. An error becomes a table with the field `err`. */
 export function toLua(reply: Reply, version: RespVersion): Value {
-  if (reply === null || reply === NO_LIST) return version === 3 ? undefined : false;
+  if (reply === null || reply === NULL_ARRAY) return version === 3 ? undefined : false;
   if (typeof reply === "number") return reply;
   if (typeof reply === "bigint") return Number(reply);
   if (typeof reply === "string") return utf8Of(reply);

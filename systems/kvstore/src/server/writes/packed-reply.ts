@@ -2,7 +2,7 @@
 import {
   EncodedReply,
   MultipleReplies,
-  NO_LIST,
+  NULL_ARRAY,
   OK,
   PushMessage,
   type Reply,
@@ -36,7 +36,7 @@ export type PackedReply =
   | { readonly kind: number; readonly field: PackedReply };
 
 export function packReply(reply: Reply): PackedReply {
-  if (reply === NO_LIST) return undefined;
+  if (reply === NULL_ARRAY) return undefined;
   if (reply instanceof SimpleString && reply.text === OK.text) return true;
   if (reply === null || typeof reply !== "object" || reply instanceof Uint8Array) return reply;
   if (Array.isArray(reply)) return reply.map(packReply);
@@ -44,7 +44,7 @@ export function packReply(reply: Reply): PackedReply {
 }
 
 export function unpackReply(reply: PackedReply): Reply {
-  if (reply === undefined) return NO_LIST;
+  if (reply === undefined) return NULL_ARRAY;
   // Commands compare their answers with this very object.
   if (reply === true) return OK;
   if (reply === null || typeof reply !== "object") return reply;

@@ -1,5 +1,5 @@
 /** Implements the commands that change lists (stored by list.ts). `LIST_EDITS` maps their names to the functions. */
-import { NO_LIST, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { NULL_ARRAY, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import {
@@ -52,7 +52,7 @@ const pop =
   (space, [key, number]) => {
     const popCount = number === undefined ? 1 : count(number);
     const list = new List(space, key as Buffer);
-    if (list.size === 0) return number === undefined ? null : NO_LIST;
+    if (list.size === 0) return number === undefined ? null : NULL_ARRAY;
     const items = popItems(list, side, popCount);
     if (items.length > 0) list.save();
     return number === undefined ? (items[0] as Buffer) : items;
@@ -70,7 +70,7 @@ const popFirst: Edit = (space, args) => {
     list.save();
     return [key, items];
   }
-  return NO_LIST;
+  return NULL_ARRAY;
 };
 
 function move(space: Keyspace, from: Buffer, to: Buffer, [source, target]: readonly [Side, Side]): Reply {

@@ -1,5 +1,5 @@
 /** Implements the commands that change sorted sets (stored by sorted.ts). `SORTED_SET_EDITS` lists them by name. */
-import { NO_LIST, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
+import { NULL_ARRAY, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
@@ -116,7 +116,7 @@ const popFirst: Edit = (space, args) => {
     const set = new SortedSet(space, key);
     if (set.size > 0) return [key, popMembers(set, end, maxCount).map(pairOf)];
   }
-  return NO_LIST;
+  return NULL_ARRAY;
 };
 
 /** Replaces whatever is at `key` by the members, whose names must differ. */

@@ -37,13 +37,13 @@ function mountToken(spec: ApiObject): void {
     ({ volumeMounts }) => !items(volumeMounts).some(({ mountPath }) => mountPath === TOKEN_MOUNT_PATH),
   );
   if (needing.length === 0) return;
-  const name = tokenVolumeName(spec);
+  const name = ensureTokenVolume(spec);
   for (const container of needing)
     container.volumeMounts = [...items(container.volumeMounts), { name, readOnly: true, mountPath: TOKEN_MOUNT_PATH }];
 }
 
 /** The name of the token volume that the pod already has, or a new name. */
-function tokenVolumeName(spec: ApiObject): string {
+function ensureTokenVolume(spec: ApiObject): string {
   const present = items(spec.volumes).find(
     ({ name, projected }) => projected && String(name).startsWith(VOLUME_PREFIX),
   );

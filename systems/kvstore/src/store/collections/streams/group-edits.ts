@@ -1,6 +1,6 @@
 /** Implements XGROUP, XREADGROUP, XACK, XCLAIM and XAUTOCLAIM on the consumer groups that groups.ts stores. */
 import { lookup } from "@coracle/base";
-import { NO_LIST, OK, type Reply, ReplyError } from "../../../reply.ts";
+import { NULL_ARRAY, OK, type Reply, ReplyError } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
 import type { Keyspace } from "../../keyspace.ts";
 import { type Args, integer, integerFrom, keyword, quoted, readOptions, refusal } from "../arguments.ts";
@@ -147,7 +147,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   const { reader } = stream;
   const entries = [...reader.range({ start: group.lastId + 1n, limit: max })];
   const last = entries.at(-1);
-  if (!last) return NO_LIST;
+  if (!last) return NULL_ARRAY;
   touchConsumer(space, groups, group.name, consumerName, true);
   const ids = entries.map(({ id }) => id);
   groups.put({ ...group, lastId: last.id, read: readAfter(reader, group, ids) });
