@@ -70,8 +70,12 @@ async function install(): Promise<string | undefined> {
 }
 
 const missing = await install();
-if (missing) process.stderr.write(`Skipped, how packages install: ${missing}.\n`);
-afterAll(() => rmSync(dir, { recursive: true, force: true }), timeoutMs);
+const removeDir = () => rmSync(dir, { recursive: true, force: true });
+// Hooks don't run in a file whose tests are all skipped.
+if (missing) {
+  process.stderr.write(`Skipped, how packages install: ${missing}.\n`);
+  removeDir();
+} else afterAll(removeDir, timeoutMs);
 
 describe.skipIf(missing)("a project that has the packages installed", () => {
   const examples = names.flatMap((name) => {

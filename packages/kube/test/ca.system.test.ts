@@ -1,22 +1,15 @@
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { program } from "@coracle/testing";
-import { afterAll, expect, it } from "vitest";
+import { makeCertificate, program, tempDir } from "@coracle/testing";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { fixedCredentials } from "../src/config/credentials.ts";
 import { createTransport } from "../src/transport.ts";
 
-const dir = mkdtempSync(join(tmpdir(), "kube-ca-"));
-afterAll(() => rmSync(dir, { recursive: true }));
+const dir = tempDir(beforeAll, afterAll);
 
 function certificate(name) {
-  const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", `${name}.key`];
-  const subject = ["-subj", `/CN=${name}`, "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"];
-  execFileSync("openssl", ["req", "-x509", ...key, "-out", `${name}.crt`, ...subject], { cwd: dir, stdio: "ignore" });
-  const read = (end) => readFileSync(join(dir, `${name}.${end}`), "utf8");
-  return { cert: read("crt"), key: read("key") };
+  const { certFile, keyFile } = makeCertificate(dir, name, { altNames: "IP:127.0.0.1" });
+  return { cert: readFileSync(certFile, "utf8"), key: readFileSync(keyFile, "utf8") };
 }
 
 it.skipIf(!program("openssl"))(

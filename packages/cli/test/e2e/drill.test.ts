@@ -71,7 +71,7 @@ function expectKept(report: DrillReport, faults: readonly string[]): void {
   expect(report.faults.map(({ fault }) => fault).sort()).toEqual([...faults].sort());
 }
 
-describe("coracle drill kvstore", () => {
+describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
   it("kills, deletes, partitions and pauses the leader, and no acknowledged write is lost", async () => {
     const faults = ["kill", "delete", "partition", "pause"];
     const report = await drill(LONG_SECONDS, faults);
