@@ -57,7 +57,7 @@ const watchCrown = (): Promise<void> =>
 const seenWithCrown = (): Promise<string[]> =>
   page.evaluate(() => [...(window as unknown as { seen: Set<string> }).seen]);
 
-describe.skipIf(!executablePath)("coracle dashboard", () => {
+describe.skipIf(!executablePath || !program("kubectl"))("coracle dashboard", () => {
   it("shows the pods, and who holds the Lease", async () => {
     await expect.poll(() => page.locator(".name").allTextContents()).toEqual(["kvstore-0", "kvstore-1", "kvstore-2"]);
     const name = await leader();

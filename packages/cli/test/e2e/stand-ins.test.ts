@@ -1,4 +1,5 @@
 /** Follows the first steps of minikube's guide with the stand-ins. */
+import { program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
 
@@ -8,9 +9,11 @@ beforeAll(async () => {
 });
 afterAll(() => coracle?.remove());
 
-it("the minikube shim starts, serves, stops and deletes a cluster as minikube does", async () => {
-  const stdout = await coracle.ok(
-    `set -e
+it.runIf(program("kubectl"))(
+  "the minikube shim starts, serves, stops and deletes a cluster as minikube does",
+  async () => {
+    const stdout = await coracle.ok(
+      `set -e
     eval "$(coracle env --as minikube)"
     minikube start --cpus=4 --addons=metrics-server
     kubectl config use-context minikube
@@ -22,9 +25,10 @@ it("the minikube shim starts, serves, stops and deletes a cluster as minikube do
     minikube status || echo "status: $?"
     minikube delete
     minikube status || echo "status: $?"`,
-    { timeoutMs: 300_000 },
-  );
-  expect(stdout).toContain("Welcome to nginx!");
-  expect(stdout).toContain("status: 7");
-  expect(stdout).toContain("status: 85");
-});
+      { timeoutMs: 300_000 },
+    );
+    expect(stdout).toContain("Welcome to nginx!");
+    expect(stdout).toContain("status: 7");
+    expect(stdout).toContain("status: 85");
+  },
+);
