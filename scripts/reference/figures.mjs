@@ -97,7 +97,8 @@ function evmRow(page) {
 }
 
 function chainsRow(mezo, mojave) {
-  const [rollup, anvil] = [/^two in sync/, /^anvil/].map((row) => median(mojave, row, "transfers/s"));
+  // In the other column, the client limits both to the same rate.
+  const [rollup, anvil] = [/^two in sync/, /^anvil/].map((row) => median(mojave, row, "flat out, transfers/s"));
   return [
     "[mezo](bench/results/mezo.md), five validators; [mojave](bench/results/mojave.md), two sequencers",
     `${median(mezo, /^as it comes/, "transfers/s")} transfers a second with the default settings; ${rollup.toLocaleString("en")}, which is ${(rollup / anvil).toFixed(2)} of anvil, but Bitcoin [takes the data of only 6 a second](docs/guides/mojave-settlement.md#when-bitcoin-cant-keep-up)`,

@@ -58,7 +58,8 @@ describe("the README's figures", () => {
     );
 
   it("follow the medians of a new result", () => {
-    const page = "| | transfers/s |\n|---|---|\n| two in sync | 3,000 (2,900–3,500) |\n| anvil | 2,000 (10–9,000) |\n";
+    const page =
+      "| | flat out, transfers/s |\n|---|---|\n| two in sync | 3,000 (2,900–3,500) |\n| anvil | 2,000 (10–9,000) |\n";
     expect(withMojave(page)).toContain("; 3,000, which is 1.50 of anvil");
   });
 
