@@ -1,5 +1,8 @@
 /** Async primitives: a timeout as an AbortSignal, an abortable sleep, and a queue that runs tasks one at a time. */
 
+/** The longest delay of a timer, about 24.8 days. Node.js replaces a longer one with 1 ms. */
+export const MAX_TIMER_MS = 2 ** 31 - 1;
+
 /** A signal that aborts when `signal` does, or with a TimeoutError after `ms`. */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const timeout = AbortSignal.timeout(ms);

@@ -1,7 +1,5 @@
-/** About 24.8 days. Node.js fires a longer timer at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
-
 /** The real clock. Its timers don't keep the process alive. */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { inBackground } from "./background.ts";
 import type { Clock } from "./types.ts";
 

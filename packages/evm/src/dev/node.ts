@@ -1,5 +1,6 @@
 /** The development chain, a local node like anvil or Hardhat Network. */
 import { randomBytes } from "node:crypto";
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import type { UnsignedTransaction } from "../backend.ts";
 import { toHex } from "../bytes/hex.ts";
 import { toWord } from "../bytes/integers.ts";
@@ -43,8 +44,6 @@ interface Snapshot {
 
 /** How many blocks one call may mine. */
 const MAX_BLOCKS = 100_000n;
-/** Node.js replaces a longer interval with 1 ms. */
-const MAX_INTERVAL_MS = 2 ** 31 - 1;
 /** The next base fee is divided by half the gas limit. */
 const MIN_GAS_LIMIT = 2n;
 /** Half the range of the header's 64-bit timestamp, which leaves room for later blocks. */
@@ -115,8 +114,8 @@ export class DevelopmentNode {
   }
 
   setMiningMode(change: Partial<MiningMode>): void {
-    if ((change.intervalMs ?? 0) > MAX_INTERVAL_MS)
-      throw invalidParameters(`the interval must be at most ${MAX_INTERVAL_MS} ms`);
+    if ((change.intervalMs ?? 0) > MAX_TIMER_MS)
+      throw invalidParameters(`the interval must be at most ${MAX_TIMER_MS} ms`);
     this.#miner.set(change);
   }
 

@@ -1,4 +1,5 @@
 /** Builders for typed settings (`setting.*`), each with its parser. */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { PodError } from "../errors.ts";
 import type { Setting } from "./types.ts";
 
@@ -81,9 +82,6 @@ interface DurationOptions {
   /** The duration is the delay of a timer. */
   readonly isTimer?: boolean;
 }
-
-/** Node.js fires a timer at once if its delay is longer. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 interface Choices<T extends string> {
   readonly values: readonly T[];

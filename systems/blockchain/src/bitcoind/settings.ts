@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { joinHostPort } from "@coracle/base/address";
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { loadConfig } from "@coracle/pod";
 import { SOFT_FORKS, type SoftForkHeights } from "../consensus/soft-forks.ts";
 import { BlockchainError } from "../errors.ts";
@@ -20,8 +21,6 @@ const P2P_PORT = 18_444;
 const RPC_PORT = 18_443;
 /** How many connections Bitcoin Core keeps for peers that it dials. */
 const OUTBOUND_CONNECTIONS = 11;
-/** Node.js' timers can't wait longer. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const nodeFolder = ({ datadir }: Options): string => join(datadir ?? ".", NETWORK_FOLDER);
 

@@ -1,5 +1,6 @@
 /** Converts the keys of app.toml and config.toml to options for each part of a node. */
 import { join, resolve } from "node:path";
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import type { BftOptions } from "@coracle/bft";
 import type { PoolLimits, ThreadOptions } from "@coracle/evm";
 import type { LoggerOptions, LogLevel } from "@coracle/pod";
@@ -33,14 +34,11 @@ export function loggingOf(settings: Settings, env = process.env): Pick<LoggerOpt
   return { ...(level && !env.LOG_LEVEL && { level }), pretty: settings.log_format === "plain" };
 }
 
-/** The maximum of setTimeout, 24 days. Used as "forever". */
-const FOREVER_MS = 2 ** 31 - 1;
-
 const positiveOrUndefined = (value: number): number | undefined => (value > 0 ? value : undefined);
 
 export function consensusOptions(settings: Settings) {
   const haltSeconds = positiveOrUndefined(settings["halt-time"]);
-  const idleMs = positiveOrUndefined(settings["consensus.create_empty_blocks_interval"]) ?? FOREVER_MS;
+  const idleMs = positiveOrUndefined(settings["consensus.create_empty_blocks_interval"]) ?? MAX_TIMER_MS;
   return {
     listen: listenerOf(settings["p2p.laddr"]),
     tls: settings["p2p.members_tls"] ? undefined : false,

@@ -1,5 +1,6 @@
 /** The client of the block feed: requests blocks from one peer, a sequencer or a node, and sends it transactions. */
 import { randomUUID } from "node:crypto";
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { type Bytes, EMPTY, fromInteger, toInteger } from "@coracle/evm";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { MojaveError, messageOf } from "../errors.ts";
@@ -55,7 +56,6 @@ export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise
 const TIMEOUT_MS = 3 * BLOCKS_POLL_MS;
 const MIN_EMPTY_POLL_MS = 100;
 const SUBMIT_TIMEOUT_MS = 5000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 
 /** Pauses if an empty answer came at once. A correct source long-polls; a faulty one must not cause a busy loop. */

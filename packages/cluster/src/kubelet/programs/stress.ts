@@ -4,6 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
@@ -30,14 +31,11 @@ function bytesOf(size: string): number {
 
 const secondsPerUnit: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3600, d: 86_400 };
 
-/** The longest time that a timer of Node.js can wait. */
-const MAX_MS = 2 ** 31 - 1;
-
 /** Such as `90` or `2m`. */
 export function msOf(time: string): number {
   const [, digits = "", unit = ""] = /^(\d+)([smhd]?)$/.exec(time) ?? [];
   if (digits === "") throw new UsageError(`bad time '${time}'`);
-  return Math.min(Number(digits) * (secondsPerUnit[unit] ?? 1) * 1000, MAX_MS);
+  return Math.min(Number(digits) * (secondsPerUnit[unit] ?? 1) * 1000, MAX_TIMER_MS);
 }
 
 const PIECE_BYTES = 2 ** 26;

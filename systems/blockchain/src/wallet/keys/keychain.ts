@@ -2,6 +2,7 @@
  * A wallet's stored secret, and the private keys of its accounts while it is unlocked. Locking overwrites the keys in
  * memory with zeros. That is impossible for strings, such as the passphrase and the mnemonic, so these are never kept.
  */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import type { HDKey } from "@scure/bip32";
 import { WalletError } from "../../wallet-error.ts";
 import { associatedDataOf, decodeSecret, encodeSecret, type PlainSecret, type WalletRecord } from "../file/document.ts";
@@ -12,8 +13,6 @@ import { mnemonicOf, seedOf } from "./mnemonic.ts";
 
 /** The same limit as in Bitcoin Core: about three years. */
 const MAX_UNLOCK_SECONDS = 100_000_000;
-/** The longest delay that setTimeout supports. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface KeychainOptions {
   readonly network: string;

@@ -3,6 +3,7 @@
  * throwaway overlay of the data, and returns a reply and the operations to log (session/planned.ts). If the first
  * attempt finds nothing, the client waits in session/waiters.ts, which tries again when one of its keys changes.
  */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { itemsOf, NULL_ARRAY, type Reply, ReplyError } from "../../reply.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
@@ -127,7 +128,7 @@ function timeoutIn(arg: Buffer): number | ReplyError {
   if (Number.isNaN(seconds)) return new ReplyError("ERR timeout is not a float or out of range");
   if (seconds > MAX_TIMEOUT_S) return new ReplyError("ERR timeout is out of range");
   // Timers are limited to 31 bits, so nobody waits longer than 24 days.
-  return seconds < 0 ? new ReplyError("ERR timeout is negative") : Math.min(2 ** 31 - 1, Math.ceil(seconds * 1000));
+  return seconds < 0 ? new ReplyError("ERR timeout is negative") : Math.min(MAX_TIMER_MS, Math.ceil(seconds * 1000));
 }
 
 /** Runs a blocking command's non-blocking counterpart, such as LPOP for BLPOP. */

@@ -1,4 +1,5 @@
 /** Redis' stream commands, such as XADD and XRANGE. Most of this file is XREAD and XREADGROUP, which can block. */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
@@ -77,7 +78,7 @@ const unbalanced = (name: string, symbol: string): string =>
   `Unbalanced '${name}' list of streams: for each stream key an ID or '${symbol}' must be specified.`;
 
 /** BLOCK takes milliseconds, where 0 means for ever. Without BLOCK the result is -1: do not wait. */
-const timeoutOf = ({ blockMs }: ReadOptions): number => (blockMs === undefined ? -1 : Math.min(blockMs, 2 ** 31 - 1));
+const timeoutOf = ({ blockMs }: ReadOptions): number => (blockMs === undefined ? -1 : Math.min(blockMs, MAX_TIMER_MS));
 
 /** How many arguments the options before STREAMS have. */
 const OPTION_WORDS: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2 };

@@ -5,6 +5,7 @@
  * Until it is done, no data changes. Reads go on. Writes wait, and from `busy-reply-threshold` on they are refused, as
  * in Redis. Since a script works on a throwaway overlay of the data, it can be killed at any time without a trace.
  */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import type { Args } from "../command.ts";
@@ -35,8 +36,6 @@ interface RunningScript extends ScriptCall {
 const TIME_SLICE_MS = 80;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
-/** Timers are limited to 31 bits. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const busyText = (kill: string): string =>
   `BUSY Redis is busy running a script. You can only call ${kill} KILL or SHUTDOWN NOSAVE.`;

@@ -1,4 +1,5 @@
 /** CLIENT PAUSE: holds back all commands, or only those that write, until the pause is over. */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import type { Call } from "./call.ts";
 import { mayWrite } from "./may-write.ts";
 import type { Session } from "./session.ts";
@@ -27,7 +28,7 @@ export class ClientPause {
     if (this.#paused !== "all") this.#paused = paused;
     this.#endsAt = Math.max(this.#endsAt, endsAt);
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.end(), Math.min(this.#endsAt - performance.now(), 2 ** 31 - 1)).unref();
+    this.#timer = setTimeout(() => this.end(), Math.min(this.#endsAt - performance.now(), MAX_TIMER_MS)).unref();
   }
 
   end(): void {
