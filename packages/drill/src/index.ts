@@ -70,6 +70,7 @@ export {
   findLaggingMember,
   type Heal,
   measureRecovery,
+  mergeVerdicts,
   pausePod,
   restartWorkloads,
   stopWorkload,

@@ -4,6 +4,7 @@ import {
   DrillError,
   findLaggingMember,
   measureRecovery,
+  mergeVerdicts,
   replacePods,
   runScenarios,
   type Scenario,
@@ -22,6 +23,7 @@ const scenarios = {
   silent: catchingUp(() => Promise.reject(new RangeError("timed out"))),
   late: catchingUp(async () => "0x7" as never),
   good: scenario(async () => ({ facts: { seen: 1 }, broken: [] })),
+  idle: scenario(async () => ({ facts: {}, broken: [], unchecked: ["payments"] })),
   bad: scenario(async () => ({ facts: {}, broken: ["it is gone"] })),
   impossible: scenario(async () => Promise.reject(new DrillError("impossible", "no such thing here"))),
   stuck: scenario(async (context) => {
@@ -80,6 +82,25 @@ describe("drill scenarios", () => {
     ]);
     expect(scenarioSummary(report)).toMatch(/not tried: impossible;.*can't take effect here: no such thing here/s);
     expect(scenarioSummary(await run("impossible"))).toContain("no verdict. No fault could take effect");
+  });
+
+  it("name what they could not check, and vouch only for the rest", async () => {
+    expect(scenarioSummary(await run("good"))).toContain("seed 1: every promise held\n");
+    expect(scenarioSummary(await run("good", "idle", "idle"))).toContain(
+      "seed 1: not checked: payments (idle); everything else held\n",
+    );
+    expect(scenarioSummary(await run("impossible", "idle"))).toContain(
+      "seed 1: not tried: impossible; not checked: payments (idle); everything else held\n",
+    );
+  });
+
+  it("keep the facts, violations and gaps of all their checks", () => {
+    const [first, second] = [
+      { facts: { a: 1 }, broken: ["gone"] },
+      { facts: { b: 2 }, unchecked: ["payments"] },
+    ];
+    expect(mergeVerdicts(first, undefined)).toEqual(first);
+    expect(mergeVerdicts(first, second)).toEqual({ facts: { a: 1, b: 2 }, broken: ["gone"], unchecked: ["payments"] });
   });
 
   it("fail for a member that lags, but give no verdict for one that the drill can't reach", async () => {

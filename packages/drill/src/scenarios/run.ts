@@ -123,9 +123,12 @@ export function scenarioVerdict({ broken, noVerdict, results }: ScenarioReport):
   if (broken.length > 0) return `${broken.length} promises broken`;
   if (noVerdict !== undefined) return `no verdict. ${noVerdict}`;
   const untried = new Set(results.filter(({ skipped }) => skipped !== undefined).map(({ scenario }) => scenario));
-  return untried.size === 0
-    ? "every promise held"
-    : `not tried: ${[...untried].join(", ")}; under the others every promise held`;
+  const notTried = untried.size === 0 ? "" : `not tried: ${[...untried].join(", ")}; `;
+  const gaps = new Set(
+    results.flatMap(({ scenario, unchecked = [] }) => unchecked.map((what) => `${what} (${scenario})`)),
+  );
+  if (gaps.size > 0) return `${notTried}not checked: ${[...gaps].join(", ")}; everything else held`;
+  return untried.size === 0 ? "every promise held" : `${notTried}under the others every promise held`;
 }
 
 function resultLabel({ broken, skipped, noVerdict }: ScenarioResult): string {

@@ -8,6 +8,16 @@ import { findWorkload } from "../workloads.ts";
 import { targetOf } from "./pods.ts";
 import type { ScenarioVerdict } from "./types.ts";
 
+/** Combines what several checks have found. */
+export function mergeVerdicts(...parts: readonly (Partial<ScenarioVerdict> | undefined)[]): ScenarioVerdict {
+  const unchecked = parts.flatMap((part) => part?.unchecked ?? []);
+  return {
+    facts: Object.assign({}, ...parts.map((part) => part?.facts)),
+    broken: parts.flatMap((part) => part?.broken ?? []),
+    ...(unchecked.length > 0 && { unchecked }),
+  };
+}
+
 /** Ends a fault. */
 export type Heal = () => Promise<void>;
 

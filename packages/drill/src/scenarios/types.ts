@@ -10,6 +10,8 @@ export interface ScenarioVerdict {
   readonly facts: Readonly<Record<string, string | number>>;
   /** The violated guarantees; empty if all is well. */
   readonly broken: readonly string[];
+  /** What could not be checked, such as "payments". `facts` gives the reasons. */
+  readonly unchecked?: readonly string[];
   /** Why it was not run, if this cluster does not support it. */
   readonly skipped?: string;
   /** Why it could not be judged, if the drill could not reach a member. */

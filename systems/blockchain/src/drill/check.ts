@@ -55,7 +55,7 @@ export async function checkGuarantees(
     "agreed after": `block ${after.height}, ${agreedMs} ms after the fault ended`,
     payments: payments.missing ? `none: ${payments.missing}` : payments.txids.length,
   };
-  return { facts, broken };
+  return { facts, broken, ...(payments.txids.length === 0 && { unchecked: ["payments"] }) };
 }
 
 async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: CommonBlock): Promise<string[]> {

@@ -118,7 +118,7 @@ async function reorganisations(
   const depth = Math.max(...depths);
   const deepestNodes = namesOf(nodes.filter((_, i) => depths[i] === depth)).join(", ");
   if (depth > 0) return { facts: { reorganised: `${depth} blocks deep at ${deepestNodes}` } };
-  if (!isForked) return { facts: { reorganised: "nothing: one side found no block" } };
+  if (!isForked) return { facts: { reorganised: "nothing: one side found no block" }, unchecked: ["reorganisation"] };
   return { broken: ["both sides had a branch of their own, and no node gave its up"] };
 }
 

@@ -1,5 +1,5 @@
 /** Runs one scenario of `coracle drill`: sends payments during a fault, then checks the nodes. */
-import type { Scenario, ScenarioContext, ScenarioVerdict } from "@coracle/drill";
+import { mergeVerdicts, type Scenario, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { type CommonBlock, checkGuarantees, waitForCommonBlock } from "./check.ts";
 import { type DrillNode, nodesOf } from "./nodes.ts";
 import { Payments } from "./payments.ts";
@@ -36,13 +36,8 @@ export const scenario = (summary: string, step: FaultStep): Scenario => ({
     const stop = keepPaying(context, payments, nodes);
     const findings = await step({ context, before, nodes, node }).finally(stop);
     await payments.pay(await nodesOf(context));
-    return verdictOf(findings, await checkGuarantees(context, before, payments), await findings?.afterwards?.());
+    return mergeVerdicts(findings, await checkGuarantees(context, before, payments), await findings?.afterwards?.());
   },
-});
-
-const verdictOf = (...all: readonly (StepFindings | undefined)[]): ScenarioVerdict => ({
-  facts: Object.assign({}, ...all.map((findings) => findings?.facts ?? {})),
-  broken: all.flatMap((findings) => findings?.broken ?? []),
 });
 
 /** Pays now and then, each time from another node, so that both sides of a partition make payments. */

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { withTimeout } from "@coracle/base/async";
 import { type AuditReport, btc as btcText } from "@coracle/bridge";
-import { type ScenarioContext, type ScenarioVerdict, withRetries } from "@coracle/drill";
+import { mergeVerdicts, type ScenarioContext, type ScenarioVerdict, withRetries } from "@coracle/drill";
 import { fromHex, toHex } from "@coracle/evm";
 import { callAt } from "@coracle/evm/drill";
 import { readTotals, readWithdrawals } from "../audit/mezo-side.ts";
@@ -40,8 +40,8 @@ export async function startBridgeTraffic(context: ScenarioContext, validators: V
     async settleAndAudit() {
       const summary =
         (await traffic?.settle()) ?? "none, because the validators name no Ethereum, or another than the one for tests";
-      const { facts, broken } = await auditIn(context, validators);
-      return { facts: { "transfers over the bridge": summary, ...facts }, broken };
+      const transfers = { facts: { "transfers over the bridge": summary }, unchecked: traffic ? [] : ["transfers"] };
+      return mergeVerdicts(transfers, await auditIn(context, validators));
     },
   };
 }
@@ -169,10 +169,19 @@ const nodeAt = (context: ScenarioContext, name: string, address: string, timeout
 async function auditIn(context: ScenarioContext, validators: Validators): Promise<ScenarioVerdict> {
   const { code, output } = await context.exec(validators.all[0]?.name ?? "", CONTAINER, ["mezod", "audit", "--json"]);
   const json = output.split("\n").find((line) => line.startsWith("{"));
-  if (!json) return { facts: { audit: `not made: ${output.trim() || `exit code ${code}`}` }, broken: [] };
-  const { isClean, deposits, withdrawals, shortfall, differences } = JSON.parse(json) as AuditReport;
+  if (!json)
+    return {
+      facts: { audit: `not made: ${output.trim() || `exit code ${code}`}` },
+      broken: [],
+      unchecked: ["the audit"],
+    };
+  const { isClean, deposits, withdrawals, shortfall, differences, unchecked = [] } = JSON.parse(json) as AuditReport;
   return {
-    facts: { audit: `${isClean ? "clean" : "not clean"}, of ${deposits} deposits and ${withdrawals} withdrawals` },
+    facts: {
+      audit: `${isClean ? "clean" : "not clean"}, of ${deposits} deposits and ${withdrawals} withdrawals`,
+      ...(unchecked.length > 0 && { "not audited": unchecked.join("; ") }),
+    },
+    unchecked: unchecked.length > 0 ? ["part of the audit"] : [],
     broken: [
       ...differences.map(({ direction, id, problem }) => `${direction} ${id} ${problem}`),
       ...(shortfall === "0" ? [] : [`the bridge lacks ${btcText(shortfall)}`]),

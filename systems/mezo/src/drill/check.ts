@@ -2,6 +2,7 @@
 import {
   findLaggingMember,
   measureRecovery,
+  mergeVerdicts,
   type ScenarioContext,
   type ScenarioVerdict,
   unreachable,
@@ -91,7 +92,7 @@ async function forks(
 export async function checkFinalGuarantees(context: ScenarioContext, monitor: DrillMonitor): Promise<ScenarioVerdict> {
   const payments = await checkPayments(context, monitor);
   const bridge = await monitor.bridgeTraffic.settleAndAudit();
-  return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
+  return mergeVerdicts(payments, bridge);
 }
 
 /** Checks all payments after the last one was sent: each must be in the chain exactly once, on every validator. */

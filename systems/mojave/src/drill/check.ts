@@ -2,6 +2,7 @@
 import {
   findLaggingMember,
   measureRecovery,
+  mergeVerdicts,
   type ScenarioContext,
   type ScenarioVerdict,
   withRetries,
@@ -108,5 +109,5 @@ async function checkPayments(context: ScenarioContext, watch: Observation): Prom
 /** Checks the payments and the bridge, after the last fault. */
 export async function checkFinalGuarantees(context: ScenarioContext, watch: Observation): Promise<ScenarioVerdict> {
   const [payments, bridge] = await Promise.all([checkPayments(context, watch), watch.transfers.settleAndAudit()]);
-  return { facts: { ...payments.facts, ...bridge.facts }, broken: [...payments.broken, ...bridge.broken] };
+  return mergeVerdicts(payments, bridge);
 }

@@ -78,7 +78,12 @@ export class Transfers {
   /** Waits until all transfers have arrived, and audits the bridge. */
   async settleAndAudit(): Promise<ScenarioVerdict> {
     const bitcoin = this.#bitcoin;
-    if (!bitcoin) return { facts: { bridge: "not tried: the rollup is not on the test Bitcoin" }, broken: [] };
+    if (!bitcoin)
+      return {
+        facts: { bridge: "not tried: the rollup is not on the test Bitcoin" },
+        broken: [],
+        unchecked: ["the bridge"],
+      };
     await this.#runOnLeader("end-batch");
     let wrongAmounts: readonly string[] = [];
     const haveArrived = async (): Promise<boolean> => {
@@ -89,13 +94,15 @@ export class Transfers {
       if (!(error instanceof DrillError && error.code === "not-settled") || wrongAmounts.length === 0) throw error;
     });
     const report = await this.#runOnLeader<AuditReport>("audit");
+    const { unchecked = [] } = report;
     const count = this.#trips.length;
     return {
       facts: {
         bridge: `${2 * count - wrongAmounts.length} of ${2 * count} transfers arrived, half of them each way`,
-        audit: [report.isClean ? "clean" : "not clean", ...(report.unchecked ?? [])].join("; not checked: "),
+        audit: [report.isClean ? "clean" : "not clean", ...unchecked].join("; not checked: "),
       },
       broken: [...wrongAmounts, ...(report.isClean ? [] : [auditText(report)])],
+      ...(unchecked.length > 0 && { unchecked: ["part of the audit"] }),
     };
   }
 
