@@ -3,6 +3,8 @@ export const WRONG_USAGE = 2;
 export const FOLDER_IN_USE = 75;
 /** The exit code of a drill (a fault-injection run) that was inconclusive. */
 export const NO_VERDICT = 3;
+/** The exit code that shells use for a command ended by SIGINT. */
+export const INTERRUPTED = 130;
 
 /**
  * An error that ends a command with a non-zero exit code. Only its message is shown, so it must say what happened, what

@@ -1,5 +1,6 @@
 /** Shows the progress of steps: as a live list on a terminal, otherwise as plain lines. */
 import { Listr } from "listr2";
+import { INTERRUPTED } from "./errors.ts";
 
 export interface Step {
   readonly title: string;
@@ -34,14 +35,24 @@ async function runLive(steps: readonly Step[]): Promise<void> {
         task.output = detail;
       }),
   }));
+  const exitsOnInterrupt = !steps.some((step) => step.handlesInterrupt);
+  if (exitsOnInterrupt) process.once("SIGINT", correctExitCode);
   // Don't show the error here, since the command itself prints it.
-  await new Listr(tasks, {
+  const list = new Listr(tasks, {
     rendererOptions: { collapseErrors: false, showErrorMessage: false, suffixSkips: true },
     fallbackRendererCondition: () => false,
     forceTTY: true,
     // Its listener restores the terminal on Ctrl-C, and exits at once.
-    registerSignalListeners: !steps.some((step) => step.handlesInterrupt),
-  }).run();
+    registerSignalListeners: exitsOnInterrupt,
+  });
+  await list.run().finally(() => process.off("SIGINT", correctExitCode));
+}
+
+/** listr2 exits with 127, which to a shell means "command not found", and has no option for that. */
+function correctExitCode(): void {
+  process.once("exit", () => {
+    process.exitCode = INTERRUPTED;
+  });
 }
 
 async function runPlain(steps: readonly Step[]): Promise<void> {

@@ -25,7 +25,7 @@ import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
-import { CliError, NO_VERDICT, usageError } from "../errors.ts";
+import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { folderOf } from "../generated-manifests.ts";
@@ -38,8 +38,6 @@ import type { CommandContext, OptionValues } from "./types.ts";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
-/** The exit code that shells use for a command ended by SIGINT. */
-const INTERRUPTED = 130;
 /** Neither Ctrl-C, nor a cancelled CI job, nor a closed terminal may leave the leader frozen or cut off. */
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
