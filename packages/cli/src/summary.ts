@@ -16,12 +16,15 @@ import { ignoring } from "./objects.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { missingParts } from "./wait.ts";
+import { whyNotReady } from "./why-not-ready.ts";
 
 export interface PodSummary {
   readonly name: string;
   readonly namespace: string;
   readonly ready: boolean;
   readonly phase: string;
+  /** Why the pod is not ready, as words that follow its name. */
+  readonly reason?: string | undefined;
   readonly role: string;
   readonly shard?: number | undefined;
   readonly restarts: number;
@@ -69,6 +72,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const shards = await shardsOf(deployment, found);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
+    reason: whyNotReady(pod),
     ...(shards && { shard: shardOfPod(pod) }),
   }));
   const isServing = pods.some(({ ready }) => ready);
@@ -225,11 +229,13 @@ export function summaryText(summary: Summary): string {
     pod.reachedAt ?? pod.address,
     pod.node,
   ]);
+  const reasons = summary.pods.flatMap(({ name, reason }) => (reason ? `  ${name} ${reason}` : []));
   const connect = connectLines(summary.addresses);
   return [
     `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
+    ...(reasons.length > 0 ? ["", "Not ready", ...reasons] : []),
     ...(summary.hasLeader === false
       ? ["", noLeaderLine(summary), ...problemsOf(summary.pods).map((line) => `  ${line}`)]
       : []),

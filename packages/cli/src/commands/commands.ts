@@ -26,7 +26,7 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "status [system]",
     summary: "show the pods, roles and addresses of running systems",
-    options: [context, { flags: "-w, --watch", description: "refresh every two seconds, and show active faults" }],
+    options: [context, { flags: "-w, --watch", description: "refresh every two seconds" }],
     examples: ["coracle status", "coracle status kvstore --json", "coracle status kvstore --watch"],
     json: true,
     run: async (...call) => (await import("./status.ts")).status(...call),

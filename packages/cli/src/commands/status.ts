@@ -23,7 +23,7 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
   using kube = await connect(call);
   do {
     const summaries = name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, name, call);
-    const activeFaults = isWatching && context === undefined ? await activeFaultsText(kube) : "";
+    const activeFaults = context === undefined ? await activeFaultsText(kube) : "";
     const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
