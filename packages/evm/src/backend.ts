@@ -72,6 +72,8 @@ export interface ChainReader {
   /** Determines the rules of each block, and the next forks. */
   readonly forks: ForkSchedule;
   heads(): Heads;
+  /** Needed only if the genesis may be another block than 0. */
+  genesisHash?(): Hash;
   /** Returns the hash of the canonical block at this height. */
   hashAt(number: bigint): Hash | undefined;
   /** These three methods and `state` also know blocks outside of the canonical chain. */

@@ -32,6 +32,10 @@ export class StoredChain implements ChainReader {
     return { latest, safe, finalized, oldest };
   }
 
+  genesisHash(): Hash {
+    return this.#store.mark("genesis") as Hash;
+  }
+
   hashAt(number: bigint): Hash | undefined {
     return this.#store.hashAt(number);
   }

@@ -24,6 +24,7 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     chainId: chain.chainId,
     forks: chain.forks,
     heads: () => chain.heads(),
+    ...(chain.genesisHash && { genesisHash: chain.genesisHash.bind(chain) }),
     hashAt: (number) => chain.hashAt(number),
     header: lruCached((hash) => chain.header(hash), MAX_HEADERS),
     block: lruCached((hash) => chain.block(hash), MAX_BLOCKS, blockBytes),

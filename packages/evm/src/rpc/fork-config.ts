@@ -30,7 +30,9 @@ export function forkConfig(chain: ChainReader): Json {
 }
 
 function configAt(chain: ChainReader, time: bigint): Json {
-  const genesis = requireHeader(chain, { number: 0n });
+  // Block 0 comes first, since a loaded dump may have replaced the genesis.
+  const hash = chain.hashAt(0n) ?? chain.genesisHash?.();
+  const genesis = requireHeader(chain, hash ? { hash, requireCanonical: false } : { number: 0n });
   // When forks by time begin, all forks by height are active.
   const rules = chain.forks.rules(requireHeader(chain, latest).value.number, time, true);
   const precompiles = precompileAddresses(rules).map(({ name, address }) => [name, toHex(address)] as const);

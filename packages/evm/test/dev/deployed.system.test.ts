@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { ChainNode } from "../../src/chain/node.ts";
@@ -5,6 +6,8 @@ import { openChain } from "../../src/chain/open.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
 import { DevelopmentNode } from "../../src/dev/node.ts";
 import { withContracts } from "../../src/dev/predeploy.ts";
+import { cacheBlocks } from "../../src/rpc/cached-chain.ts";
+import { forkConfig } from "../../src/rpc/fork-config.ts";
 import { accounts, folder, genesis, openTestChain, transfer } from "../chain/support.ts";
 
 const dir = folder();
@@ -36,6 +39,12 @@ it("a genesis constructor is refused if it fails or changes an existing account"
   expect(() => withContracts(genesis, creator, [fromHex("0xfe")])).toThrow(/constructor of contract 0 failed/);
   const known = toHex(accounts[0]!.address).slice(2);
   expect(() => withContracts(genesis, accounts[0]!.address, [first])).toThrow(new RegExp(`changes 0x${known}`));
+});
+
+it("eth_config derives the fork id from a genesis that is not block 0", async () => {
+  const chain = await openTestChain({ genesis: { ...genesis, number: 100 } });
+  const forkId = `0x${crc32(chain.genesisHash).toString(16).padStart(8, "0")}`;
+  expect(forkConfig(cacheBlocks(chain.reader))).toMatchObject({ current: { activationTime: 0, forkId } });
 });
 
 async function openDevelopmentChain() {
