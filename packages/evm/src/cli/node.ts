@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createReadStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { messageOf } from "@coracle/base";
 import { joinHostPort } from "@coracle/base/address";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import type { Chain } from "../chain/chain.ts";
@@ -92,7 +93,11 @@ async function runChain(values: Values, resources: NodeResources): Promise<void>
 async function runDevelopmentChain(values: Values, node: ChainNode, resources: NodeResources): Promise<void> {
   const { setup, files, output } = resources;
   const seconds = values.number("block-time", { min: 1, max: 1e6 }) ?? 0;
-  const development = new DevelopmentNode(node, { accounts: setup.accounts, miningIntervalMs: seconds * 1000 });
+  const development = new DevelopmentNode(node, {
+    accounts: setup.accounts,
+    miningIntervalMs: seconds * 1000,
+    onError: (error) => output.note("warning", `Warning: no block can be mined: ${messageOf(error)}`),
+  });
   if (files.load) loadStateFile(files.load, development, node.chain);
   const dumping = files.dump === undefined ? undefined : startDumping(files.dump, node.chain, files.intervalMs, output);
   development.start();

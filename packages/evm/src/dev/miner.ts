@@ -9,6 +9,7 @@ export interface MinerDriver {
   /** Mines blocks until the pool has no executable transaction left. */
   mineWaiting(): void;
   mineOne(): void;
+  readonly onError?: ((error: unknown) => void) | undefined;
 }
 
 /** Decides when a development chain mines blocks. */
@@ -18,6 +19,7 @@ export class Miner {
   #timer: NodeJS.Timeout | undefined;
   /** Transactions that arrive in the same turn of the event loop share a block. */
   #nextBlock: Promise<void> | undefined;
+  #isFailing = false;
 
   constructor(driver: MinerDriver, mode: MiningMode) {
     this.#driver = driver;
@@ -32,7 +34,18 @@ export class Miner {
   start(): void {
     clearInterval(this.#timer);
     const { intervalMs } = this.#mode;
-    if (intervalMs > 0) this.#timer = setInterval(() => this.#driver.mineOne(), intervalMs);
+    if (intervalMs > 0) this.#timer = setInterval(() => this.#onInterval(), intervalMs);
+  }
+
+  #onInterval(): void {
+    try {
+      this.#driver.mineOne();
+      this.#isFailing = false;
+    } catch (error) {
+      if (!this.#driver.onError) throw error;
+      if (!this.#isFailing) this.#driver.onError(error);
+      this.#isFailing = true;
+    }
   }
 
   stop(): void {

@@ -31,6 +31,8 @@ export interface DevelopmentOptions {
   readonly accounts: readonly DevelopmentAccount[];
   /** Milliseconds between blocks. 0 means that each transaction is mined at once. */
   readonly miningIntervalMs?: number;
+  /** Called when mining at intervals begins to fail; it keeps trying. Without this, the error ends the process. */
+  readonly onError?: (error: unknown) => void;
   /** Seconds since 1970. */
   readonly now?: () => bigint;
 }
@@ -63,13 +65,13 @@ export class DevelopmentNode {
   #nextTemplate: Partial<BlockTemplate> = {};
   #resetPosition: ChainPosition;
 
-  constructor(node: ChainNode, { accounts, miningIntervalMs = 0, now = seconds }: DevelopmentOptions) {
+  constructor(node: ChainNode, { accounts, miningIntervalMs = 0, onError, now = seconds }: DevelopmentOptions) {
     this.#node = node;
     this.#chain = node.chain;
     this.#keys = new Map(accounts.map((account) => [toHex(account.address), account]));
     this.clock = new BlockClock(now);
     this.#miner = new Miner(
-      { mineWaiting: () => this.#mineWaiting(), mineOne: () => this.#mineOne() },
+      { mineWaiting: () => this.#mineWaiting(), mineOne: () => this.#mineOne(), onError },
       { isAutomatic: miningIntervalMs === 0, intervalMs: miningIntervalMs },
     );
     this.#resetPosition = this.#chain.position;
