@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { miningMethods } from "../../src/rpc/methods/mining.ts";
 import { MATURITY, scriptOf, spend } from "../chain/support/node.ts";
 import { openRpc } from "./support/node.ts";
 
@@ -107,14 +106,4 @@ it("a long poll of getblocktemplate ends with a new tip, or after a minute with 
   node.mempool.accept(spend([coin], [{ value: 49e8, owner: 2 }]));
   await vi.advanceTimersByTimeAsync(1);
   expect(await untilTimeout).toMatchObject({ height: second.height, transactions: [{ fee: 1e8 }] });
-});
-
-it("getnetworkhashps -1 counts the blocks since the last multiple of 2016, as Bitcoin Core does", () => {
-  // Each block takes a second, and as many hashes as its height.
-  const entries = [];
-  for (let height = 0, work = 0n; height <= 2018; work += BigInt(++height))
-    entries.push({ height, time: height, work, parent: entries.at(-1) });
-  const chain = { tip: entries.at(-1), at: (height) => entries[height], ancestor: (_, height) => entries[height] };
-  const { run } = miningMethods.find(({ name }) => name === "getnetworkhashps");
-  expect([-1, 2016, 0].map((height) => run({ chain }, { nblocks: -1, height }))).toEqual([2017, 2016, 0]);
 });

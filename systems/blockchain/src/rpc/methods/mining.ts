@@ -85,9 +85,6 @@ function* lookUpOrDecode({ mempool }: RpcContext, text: string): Steps<Transacti
   return entry.tx;
 }
 
-/** Bitcoin's. Our networks have no such periods: their difficulty changes with every block, or never. */
-const DIFFICULTY_PERIOD_BLOCKS = 2016;
-
 /** Hashes per second: the last blocks' work over their time span. Leaves out genesis, whose time is far older. */
 function networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, height: number): number {
   if (blocks < -1 || blocks === 0)
@@ -95,8 +92,10 @@ function networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, h
   if (height < -1 || height > chain.tip.height)
     throw new RpcError("invalidParameter", "Block does not exist at specified height");
   const last = (height >= 0 && chain.at(height)) || chain.tip;
-  const span = blocks === -1 ? (last.height % DIFFICULTY_PERIOD_BLOCKS) + 1 : blocks;
-  const first = chain.ancestor(last, Math.max(Math.min(1, last.height), last.height - span));
+  const first = chain.ancestor(
+    last,
+    Math.max(Math.min(1, last.height), last.height - (blocks > 0 ? blocks : last.height)),
+  );
   if (first === undefined || first === last) return 0;
   let [earliest, latest] = [last.time, last.time];
   for (let entry: ChainEntry | undefined = last; entry && entry.height >= first.height; entry = entry.parent) {
@@ -184,10 +183,7 @@ export const miningMethods: readonly RpcMethod[] = [
     "Mining",
     "hashes per second of all miners, estimated",
     {
-      nblocks: withDefault(
-        param.integer(`blocks to look at; -1: since the last multiple of ${DIFFICULTY_PERIOD_BLOCKS}`),
-        120,
-      ),
+      nblocks: withDefault(param.integer("blocks to look at; -1: all"), 120),
       height: withDefault(param.integer("up to this height; -1: the tip"), -1),
     },
     (context, values) => networkHashRate(context, values.nblocks, values.height),
