@@ -1,4 +1,5 @@
 /** Builders for the specs of mezod's TOML settings. A spec describes one key: its type, its default, and its effect. */
+import { parseDurationMs } from "@coracle/base/duration";
 import { MezoError } from "../errors.ts";
 
 export type TomlValue = string | number | bigint | boolean | readonly TomlValue[];
@@ -85,8 +86,8 @@ export const flag = specBuilder<boolean>({
 /** A duration, which programs read in milliseconds. */
 export const duration = specBuilder<number>({
   expected: 'a duration such as "500ms", "5s" or "2m0s"',
-  read: (value) => (typeof value === "string" ? millisecondsOf(value) : undefined),
-  fromText: (input) => (millisecondsOf(input) === undefined ? undefined : input),
+  read: (value) => (typeof value === "string" ? parseDurationMs(value) : undefined),
+  fromText: (input) => (parseDurationMs(input) === undefined ? undefined : input),
 });
 
 const isText = (value: TomlValue): value is string => typeof value === "string";
@@ -112,24 +113,6 @@ export const commaList = (value: string, about: string): SettingSpec<readonly st
 
 /** A key that is accepted but has no effect. Its description should say what replaces it here, or that nothing does. */
 export const unused = <T>(spec: SettingSpec<T>): SettingSpec<T> => ({ ...spec, isUsed: false });
-
-const unitsMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** Parses Go's format for durations: "1h2m3.5s". Only 0 needs no unit. */
-function millisecondsOf(input: string): number | undefined {
-  if (input === "0") return 0;
-  if (input.length > 50 || !/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(input)) return undefined;
-  const parts = [...input.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g)];
-  return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * (unitsMs[unit ?? ""] ?? 0), 0);
-}
 
 /** The error for a value that does not match its spec. */
 export const refusal = (where: string, { expected }: SettingSpec<unknown>, value: unknown): MezoError =>

@@ -2,6 +2,7 @@
  * Parses `--auth-token`, which is written as for etcd: `simple`, or
  * `jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m`.
  */
+import { parseDurationMs } from "@coracle/base/duration";
 import { WhitewaterError } from "../errors.ts";
 
 export interface JwtOptions {
@@ -12,7 +13,6 @@ export interface JwtOptions {
   readonly ttlMs: number;
 }
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const optionNames = ["sign-method", "priv-key", "pub-key", "ttl"];
 const DEFAULT_TTL = "5m";
 
@@ -36,15 +36,12 @@ export function parseTokenOption(text: string): JwtOptions | undefined {
     signMethod: values.get("sign-method") ?? "",
     privateKeyFile: values.get("priv-key"),
     publicKeyFile: values.get("pub-key"),
-    ttlMs: durationMs(values.get("ttl") ?? DEFAULT_TTL),
+    ttlMs: parseTtlMs(values.get("ttl") ?? DEFAULT_TTL),
   };
 }
 
-/** Parses a duration as Go writes it: 90s, 1h30m. */
-function durationMs(text: string): number {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)];
-  const sum = parts.reduce((ms, [, digits, unit]) => ms + Number(digits) * (unitsMs[unit ?? ""] ?? 0), 0);
-  if (parts.map(([part]) => part).join("") !== text || sum <= 0)
-    throw invalidOption(`ttl="${text}" is not a duration, as 10m is`);
-  return sum;
+function parseTtlMs(text: string): number {
+  const ms = parseDurationMs(text);
+  if (!ms) throw invalidOption(`ttl="${text}" is not a duration, as 10m is`);
+  return ms;
 }

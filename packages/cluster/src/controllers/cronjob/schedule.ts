@@ -1,22 +1,12 @@
 /** Computes when a CronJob is due. */
 import { Cron } from "croner";
 import type { CronJob } from "kubernetes-types/batch/v1.js";
-import { EVERY_PATTERN } from "../../machinery/kinds/cron-job/schedule.ts";
+import { intervalMsOf } from "../../machinery/kinds/cron-job/schedule.ts";
 import { parseTime, SECOND_MS } from "../../machinery/time.ts";
 import type { Stored } from "../../machinery/types.ts";
 
 /** If more times than this were missed, Kubernetes only gives a warning and starts a job for the last one. */
 const MANY_MISSED = 100;
-const DURATION_PART = /([\d.]+)([a-zµ]+)/g;
-const unitMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
 
 export interface Schedule {
   /** The first time after `afterMs`. Undefined if there is none. */
@@ -28,16 +18,14 @@ export interface Schedule {
  * invalid.
  */
 export function parseSchedule(schedule: string, timeZone: string | undefined): Schedule {
-  if (EVERY_PATTERN.test(schedule.trim())) return everySchedule(schedule);
+  const intervalMs = intervalMsOf(schedule.trim());
+  if (intervalMs !== undefined) return everySchedule(intervalMs);
   const cron = new Cron(schedule, { paused: true, mode: "5-part", ...(timeZone && { timezone: timeZone }) });
   return { next: (afterMs) => cron.nextRun(new Date(afterMs))?.getTime() };
 }
 
-function everySchedule(schedule: string): Schedule {
-  let durationMs = 0;
-  for (const [, amount, unit = ""] of schedule.matchAll(DURATION_PART))
-    durationMs += Math.round(Number(amount) * (unitMs[unit] ?? 0));
-  const stepMs = Math.max(1, Math.floor(durationMs / SECOND_MS)) * SECOND_MS;
+function everySchedule(intervalMs: number): Schedule {
+  const stepMs = Math.max(1, Math.floor(Math.round(intervalMs) / SECOND_MS)) * SECOND_MS;
   return { next: (afterMs) => afterMs + stepMs };
 }
 

@@ -1,4 +1,5 @@
 /** Validates a CronJob's schedule and time zone, with the messages of Kubernetes' library, github.com/robfig/cron. */
+import { parseDurationMs } from "@coracle/base/duration";
 import { type FieldError, invalid } from "../../validation/field-error.ts";
 
 interface Bounds {
@@ -20,7 +21,11 @@ const fieldBounds: readonly Bounds[] = [
 ];
 
 const descriptors = ["@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"];
-export const EVERY_PATTERN = /^@every ((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+$/;
+const EVERY = "@every ";
+
+/** The interval of a schedule such as `@every 90s`. Undefined for any other. */
+export const intervalMsOf = (schedule: string): number | undefined =>
+  schedule.startsWith(EVERY) ? parseDurationMs(schedule.slice(EVERY.length)) : undefined;
 
 /** Why the schedule is invalid; undefined if it is valid. */
 function scheduleProblem(schedule: string): string | undefined {
@@ -37,9 +42,9 @@ function scheduleProblem(schedule: string): string | undefined {
 const firstOf = (problems: readonly (string | undefined)[]) => problems.find((problem) => problem !== undefined);
 
 function descriptorProblem(schedule: string): string | undefined {
-  if (descriptors.includes(schedule) || EVERY_PATTERN.test(schedule)) return undefined;
-  if (!schedule.startsWith("@every ")) return `unrecognized descriptor: ${schedule}`;
-  const duration = schedule.slice("@every ".length);
+  if (descriptors.includes(schedule) || intervalMsOf(schedule) !== undefined) return undefined;
+  if (!schedule.startsWith(EVERY)) return `unrecognized descriptor: ${schedule}`;
+  const duration = schedule.slice(EVERY.length);
   return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(duration)}`;
 }
 
