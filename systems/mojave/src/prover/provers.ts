@@ -47,6 +47,8 @@ export class ProverPool {
   async next(now: number): Promise<string | undefined> {
     const all = await this.#resolveAll();
     this.isAnyKnown = all.length > 0;
+    for (const [address, { jobs, retryAt }] of this.#records)
+      if (jobs === 0 && retryAt <= now && !all.includes(address)) this.#records.delete(address);
     const ready = all.filter((address) => this.#recordOf(address).retryAt <= now);
     const load = (address: string) => this.#recordOf(address).jobs + this.#recordOf(address).failures;
     return ready.sort((a, b) => load(a) - load(b))[0];

@@ -48,3 +48,15 @@ it("the prover pool accepts only HTTP URLs", () => {
   expect(() => proverAddresses("mojave-prover:3900")).toThrow("--prover.address");
   expect(proverAddresses("")).toEqual([]);
 });
+
+it("the failures of a prover that has left DNS are not held against the next pod with its address", async () => {
+  let addresses = ["10.0.0.1"];
+  const provers = new ProverPool(proverAddresses("http://provers:3900"), async () => addresses);
+  const first = await provers.next(0);
+  const fail = () => Promise.reject(new Error("down"));
+  await expect(provers.use(first, fail, () => 0)).rejects.toThrow("down");
+  addresses = ["10.0.0.2"];
+  await provers.next(60_000);
+  addresses = ["10.0.0.1", "10.0.0.2"];
+  expect(await provers.next(60_000)).toBe(first);
+});
