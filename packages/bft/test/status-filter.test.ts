@@ -34,7 +34,7 @@ it("a status is sent once during a pause between blocks, and at every tick durin
   expect(filterAfter(voting, voting).isNeeded("peer", voting)).toBe(true);
 });
 
-it("a status is sent again on a new connection", () => {
+it("a node resends its height, round and known votes to a peer that reconnects", () => {
   const filter = filterAfter(paused, paused);
   filter.forget("peer");
   expect(filter.isNeeded("peer", paused)).toBe(true);

@@ -52,7 +52,7 @@ it("a replica's staleMs grows while it precomputes a slow entry", async () => {
   await until(() => replica.log.status().staleMs < 195, "a fresh replica");
 });
 
-it("a replica that is precomputing a slow entry applies each entry once before it becomes primary", async () => {
+it("a replica promoted while it computes a write in the background first applies every entry once", async () => {
   const { primary, replica, calls } = await preparing();
   let seen: readonly string[] = [];
   replica.log.subscribe(({ role }) => {
@@ -94,7 +94,7 @@ it("a replica stops precomputing a slow entry once more than cacheBytes are queu
   expect(cancel).toHaveBeenCalledOnce();
 });
 
-it("a stopped replica applies nothing when a slow entry's precomputation finishes", async () => {
+it("a stopped replica does not apply a write that it was still computing in the background", async () => {
   const { replica, calls } = await preparing();
   await group.crash(replica.id);
   calls[0]?.resolve();

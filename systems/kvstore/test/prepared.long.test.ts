@@ -112,7 +112,7 @@ it("a precomputed result is not used for another entry, or after another entry w
   expect(apply(add(1))).toEqual([112n]);
 });
 
-it("a precomputed result is computed again if the data changes during the dry run", async () => {
+it("a write computed in the background is computed again if its data changes meanwhile", async () => {
   const { longWrites, apply, ran } = await open();
   const add = encodeEntry(1, [operation("increment", "n", "1")]);
   const attempt = longWrites.attempt(add);

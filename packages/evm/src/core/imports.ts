@@ -1,3 +1,4 @@
+/** The host functions that the EVM in WebAssembly imports. Numbers that stand for data are pointers into its memory. */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Address, BlockContext, Bytes, Hash, StateReader } from "../types.ts";
 import type { CoreImports } from "../wasm/module.ts";
@@ -25,40 +26,44 @@ export interface ExecutionEnvironment {
   readonly block: BlockContext;
 }
 
+/** In memory, a call is three words: address, caller and value. */
+const CALLER_OFFSET = 32;
+const VALUE_OFFSET = 64;
+
 /** Reads `caller` and `value` lazily: most precompiles need neither, and cost less than reading them. */
-class CallFromCore implements PrecompileCall {
+class WasmPrecompileCall implements PrecompileCall {
   readonly address: Address;
   readonly input: Bytes;
   readonly gas: bigint;
   readonly isStatic: boolean;
   readonly isDelegated: boolean;
   readonly #view: MemoryView;
-  readonly #at: number;
+  readonly #pointer: number;
 
   constructor(
     view: MemoryView,
-    at: number,
+    pointer: number,
     size: number,
     input: number,
     gas: bigint,
     isStatic: boolean,
     isDelegated: boolean,
   ) {
-    this.address = view.readAddress(at);
+    this.address = view.readAddress(pointer);
     this.input = view.read(input, size);
     this.gas = gas;
     this.isStatic = isStatic;
     this.isDelegated = isDelegated;
     this.#view = view;
-    this.#at = at;
+    this.#pointer = pointer;
   }
 
   get caller(): Address {
-    return this.#view.readAddress(this.#at + 32);
+    return this.#view.readAddress(this.#pointer + CALLER_OFFSET);
   }
 
   get value(): bigint {
-    return this.#view.readWord(this.#at + 64);
+    return this.#view.readWord(this.#pointer + VALUE_OFFSET);
   }
 }
 
@@ -78,6 +83,7 @@ function cacheBlockHashes(environment: ExecutionEnvironment): (number: bigint) =
   };
 }
 
+/** `host.hot` is called with code that has run often enough to be translated to WebAssembly. */
 export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment: ExecutionEnvironment): CoreImports {
   const hashOf = cacheBlockHashes(environment);
   /** Bytes are returned in two steps: the module gets their length, allocates memory, and calls `takeBytes`. */
@@ -112,7 +118,9 @@ export function importsOf(host: CoreHost & Pick<CoreImports, "hot">, environment
     blockHash: (number, out) => environment.view.write(out, hashOf(BigInt.asUintN(64, number))),
     precompile(call, input, size, gas, isStatic, isDelegated) {
       const { view } = environment;
-      const result = host.precompile(new CallFromCore(view, call, size, input, gas, isStatic !== 0, isDelegated !== 0));
+      const result = host.precompile(
+        new WasmPrecompileCall(view, call, size, input, gas, isStatic !== 0, isDelegated !== 0),
+      );
       if (!result || result.gasUsed > gas) return -1n;
       setPending(result.output);
       const left = gas - result.gasUsed;

@@ -61,7 +61,7 @@ test("the leader survives an API outage shorter than the renew deadline", async 
   expect(before?.terms).toHaveLength(1);
 });
 
-test("a longer API outage ends the term, and a leader is elected only after the outage", async () => {
+test("an API outage past the renew deadline ends the term, and a leader is elected only afterwards", async () => {
   const { server, pods, run, leader } = setup(["a", "b"]);
   await startAll(pods);
   await run(5_000);

@@ -12,7 +12,7 @@ import { GroupsReader } from "../store/collections/streams/groups.ts";
 import { readStream, type StreamReader } from "../store/collections/streams/stream.ts";
 import type { ReadableKeyspace, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { libraryIn } from "../store/metadata.ts";
-import { refundingMemory } from "../store/meter.ts";
+import { exemptFromMemoryLimit } from "../store/meter.ts";
 import type { SnapshotHeader } from "../store/snapshot.ts";
 import { expiryIn, valueIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
@@ -86,7 +86,7 @@ function keyOf([database, { key, stored }]: Head, parts: ReadablePartsTable): Rd
 /** An iterable that calls `walk` again for each iteration, so the elements are never all in memory. */
 const lazily = <T, U = T>(walk: () => Iterable<T>, convert = (item: T) => item as unknown as U): Iterable<U> => ({
   *[Symbol.iterator]() {
-    for (const item of refundingMemory(walk())) yield convert(item);
+    for (const item of exemptFromMemoryLimit(walk())) yield convert(item);
   },
 });
 

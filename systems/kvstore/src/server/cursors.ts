@@ -15,7 +15,7 @@
 
 import { EMPTY } from "../buffers.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace, type Row } from "../store/keyspace.ts";
-import { refundingMemory } from "../store/meter.ts";
+import { exemptFromMemoryLimit } from "../store/meter.ts";
 import { checksum } from "../store/row-checksum.ts";
 
 const TAIL_BYTES = 3;
@@ -101,7 +101,7 @@ const startsWith = (key: Buffer, prefix: Buffer): boolean => prefix.equals(key.s
 function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Generator<Buffer> {
   let last: Buffer | undefined;
   for (let start: Buffer | undefined = stem; start; ) {
-    const rows: Iterable<Row> = refundingMemory(space.range({ start, keysOnly: true }));
+    const rows: Iterable<Row> = exemptFromMemoryLimit(space.range({ start, keysOnly: true }));
     let repeats = 0;
     start = undefined;
     for (const { key } of rows) {

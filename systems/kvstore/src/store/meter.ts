@@ -163,7 +163,7 @@ export function chargeLoadedMemory(bytes: number): void {
 }
 
 /** Yields the items and refunds their memory, for a loop that does not keep them. Their steps still count. */
-export function* refundingMemory<T>(items: Iterable<T>): Generator<T> {
+export function* exemptFromMemoryLimit<T>(items: Iterable<T>): Generator<T> {
   let before = current.bytes;
   for (const item of items) {
     current.bytes = before;

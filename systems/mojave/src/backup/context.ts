@@ -4,8 +4,8 @@ export const SEQUENCERS = "mojave-sequencer-deployment";
 export const NODES = "mojave-node";
 export const LEASE = "sequencer-leader";
 export const CONTAINER = "mojave-sequencer";
-export const FILE = "rollup";
+export const ROLLUP_FILE = "rollup";
 export const SIGNERS = "mojave-signer";
-/** The ConfigMap with `CUSTODY`, and the file of a backup that has its value. */
+/** The ConfigMap that describes the bridge's multisig (`CUSTODY`), and its copy in a backup. */
 export const CUSTODY_MAP = "mojave-custody";
 export const CUSTODY_FILE = "custody";

@@ -19,7 +19,7 @@ import {
 import { type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
-import { CONTAINER, FILE, LEASE, SEQUENCERS } from "./context.ts";
+import { CONTAINER, LEASE, ROLLUP_FILE, SEQUENCERS } from "./context.ts";
 import { restoreCustody, savedCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
@@ -66,7 +66,7 @@ export async function restore(
   let advice: readonly string[];
   try {
     await Promise.all(workloads.map((workload) => stop(context, workload)));
-    lastBlock = await restoreVolume(context, statefulSet, join(folder, FILE), disk);
+    lastBlock = await restoreVolume(context, statefulSet, join(folder, ROLLUP_FILE), disk);
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await leadAlone(context, sequencers);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type BackupContext, copyOutput, ifFound, saveFolder } from "@coracle/drill";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { MojaveError } from "../errors.ts";
-import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, FILE } from "./context.ts";
+import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "./context.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key";
 
@@ -32,7 +32,7 @@ export async function save(
     .catch(ifFound);
   const custody = settings?.data?.CUSTODY;
   const saved = await saveFolder(parent, "mojave", async (draft) => {
-    const file = join(draft, FILE);
+    const file = join(draft, ROLLUP_FILE);
     const { code, stderr } = await copyOutput(
       context,
       { name, container: CONTAINER },

@@ -8,8 +8,9 @@ const KEY_WARNING =
   "--prover.private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";
 
 const HELP = `
-Whoever reaches its port can make it work, so only sequencers should. In Kubernetes it listens on all addresses, where a NetworkPolicy
-keeps others out, elsewhere on 127.0.0.1 and in the background: its log and process id are in its folder. With PROVER_TOKEN, or PROVER_TOKEN_FILE, it serves only those that know the token.
+Anyone who reaches its port can submit jobs, unless PROVER_TOKEN or PROVER_TOKEN_FILE requires a token.
+In Kubernetes it listens on all addresses, and a NetworkPolicy admits only sequencers.
+Outside Kubernetes it listens on 127.0.0.1 and runs in the background; its log and process id are in its folder.
 
 Its private key is in PRIVATE_KEY or in the file that PRIVATE_KEY_FILE names; without one, it makes a key and keeps it in its folder.`;
 

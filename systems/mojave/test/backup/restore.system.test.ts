@@ -7,9 +7,9 @@ import {
   CONTAINER,
   CUSTODY_FILE,
   CUSTODY_MAP,
-  FILE,
   LEASE,
   NODES,
+  ROLLUP_FILE,
   SEQUENCERS,
   SIGNERS,
 } from "../../src/backup/context.ts";
@@ -20,7 +20,7 @@ import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
 import { tempDir } from "../support/temporary.ts";
 
 const folder = tempDir();
-writeFileSync(join(folder, FILE), "");
+writeFileSync(join(folder, ROLLUP_FILE), "");
 
 const HASH = `0x${"ab".repeat(32)}`;
 const WORKLOADS = [
@@ -194,7 +194,7 @@ describe("during a restore, the setting CUSTODY (the bridge's multisig)", () => 
   });
 });
 
-it("a workload whose selector has only expressions has only the pods that match them", async () => {
+it("restore finds a workload's pods by matchExpressions alone", async () => {
   const items = [NODES, "other"].map((app) => ({ metadata: { labels: { app }, ownerReferences: [{}] } }));
   const selector = { matchExpressions: [{ key: "app", operator: "In", values: [NODES] }] };
   const kube = { list: async () => ({ items }) };

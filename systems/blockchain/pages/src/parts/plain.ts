@@ -53,7 +53,7 @@ const rules: readonly Rule[] = [
   [/params\/address|(body|params)\/\w*address must/, "This is not an address."],
   [/^(block|transaction|mempool transaction) (\S+) is not known here/, ([, kind]) => `There is no such ${kind} here.`],
   [/^wallet (.+) is not known here/, ([, name]) => `There is no wallet "${name}" here.`],
-  [/^what you look for (.+) is not known here/, ([, text]) => `Nothing here is called "${text}".`],
+  [/^block, transaction or address (.+) is not known here/, ([, text]) => `Nothing here is called "${text}".`],
   [/^word (\d+) is not in BIP 39/, ([, n]) => `Word ${n} is not one of the words used for wallets. Is it mistyped?`],
   [/words are not a mnemonic/, "These words don't belong together: one is wrong, missing or in another place."],
 ];

@@ -1,4 +1,7 @@
-/** Routes that read the chain: blocks, transactions, addresses, the mempool and the search. */
+/**
+ * Routes that read the chain: blocks, transactions, addresses, the mempool and the search. `requestClass` says what a
+ * route's cost grows with, and so how many run at once. `ownerRule` says how to find the pod that has the wallet.
+ */
 import { notFound } from "../failures.ts";
 import * as schemas from "../schemas.ts";
 import type { PageRequest } from "../views.ts";
@@ -90,7 +93,7 @@ export const chainRoutes: readonly Route[] = [
     path: "/transactions/mempool/:txid",
     requestClass: "fixed",
     tag: "Transactions",
-    summary: "One that waits",
+    summary: "A transaction of the mempool, by its id",
     params: byTxid,
     answer: schemas.transaction,
     handle: async ({ backend, params }) =>
@@ -126,7 +129,7 @@ export const chainRoutes: readonly Route[] = [
     path: "/transactions/broadcast",
     requestClass: "request",
     tag: "Transactions",
-    summary: "Hands in a signed transaction",
+    summary: "Broadcasts a signed transaction",
     body: schemas.object({
       hex: { type: "string", pattern: "^([0-9a-fA-F]{2})+$", minLength: 20, maxLength: 800_000 },
     }),
@@ -149,7 +152,7 @@ export const chainRoutes: readonly Route[] = [
     path: "/wallet/:address/balance",
     requestClass: "fixed",
     tag: "Addresses",
-    summary: "Its balance",
+    summary: "The balance of an address",
     params: byAddress,
     answer: schemas.balance,
     handle: async ({ backend, params }) => {
@@ -175,7 +178,7 @@ export const chainRoutes: readonly Route[] = [
     query: schemas.object({ q: { type: "string", minLength: 1, maxLength: 100 } }),
     answer: schemas.found,
     handle: async ({ backend, query }) =>
-      (await backend.search(query.q.trim())) ?? missing("what you look for", query.q),
+      (await backend.search(query.q.trim())) ?? missing("block, transaction or address", query.q),
   }),
 ];
 

@@ -11,7 +11,7 @@ import {
 import { SLOTS, slotOf } from "../../shards/slot.ts";
 import type { Shards } from "../../shards/types.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { chargeMemory, OBJECT_BYTES, refundingMemory } from "../../store/meter.ts";
+import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { activeShards } from "../backend.ts";
 import { type Layout, layoutOf } from "../cluster/layout.ts";
@@ -48,7 +48,7 @@ function walkSlot(space: ReadableKeyspace, args: Args): Reply {
   const [slot, limit] = [Number(String(args[1])), args[2] && Number(String(args[2]))];
   const keys: Buffer[] = [];
   let [count, sizeBytes] = [0, 0];
-  for (const { key } of refundingMemory(space.range({}))) {
+  for (const { key } of exemptFromMemoryLimit(space.range({}))) {
     if (count === limit) break;
     if (slotOf(key) !== slot) continue;
     count++;

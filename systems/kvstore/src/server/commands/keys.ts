@@ -5,7 +5,7 @@ import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
-import { chargeMemory, OBJECT_BYTES, refundingMemory, withTemporaryMemory } from "../../store/meter.ts";
+import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
@@ -29,7 +29,7 @@ function listKeys(space: ReadableKeyspace, args: Args): Reply {
   const glob = compileGlob(latin1(at(args, 0)));
   const keys: (Buffer | string)[] = [];
   let size = 0;
-  for (const { key } of refundingMemory(candidates(space, glob))) {
+  for (const { key } of exemptFromMemoryLimit(candidates(space, glob))) {
     const text = latin1(key);
     if (!glob.matches(text)) continue;
     size += replyBytes(key);
@@ -47,7 +47,8 @@ const NEIGHBOURS = 32;
 
 /** RANDOMKEY: seeks to random bytes between the first and the last key. The choice is not uniform. */
 function randomKey(space: ReadableKeyspace): Reply {
-  const keysOf = (query: RangeQuery): Buffer[] => Array.from(refundingMemory(space.range(query)), ({ key }) => key);
+  const keysOf = (query: RangeQuery): Buffer[] =>
+    Array.from(exemptFromMemoryLimit(space.range(query)), ({ key }) => key);
   const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
   if (!first || !last) return null;
   const following = keysOf({ start: randomPositionBetween(first, last), limit: NEIGHBOURS });
@@ -64,7 +65,7 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
   const keys: Buffer[] = [];
   let [seen, seenBytes] = [0, 0];
   let last: Buffer | undefined;
-  for (const { key, stored } of refundingMemory(space.range({ start: cursors.find(space, cursor) }))) {
+  for (const { key, stored } of exemptFromMemoryLimit(space.range({ start: cursors.find(space, cursor) }))) {
     if (last && (seen >= count || seenBytes >= MAX_PAGE_BYTES)) return [cursors.keep(positionBetween(last, key)), keys];
     if ((match?.matches(latin1(key)) ?? true) && (type === undefined || typeOf(stored) === type)) keys.push(key);
     seen++;

@@ -7,7 +7,7 @@ import { fromLatin1, latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../store/keyspace.ts";
-import { chargeMemory, OBJECT_BYTES, refundingMemory } from "../../store/meter.ts";
+import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { isCollection, storedValue, valueIn } from "../../store/value.ts";
@@ -61,7 +61,7 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
   if (query instanceof ReplyError) return query;
   const pairs: Buffer[] = [];
   let size = 0;
-  for (const { key, stored } of refundingMemory(space.range(query))) {
+  for (const { key, stored } of exemptFromMemoryLimit(space.range(query))) {
     if (isCollection(stored)) continue;
     chargeMemory(OBJECT_BYTES + key.length + stored.length);
     size += key.length + stored.length;

@@ -12,7 +12,7 @@ import { collectBounded, upTo } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { refundingMemory } from "../../store/meter.ts";
+import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, hasWord, keysCounted, readCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import type { Command } from "../session/command.ts";
@@ -55,7 +55,7 @@ function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Re
   const indexes: number[] = [];
   let matchesToSkip = Math.abs(rank) - 1;
   let index = isReverse ? list.size - 1 : 0;
-  for (const candidate of upTo(maxLength || list.size, refundingMemory(list.from(index, isReverse)))) {
+  for (const candidate of upTo(maxLength || list.size, exemptFromMemoryLimit(list.from(index, isReverse)))) {
     if (candidate.equals(item as Buffer) && matchesToSkip-- <= 0) indexes.push(index);
     if (indexes.length >= (count === undefined ? 1 : count || Number.POSITIVE_INFINITY)) break;
     index += isReverse ? -1 : 1;

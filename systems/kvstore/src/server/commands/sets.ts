@@ -6,7 +6,7 @@ import { newSeed } from "../../store/collections/random.ts";
 import { difference, intersection, union } from "../../store/collections/set-algebra.ts";
 import { setsAt } from "../../store/collections/sets.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { refundingMemory } from "../../store/meter.ts";
+import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, keysCounted, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -33,7 +33,7 @@ function countCommon(space: ReadableKeyspace, args: Args): Reply {
   let limit = 0;
   readOptions(rest, { LIMIT: [1, (word) => (limit = integerFrom(0, word, "LIMIT can't be negative"))] });
   let common = 0;
-  for (const _ of refundingMemory(intersection(setsAt(space, keys)))) if (++common === limit) break;
+  for (const _ of exemptFromMemoryLimit(intersection(setsAt(space, keys)))) if (++common === limit) break;
   return common;
 }
 

@@ -7,7 +7,7 @@ import { formatScore, scoreIn } from "../../store/collections/scores.ts";
 import { nameIn, readSortedSet, type ScoredMember, scoredIn } from "../../store/collections/sorted.ts";
 import { type Combination, combineSortedSets, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { pairOf, scoreReply } from "../../store/collections/sorted-edits.ts";
-import { refundingMemory } from "../../store/meter.ts";
+import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -159,7 +159,7 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
       const form = { name: "zintercard", combination: "inter", isCounted: true } as const;
       const { members, limit } = combineSortedSets(space, args, form);
       let common = 0;
-      for (const _ of refundingMemory(members)) if (++common === limit) break;
+      for (const _ of exemptFromMemoryLimit(members)) if (++common === limit) break;
       return common;
     },
   },

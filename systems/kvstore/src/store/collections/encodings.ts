@@ -1,6 +1,6 @@
 /** The encoding name that Redis 7.4 would report for a value, and an estimate of its memory. */
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { refundingMemory } from "../meter.ts";
+import { exemptFromMemoryLimit } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, typeOf } from "./head.ts";
@@ -49,7 +49,7 @@ export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, sa
   const head = kind === "string" ? undefined : decode(stored);
   if (kind === "string" || !head || isPacked(head)) return row;
   let [seen, bytes] = [0, 0];
-  for (const size of refundingMemory(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
+  for (const size of exemptFromMemoryLimit(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
     bytes += size;
     if (++seen === samples) break;
   }

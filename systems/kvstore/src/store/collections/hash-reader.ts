@@ -1,6 +1,6 @@
 /** Reads a hash without its expired fields. */
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { refundingMemory, withTemporaryMemory } from "../meter.ts";
+import { exemptFromMemoryLimit, withTemporaryMemory } from "../meter.ts";
 import { MAX_TIME_MS } from "../value.ts";
 import { expiredKeys, packedTimeAt, packedTimes, unpackedExpiry } from "./fields/expiries.ts";
 import { type Head, headAt, isPacked } from "./head.ts";
@@ -94,7 +94,7 @@ export class HashReader implements ReadableMembers {
     if (!this.#hasExpired || !head || isPacked(head)) return 0;
     let count = 0;
     const parts = new PartsReader(this.#space.parts, head.id);
-    for (const _ of refundingMemory(expiredKeys(parts, head.typeMeta, this.#space.now, limit))) count++;
+    for (const _ of exemptFromMemoryLimit(expiredKeys(parts, head.typeMeta, this.#space.now, limit))) count++;
     return count;
   }
 }

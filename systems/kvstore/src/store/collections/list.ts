@@ -2,7 +2,7 @@
 
 import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { refundingMemory } from "../meter.ts";
+import { exemptFromMemoryLimit } from "../meter.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
@@ -95,7 +95,7 @@ export class List implements ReadableItems {
     }
     const indexes: number[] = [];
     let index = isReverse ? this.size - 1 : 0;
-    for (const other of refundingMemory(this.from(index, isReverse))) {
+    for (const other of exemptFromMemoryLimit(this.from(index, isReverse))) {
       if (item.equals(other)) indexes.push(index);
       if (indexes.length >= max) break;
       index += isReverse ? -1 : 1;

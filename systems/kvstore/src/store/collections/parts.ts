@@ -12,7 +12,7 @@ import { Buffer } from "node:buffer";
 import { EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
-import { OBJECT_BYTES, refundingMemory } from "../meter.ts";
+import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
 import { valueIn } from "../value.ts";
 
 export const ID_BYTES = 6;
@@ -156,7 +156,7 @@ function readPiece(parts: PartsTable, id: number, after?: Buffer): readonly Row[
   const span = { start: after ?? uint48Bytes(id), afterStart: true, end: uint48Bytes(id + 1), includeEnd: false };
   const piece: Row[] = [];
   let sizeBytes = 0;
-  for (const row of refundingMemory(parts.range(span))) {
+  for (const row of exemptFromMemoryLimit(parts.range(span))) {
     piece.push(row);
     sizeBytes += OBJECT_BYTES + row.key.length + row.stored.length;
     if (sizeBytes >= PIECE_BYTES) break;
