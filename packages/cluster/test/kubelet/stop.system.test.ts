@@ -1,7 +1,7 @@
-/** Tests stopping the kubelet while it is busy. */
+/** Tests stopping the kubelet, or one of its pods, while it is busy. */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import { expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { openFixture, sh } from "./cluster-fixture.ts";
 
 it("stopping the kubelet waits for volume setup, so nothing is written to a deleted folder", async () => {
@@ -35,4 +35,30 @@ it("stopping the kubelet waits for volume setup, so nothing is written to a dele
   await new Promise((resolve) => setImmediate(resolve));
   expect(existsSync(fixture.dir)).toBe(false);
   await fixture.close();
+});
+
+describe.each([
+  ["exec", { exec: { command: ["sleep", "100"] } }],
+  ["sleep", { sleep: { seconds: 100 } }],
+])("a hanging postStart hook of type %s", (_, postStart) => {
+  async function startHanging() {
+    const fixture = await openFixture("plain");
+    onTestFinished(() => fixture.close());
+    const main = { ...sh("main", "echo up; exec sleep 100"), lifecycle: { postStart } };
+    await fixture.run("hung", { terminationGracePeriodSeconds: 100, containers: [main] });
+    await expect.poll(() => fixture.logs("hung")).toBe("up\n");
+    return fixture;
+  }
+
+  it("does not hold up the deletion of its pod, and is not reported as failed", async () => {
+    const fixture = await startHanging();
+    await fixture.registry.delete("pods", "default", "hung", { gracePeriodSeconds: 1 });
+    await fixture.until("hung", (pod) => pod === undefined);
+    expect(fixture.events.map(({ reason }) => reason)).not.toContain("FailedPostStartHook");
+  });
+
+  it("does not hold up the stop of the kubelet", async () => {
+    const { kubelet } = await startHanging();
+    await expect(kubelet.stop(0)).resolves.toBeUndefined();
+  });
 });

@@ -27,10 +27,14 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export function decide(pod: Pod, state: PodState, now: number): Decision {
   const plan = new ActionPlan(now);
-  if (state.deletion !== undefined || state.failed !== undefined || isComplete(pod, state)) endPod(pod, state, plan);
+  if (isEnding(pod, state)) endPod(pod, state, plan);
   else advance(pod, state, plan);
   return { actions: plan.actions, wakeAt: plan.wakeAt };
 }
+
+/** Whether the pod's containers must end, and none will start again. */
+export const isEnding = (pod: Pod, state: PodState): boolean =>
+  state.deletion !== undefined || state.failed !== undefined || isComplete(pod, state);
 
 /** Collects the actions that are due, and remembers when the next one will be. */
 class ActionPlan {

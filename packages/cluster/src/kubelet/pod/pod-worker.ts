@@ -12,7 +12,7 @@ import type { KubeletHost } from "../host.ts";
 import { runHook } from "../probes/hooks.ts";
 import { runProbe } from "../probes/run-probe.ts";
 import { volumeReferences } from "../volumes/volumes.ts";
-import { type Action, decide } from "./decide.ts";
+import { type Action, decide, isEnding } from "./decide.ts";
 import { eventRecordsFor, fieldPathOf } from "./events.ts";
 import { type LifecycleEvent, reduce } from "./lifecycle.ts";
 import { PodRuntime, StartError } from "./pod-runtime.ts";
@@ -36,6 +36,8 @@ export class PodWorker {
   #reported: { readonly pod: Pod; readonly state: PodState } | undefined;
   /** Work in progress: writing to the pod's folder, or starting a container. */
   readonly #inFlight = new Set<Promise<void>>();
+  /** Aborts postStart hooks. They have no timeout, and a container is only stopped after its hook. */
+  readonly #ending = new AbortController();
   #refreshing: Promise<void> = Promise.resolve();
   /** Whether a source of the volumes, such as a ConfigMap, has changed since their setup began. */
   #areVolumesStale = false;
@@ -133,6 +135,7 @@ export class PodWorker {
 
   async #endContainers(end: (running: RunningContainer) => void): Promise<void> {
     this.#isStopping = true;
+    this.#ending.abort();
     this.#cancelWake?.();
     this.#cancelRefresh?.();
     const running = [...this.runtime.containers.values()];
@@ -165,6 +168,7 @@ export class PodWorker {
   #step(): void {
     if (this.#isStopping) return;
     this.#cancelWake?.();
+    if (isEnding(this.#pod, this.#state)) this.#ending.abort();
     const { clock } = this.#host.options;
     const { actions, wakeAt } = decide(this.#pod, this.#state, clock.now());
     for (const action of actions) this.#perform(action);
@@ -247,10 +251,10 @@ export class PodWorker {
     const hook = container.lifecycle?.postStart;
     if (hook === undefined) return undefined;
     try {
-      await runHook(hook, this.runtime.target(container), new AbortController().signal);
+      await runHook(hook, this.runtime.target(container), this.#ending.signal);
       return undefined;
     } catch (error) {
-      return messageOf(error);
+      return this.#ending.signal.aborted ? undefined : messageOf(error);
     }
   }
 

@@ -82,6 +82,7 @@ export interface ExecResult {
 
 /** Runs the process until it ends and returns its output, at most `maxBytes`. Rejects if the signal aborts first. */
 export async function runToEnd(launch: Launch, signal: AbortSignal, maxBytes = 10 * 1024): Promise<ExecResult> {
+  signal.throwIfAborted();
   const session = spawnExec(launch, { stdin: false, tty: false }, signal);
   let output = "";
   for (const stream of [session.stdout, session.stderr]) {
