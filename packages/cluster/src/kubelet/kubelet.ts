@@ -247,8 +247,10 @@ class PodRunner implements LocalKubelet {
   async logs(pod: PodRef, options: LogOptions, signal: AbortSignal): Promise<Readable> {
     const worker = this.#worker(pod);
     const name = containerNameOf(worker.pod, options.container);
-    const log = worker.runtime.log(name, options.previous ?? false);
-    if (log === undefined) throw noLogError(worker, name, options.previous ?? false);
+    const { previous = false } = options;
+    // "Previous" is the run in `lastState`. While a container waits, as in CrashLoopBackOff, that is its latest run.
+    const log = worker.runtime.log(name, previous && !isWaiting(worker, name));
+    if (log === undefined) throw noLogError(worker, name, previous);
     return Readable.from(readLog(log, options, this.#options.clock.now(), signal), { objectMode: false });
   }
 
@@ -326,6 +328,10 @@ const waitingMessages: Readonly<Record<string, string>> = {
   ErrImagePull: "image can't be pulled",
   ImagePullBackOff: "trying and failing to pull image",
 };
+
+/** The status alone is not enough: it still says "waiting" just after the next run has begun. */
+const isWaiting = ({ pod, runtime }: PodWorker, name: string): boolean =>
+  containerStatusNamed(pod, name)?.state?.waiting !== undefined && !runtime.containers.has(name);
 
 function noLogError(worker: PodWorker, name: string, previous: boolean): StatusError {
   const pod = worker.pod.metadata?.name;

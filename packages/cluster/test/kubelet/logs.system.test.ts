@@ -2,13 +2,14 @@ import { getEventListeners } from "node:events";
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { ContainerLog } from "../../src/kubelet/logs/container-log.ts";
 import { followBytes } from "../../src/kubelet/logs/follow-bytes.ts";
 import { LogTimes } from "../../src/kubelet/logs/log-times.ts";
 import { readLog } from "../../src/kubelet/logs/read-log.ts";
 import type { LogOptions } from "../../src/kubelet/types.ts";
 import { tempDir } from "../temp-dir.ts";
+import { openFixture, sh } from "./cluster-fixture.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 
@@ -130,4 +131,19 @@ describe("readLog", () => {
       /^2026-01-01T00:00:01/,
     );
   });
+});
+
+it.each([
+  ["the first run while the second is running", "exec sleep 100", "running", "first\n"],
+  ["the second run while it waits for the third", "exit 1", "waiting", "second\n"],
+])("a container's previous log is that of %s", async (_, ending, state, expected) => {
+  const fixture = await openFixture("plain", { timing: { backoffBaseMs: 600_000 } });
+  onTestFinished(() => fixture.close());
+  const script = `if mkdir ${fixture.dir}/ran 2>/dev/null; then echo first; else echo second; ${ending}; fi`;
+  await fixture.run("twice", { containers: [sh("main", script)] });
+  await fixture.until("twice", (pod) => {
+    const status = pod?.status?.containerStatuses?.[0];
+    return status?.restartCount === 1 && state in status.state;
+  });
+  expect(await fixture.logs("twice", { previous: true })).toBe(expected);
 });
