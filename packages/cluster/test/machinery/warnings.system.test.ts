@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { violationsOf } from "../../src/machinery/pod-spec/security-checks.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
 import { warningsOf as warningsOfKind } from "../../src/machinery/write/strategy.ts";
-import { resourceInfoOf } from "./support.ts";
+import { descriptor, openTestRegistry, pod as podNamed, resourceInfoOf } from "./support.ts";
 
 const warningsOf = (key: string, object: ApiObject, old?: ApiObject) =>
   warningsOfKind(resourceInfoOf(key).strategy, object, old);
@@ -133,4 +133,32 @@ it("only the baseline level allows an unmasked /proc in a user namespace", () =>
   const spec = { ...secured({}, { procMount: "Unmasked" }), hostUsers: false };
   expect(violationsOf(spec, "baseline")).toEqual([]);
   expect(detailOf(spec, "restricted", "procMount")).toBeDefined();
+});
+
+/** Creates a pod, then sets the Pod Security level of its namespace. Returns a function that patches the pod. */
+async function podUnder(mode: string, level: string) {
+  const registry = await openTestRegistry();
+  await registry.create("pods", podNamed("x"));
+  const labels = { [`pod-security.kubernetes.io/${mode}`]: level };
+  await registry.patch(descriptor(registry, "namespaces"), "", "default", "merge", { metadata: { labels } }, {});
+  return (spec: ApiObject, subresource?: string) =>
+    registry.patch(descriptor(registry, "pods"), "default", "x", "strategic", { spec }, { subresource });
+}
+
+it("Pod Security refuses a privileged ephemeral container, or warns of it, and admits an ordinary one", async () => {
+  const debug = (privileged: boolean) => ({
+    ephemeralContainers: [{ name: "debug", image: "busybox", securityContext: { privileged } }],
+  });
+  const why = '"baseline:latest": privileged (container "debug" must not set securityContext.privileged=true)';
+  const enforced = await podUnder("enforce", "baseline");
+  await expect(enforced(debug(true), "ephemeralcontainers")).rejects.toThrow(`violates PodSecurity ${why}`);
+  expect((await enforced(debug(false), "ephemeralcontainers")).warnings).toEqual([]);
+  const warned = await podUnder("warn", "baseline");
+  expect((await warned(debug(true), "ephemeralcontainers")).warnings).toEqual([`would violate PodSecurity ${why}`]);
+});
+
+it("Pod Security checks an existing pod again when its image changes, but not when its deadline does", async () => {
+  const patch = await podUnder("enforce", "restricted");
+  expect((await patch({ activeDeadlineSeconds: 60 })).warnings).toEqual([]);
+  await expect(patch({ containers: [{ name: "main", image: "alpine" }] })).rejects.toThrow("violates PodSecurity");
 });

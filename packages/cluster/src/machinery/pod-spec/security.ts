@@ -1,9 +1,11 @@
 /** The PodSecurity admission plug-in: a namespace's labels say which pods it allows, and which cause a warning. */
 
+import { jsonEqual } from "../json.ts";
 import { forbiddenObject } from "../resources/errors.ts";
 import type { WriteContext } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { type FieldError, invalid } from "../validation/field-error.ts";
+import { containersOf } from "./defaults.ts";
 import { type Level, type Violation, violationsOf } from "./security-checks.ts";
 
 const PREFIX = "pod-security.kubernetes.io/";
@@ -32,8 +34,14 @@ const describe = (violations: readonly Violation[]): string =>
 const namespaceOf = ({ metadata }: ApiObject, context: WriteContext) =>
   context.latest("namespaces", "", metadata?.namespace ?? "");
 
-/** Throws Forbidden if the namespace does not allow the new pod. Warns if the pod violates the level for warnings. */
-export function admitPodSecurity(pod: ApiObject, context: WriteContext): void {
+const imagesOf = ({ spec }: ApiObject) => containersOf(spec ?? {}).map(({ image }) => image);
+
+/**
+ * Throws Forbidden if the namespace does not allow the pod. Warns if the pod violates the level for warnings. As in
+ * Kubernetes, an update is only checked if it adds a container or changes an image.
+ */
+export function admitPodSecurity(pod: ApiObject, context: WriteContext, old?: ApiObject): void {
+  if (old && jsonEqual(imagesOf(pod), imagesOf(old))) return;
   const namespace = namespaceOf(pod, context);
   const enforced = policyOf("enforce", namespace);
   const violations = violationsOf(pod.spec ?? {}, enforced.level);

@@ -63,7 +63,7 @@ export interface Strategy {
   /** What happens to dependents if the request does not say. If absent, this is Background. */
   readonly propagation?: "Orphan";
   readonly defaults?: (object: ApiObject) => void;
-  /** Throws Forbidden. */
+  /** Throws Forbidden. Also runs after `subresourceRules`. */
   readonly admit?: (object: ApiObject, context: WriteContext, old?: ApiObject) => void;
   /** Sets the fields that the server computes, and keeps those that it set in the old object. May throw DecodeError. */
   readonly prepare?: (object: ApiObject, context: WriteContext, old?: ApiObject) => void;

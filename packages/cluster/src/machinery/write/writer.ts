@@ -241,6 +241,7 @@ export class ObjectWriter {
       // Without the defaults, the next write of the object would seem to change it.
       applyDefaults(resource, draft);
       refuse(resource, draft, rules(draft, old));
+      resource.strategy.admit?.(draft, context, old);
       checkQuotas(resource, draft, context, old);
     }
     if (resource.isCustom) refuse(resource, draft, resource.strategy.validate?.(draft, old) ?? []);

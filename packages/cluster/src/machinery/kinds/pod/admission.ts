@@ -13,6 +13,7 @@ export function admitPod(pod: ApiObject, context: WriteContext, old?: ApiObject)
   tolerateLostNodes(pod.spec);
   if (old) {
     preservePriority(pod, old);
+    admitPodSecurity(pod, context, old);
     return;
   }
   admitServiceAccount(pod, context);
