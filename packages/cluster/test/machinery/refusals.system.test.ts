@@ -1,7 +1,7 @@
 import type { Service } from "kubernetes-types/core/v1.js";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { registry, useRegistry } from "./support.ts";
+import { descriptor, registry, useRegistry } from "./support.ts";
 
 useRegistry();
 
@@ -443,4 +443,13 @@ it("a matchCondition that fails refuses a write only if no other is false", asyn
   await denyConfigMapUpdates({ matchConditions });
   await setTier("silver");
   await expect(setTier("gold")).rejects.toThrow('matchConditions of "deny" failed');
+});
+
+it("a patch that no admission policy selects is computed once", async () => {
+  await denyConfigMapUpdates({ objectSelector: { matchLabels: { tier: "gold" } } });
+  const get = vi.fn(() => "1");
+  const data = Object.defineProperty({}, "key", { get, enumerable: true });
+  const { object } = await registry.patch(descriptor(registry, "configmaps"), "default", "a", "merge", { data }, {});
+  expect(object.data).toEqual({ key: "1" });
+  expect(get).toHaveBeenCalledOnce();
 });

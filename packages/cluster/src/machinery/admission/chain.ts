@@ -11,7 +11,7 @@
 import type { ConnectRequest, RequestUser, WriteResult } from "../api-registry.ts";
 import { celIfLoaded, hasRules, loadCel } from "../cel/load.ts";
 import { jsonClone, jsonEqual } from "../json.ts";
-import { conflict } from "../resources/errors.ts";
+import { conflict, notFound } from "../resources/errors.ts";
 import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, DeleteOptions, StoredObject } from "../types.ts";
@@ -125,10 +125,14 @@ export class AdmissionChain {
     options: WriteRequestOptions,
   ): Promise<WriteResult | undefined> {
     const old = this.#versions.latest(resource, namespace, name);
+    if (!old) throw notFound(resource, name);
     const attributes = this.#attributesOf(resource, "UPDATE", namespace, name, options, old, old);
-    // Selectors may match only the labels that this update sets.
-    const isMatch = old && (this.#matches(attributes) || this.#matches({ ...attributes, object: { ...change(old) } }));
-    if (!isMatch) return this.#writer.replace(resource, namespace, name, change, options);
+    if (!this.#matches(attributes)) {
+      // Selectors may match only the labels that this update sets.
+      const draft = change(old);
+      if (!this.#matches({ ...attributes, object: { ...draft } }))
+        return this.#writer.replace(resource, namespace, name, () => draft, options);
+    }
     const warnings: string[] = [];
     const warn = (text: string) => void warnings.push(text);
     const dryRun = (makeDraft: (old: StoredObject) => ApiObject) =>
