@@ -1,9 +1,20 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { startNodes } from "../../src/kubelet/nodes.ts";
 import { defaultTiming } from "../../src/kubelet/options.ts";
 import { systemClock as clock } from "../../src/machinery/clock.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { testPlan } from "../apiserver/fixture.ts";
+
+vi.mock("node:os", async (original) => ({ ...(await original()), cpus: () => [], availableParallelism: () => 3 }));
+
+it("a node has the available cores as its capacity if the list of CPUs is empty, as without /proc", async () => {
+  const registry = await openRegistry({ plan: testPlan });
+  const recordEvent = () => undefined;
+  const nodes = await startNodes({ registry, plan: testPlan, clock, nodes: ["a"], recordEvent }, defaultTiming);
+  expect(registry.get("nodes", "", "a")?.status).toMatchObject({ capacity: { cpu: "3" }, allocatable: { cpu: "3" } });
+  nodes.stop();
+  await registry.close();
+});
 
 it("a device added to a node's capacity becomes allocatable, without undoing a concurrent change", async () => {
   const registry = await openRegistry({ plan: testPlan });
