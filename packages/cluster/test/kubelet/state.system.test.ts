@@ -143,6 +143,31 @@ describe("starting a pod", () => {
   });
 });
 
+describe("a pod after a restart of the cluster", () => {
+  function restored(...survivors: string[]): Machine {
+    const machine = new Machine({ initContainers: [named("init"), named("side", { restartPolicy: "Always" })] });
+    const runs = ["init", "side", "main"].map((container) => ({
+      record: { container, attempt: 1, startedAt: epoch },
+      ended: survivors.includes(container) ? undefined : { exitCode: 0, at: epoch },
+    }));
+    machine.state = restoreState(machine.pod, { startedAt: epoch }, runs, defaultTiming, epoch);
+    return machine.prepare();
+  }
+
+  it("starts its init containers, sidecars and main containers in order if none has survived", () => {
+    const machine = restored();
+    expect(machine.actions).toEqual(["start init"]);
+    expect(machine.start("init").exit(0, "init").actions).toEqual(["start side"]);
+    expect(machine.start("side").actions).toEqual(["start main"]);
+  });
+
+  it("does not wait for a sidecar again once a main container has survived or started", () => {
+    const started = restored().start("init").exit(0, "init").start("side").start().wait(600).exit(1, "side");
+    for (const machine of [restored("main"), started])
+      expect(machine.exit(1).actions).toEqual(["start side", "start main"]);
+  });
+});
+
 describe("restarting a container", () => {
   it.each([
     ["Always", 0, ["start main"], "Running"],

@@ -133,7 +133,7 @@ function advance(pod: Pod, state: PodState, plan: ActionPlan): void {
     const current = state.containers[container.name];
     if (current === undefined || (isBlocked && kind !== "ephemeral")) continue;
     advanceContainer(pod, container, current, plan);
-    isBlocked ||= !isInitialized(current) && isInitOrSidecar(kind) && !mainContainerHasStarted(pod, state);
+    isBlocked ||= !isInitialized(current) && isInitOrSidecar(kind) && !state.isPastInit;
   }
 }
 
@@ -143,13 +143,6 @@ const deadlineOf = (pod: Pod, state: PodState): number => {
   const seconds = pod.spec?.activeDeadlineSeconds;
   return seconds === undefined ? NEVER : state.startedAt + seconds * 1000;
 };
-
-/** Once a main container has started, a sidecar that is not running no longer delays the others. */
-const mainContainerHasStarted = (pod: Pod, state: PodState): boolean =>
-  (pod.spec?.containers ?? []).some(({ name }) => {
-    const main = state.containers[name];
-    return main !== undefined && (main.attempt > 0 || main.phase !== "waiting");
-  });
 
 function advanceContainer(pod: Pod, container: Container, state: ContainerState, plan: ActionPlan): void {
   if (state.phase === "running") advanceRunning(pod, container, state, plan);

@@ -65,8 +65,10 @@ const reducers: { readonly [T in LifecycleEvent["type"]]: Reducer<Extract<Lifecy
     });
     return { ...state, sandbox: "none", prepareBackoff, prepareRetryAt: now + prepareBackoff.delayMs };
   },
-  starting: (state, { name }) =>
-    changeContainer(state, name, () => ({ phase: "starting", retryAt: undefined, showBackoffAt: undefined })),
+  starting: (state, { name }) => ({
+    ...changeContainer(state, name, () => ({ phase: "starting", retryAt: undefined, showBackoffAt: undefined })),
+    isPastInit: state.isPastInit || state.containers[name]?.kind === "main",
+  }),
   started: (state, { name, containerID, at }, { pod, now }) =>
     changeContainer(state, name, (before) => ({
       phase: "running",

@@ -16,7 +16,7 @@ export interface FoundRun {
 
 /**
  * Containers that are still running continue. If none is running, the pod's sandbox is lost, as after a reboot of a
- * node. Init containers then run again, and main containers start again and count this as a restart.
+ * node. Init containers then run again, and main containers start after them and count this as a restart.
  */
 export function restoreState(
   pod: Pod,
@@ -43,7 +43,8 @@ export function restoreState(
       };
     }
   }
-  const state: PodState = { ...fresh, podIP: saved.podIP, containers };
+  const isPastInit = Object.values(containers).some(({ kind, phase }) => kind === "main" && phase === "running");
+  const state: PodState = { ...fresh, podIP: saved.podIP, containers, isPastInit };
   const { phase, reason = "", message = "" } = pod.status ?? {};
   if (phase === "Failed") return { ...state, failed: { reason, message } };
   const isAlive = runs.some(({ ended }) => ended === undefined);

@@ -67,6 +67,11 @@ export interface PodState {
   readonly prepareBackoff?: Backoff;
   readonly podIP?: string;
   readonly containers: Readonly<Record<string, ContainerState>>;
+  /**
+   * Whether a main container was started in this sandbox. From then on, a sidecar that is not running no longer delays
+   * the others. `attempt` can't tell, because it also counts the runs in lost sandboxes.
+   */
+  readonly isPastInit: boolean;
   /** Set when the object has a deletionTimestamp or is gone. */
   readonly deletion?: { readonly at: number; readonly graceMs: number };
   /** Set if the kubelet ended the pod, for example with DeadlineExceeded. */
@@ -78,6 +83,7 @@ export const probeOf = (container: Container, kind: ProbeKind) => container[`${k
 export const initialState = (pod: Pod, now: number): PodState => ({
   startedAt: now,
   sandbox: "none",
+  isPastInit: false,
   containers: Object.fromEntries(
     containersOf(pod).map(({ kind, container: { name } }) => [
       name,
