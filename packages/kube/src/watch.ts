@@ -119,6 +119,8 @@ class Watch<T extends KubeObject> {
   #applyEvent({ type, object }: RawEvent<T>): WatchEvent<T> | undefined {
     if (type === "ERROR") throw errorFromStatus("watch", object);
     this.#markAlive();
+    // Not after a list: lists may succeed while every watch is answered with 410.
+    this.#backoff.reset();
     this.#resourceVersion = object?.metadata?.resourceVersion ?? this.#resourceVersion;
     const eventType = eventTypes[type];
     return eventType && { type: eventType, object };
@@ -126,7 +128,6 @@ class Watch<T extends KubeObject> {
 
   #markAlive(): void {
     this.#lastAliveAt = performance.now();
-    this.#backoff.reset();
   }
 
   async #recover(error: unknown): Promise<void> {

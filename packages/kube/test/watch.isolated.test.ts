@@ -32,7 +32,7 @@ async function start({ lists, watches }: Script, options: WatchOptions = {}) {
     if (answer) answer(response, seen);
     else response.writeHead(200).flushHeaders();
   });
-  const kube = createClient(api.connection, { backoff: { minMs: 1, maxMs: 5 } });
+  const kube = createClient(api.connection, { backoff: { minMs: 1, maxMs: 5, random: () => 1 } });
   const watch = kube.watch(resources.pods, options);
   cleanups.push(
     api.stop,
@@ -89,6 +89,17 @@ test.each([
   });
   expect(await take(watch, 3)).toEqual(["=a", "=c", "added d"]);
   expect(positions().slice(0, 2)).toEqual(["100", "200"]);
+});
+
+test("a watch waits longer after each 410 Gone, until it receives an event", async () => {
+  const gone = send(line("ERROR", status(410, "Expired")));
+  const waitsMs: number[] = [];
+  const { watch } = await start(
+    { lists: [[]], watches: [gone, gone, gone, send(line("ADDED", pod("a", "401"))), gone] },
+    { onInterrupt: (_, waitMs) => waitsMs.push(waitMs) },
+  );
+  expect(await take(watch, 6)).toEqual(["=", "=", "=", "=", "added a", "="]);
+  expect(waitsMs).toEqual([1, 2, 4, 1]);
 });
 
 test("a watch resumes after a broken connection, a server error, and a truncated line", async () => {
