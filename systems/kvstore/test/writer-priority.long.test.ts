@@ -1,6 +1,6 @@
 /** The thread that writes to LMDB gives way to the one that serves clients, except after a long write. */
 import { readdirSync } from "node:fs";
-import { getPriority } from "node:os";
+import { getPriority, setPriority } from "node:os";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
 import { send } from "./support/conversation.ts";
@@ -37,3 +37,12 @@ it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
     expect([hasLowThread(), solo.store.written.size]).toEqual([true, 17_002]);
   },
 );
+
+// This one is last, since a process without privileges can't get its priority back.
+it.skipIf(process.platform !== "linux")("a server started with `nice -n 11` writes its data file", async () => {
+  setPriority(Math.max(11, getPriority()));
+  await using solo = await startSolo();
+  await send(solo.server.port, ["set", "a", "1"]);
+  await solo.store.flush();
+  expect(solo.store.written.size).toBe(1);
+});

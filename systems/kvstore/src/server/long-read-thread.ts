@@ -1,5 +1,5 @@
 /** The worker thread that runs slow reads, such as KEYS (see reads/long-reads.ts). */
-import { getPriority, setPriority } from "node:os";
+
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../reply.ts";
@@ -10,15 +10,14 @@ import type { ReadableDatabase, ReadableKeyspace } from "../store/keyspace.ts";
 import { openLmdb } from "../store/lmdb-file.ts";
 import { readLmdb } from "../store/lmdb-reader.ts";
 import { isTooLarge, metered, WorkMeter } from "../store/meter.ts";
+import { lowerThreadPriority } from "../thread-priority.ts";
 import { answerRead, type ReadCommand } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
 import type { ReadJob, ReadResult, ThreadData } from "./reads/long-reads.ts";
 
-const NICE = 10;
 const { dir, limits } = workerData as ThreadData;
-// On Linux this only affects this thread. The thread that serves clients has priority.
-if (process.platform === "linux") setPriority(Math.max(NICE, getPriority()));
+lowerThreadPriority();
 const lmdb = openLmdb(dir);
 
 parentPort?.on("message", (job: ReadJob) => {

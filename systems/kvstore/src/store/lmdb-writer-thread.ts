@@ -2,9 +2,10 @@
  * The worker thread that writes to LMDB (see lmdb-writer.ts). Two threads of one process share LMDB's file: one writes
  * while the other keeps reading.
  */
-import { setPriority } from "node:os";
+
 import { workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { lowerThreadPriority } from "../thread-priority.ts";
 import { reportGarbage } from "./garbage.ts";
 import { openLmdb, partsOf } from "./lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
@@ -12,12 +13,10 @@ import type { CommitTask, SweepTask, TableChanges, Task, ThreadData, WriterAnswe
 import { writePosition, writeRestoreState, writeTime } from "./meta-table.ts";
 import { newestRows } from "./row-format.ts";
 
-const NICE = 10;
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;
 const { dir, port, answered, isUrgent } = workerData as ThreadData;
-// On Linux this only affects this thread. The thread that serves clients has priority.
-if (process.platform === "linux" && !isUrgent) setPriority(NICE);
+if (!isUrgent) lowerThreadPriority();
 const lmdb = openLmdb(dir);
 const tables = tablesOf(lmdb);
 
