@@ -8,16 +8,16 @@ import { startSolo } from "./support/solo-server.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-function isLow(thread: string): boolean {
+function hasWriterPriority(thread: string): boolean {
   try {
-    return getPriority(Number(thread)) >= 10;
+    return getPriority(Number(thread)) === 10;
   } catch {
     // It has just ended.
     return false;
   }
 }
 
-const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(isLow);
+const hasLowThread = (): boolean => readdirSync("/proc/self/task").some(hasWriterPriority);
 
 it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
   "the low-priority disk writer thread gets normal priority for a while after a bulk write",
@@ -39,10 +39,14 @@ it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
 );
 
 // This one is last, since a process without privileges can't get its priority back.
-it.skipIf(process.platform !== "linux")("a server started with `nice -n 11` writes its data file", async () => {
-  setPriority(Math.max(11, getPriority()));
-  await using solo = await startSolo();
-  await send(solo.server.port, ["set", "a", "1"]);
-  await solo.store.flush();
-  expect(solo.store.written.size).toBe(1);
-});
+it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
+  "a server started with `nice -n 11` writes its data file",
+  async () => {
+    setPriority(11);
+    await using solo = await startSolo();
+    await send(solo.server.port, ["set", "a", "1"]);
+    await solo.store.flush();
+    // As root, raising the priority would succeed.
+    expect([hasLowThread(), solo.store.written.size]).toEqual([false, 1]);
+  },
+);
