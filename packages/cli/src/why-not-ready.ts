@@ -15,7 +15,9 @@ export function whyNotReady(pod: Pod): string | undefined {
   const all = [...initContainerStatuses, ...containerStatuses];
   const problem = all.map(problemOf).find((text) => text !== undefined);
   if (problem !== undefined) return problem;
-  return containerStatuses.some(({ state }) => state?.running) ? "runs, but is not ready yet" : "is starting";
+  const running = containerStatuses.filter(({ state }) => state?.running);
+  if (running.some(({ started }) => started === false)) return "runs, but has not passed its startup probe";
+  return running.length > 0 ? "runs, but is not ready yet" : "is starting";
 }
 
 function problemOf({ state }: ContainerStatus): string | undefined {

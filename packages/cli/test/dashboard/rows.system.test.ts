@@ -26,6 +26,10 @@ describe("a pod that is not ready", () => {
     [waiting("CrashLoopBackOff", "back-off 10s"), "waits: CrashLoopBackOff, back-off 10s"],
     [{ containerStatuses: [{ name: "main", state: { running: {} } }] }, "runs, but is not ready yet"],
     [
+      { containerStatuses: [{ name: "main", state: { running: {} }, started: false }] },
+      "runs, but has not passed its startup probe",
+    ],
+    [
       { containerStatuses: [{ name: "main", state: { terminated: { exitCode: 137, reason: "OOMKilled" } } }] },
       "ended with 137 (OOMKilled)",
     ],
