@@ -153,6 +153,10 @@ describe("sources", () => {
     expect(offenders(({ text }) => /\bnew Error\(/.test(text))).toEqual([]);
   });
 
+  it("call process.memoryUsage, which throws without /proc, only in one place", () => {
+    expect(offenders(({ text }) => text.includes("memoryUsage"))).toEqual(["packages/base/src/memory.ts"]);
+  });
+
   it("have no TODO or similar marker", () => {
     expect(offenders(({ text }) => /\b(TODO|FIXME|XXX|HACK)\b|not implemented/i.test(text))).toEqual([]);
   });

@@ -6,3 +6,4 @@
 
 export { codeOf, isNoSpace, messageOf } from "./errors.ts";
 export { lookup } from "./lookup.ts";
+export { residentBytes } from "./memory.ts";

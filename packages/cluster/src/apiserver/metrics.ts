@@ -1,4 +1,5 @@
 /** Counts requests for `/metrics`, in the text format of Prometheus and with the metric names of Kubernetes. */
+import { residentBytes } from "@coracle/base";
 
 export interface RequestCounters {
   count(verb: string, resource: string, code: number): void;
@@ -37,7 +38,7 @@ const gauges = (watchers: number): string[] => [
   `apiserver_longrunning_requests{verb="WATCH"} ${watchers}`,
   "# HELP process_resident_memory_bytes Resident memory size in bytes.",
   "# TYPE process_resident_memory_bytes gauge",
-  `process_resident_memory_bytes ${process.memoryUsage.rss()}`,
+  `process_resident_memory_bytes ${residentBytes()}`,
   "# HELP process_cpu_seconds_total Total user and system CPU time spent in seconds.",
   "# TYPE process_cpu_seconds_total counter",
   `process_cpu_seconds_total ${(process.cpuUsage().user + process.cpuUsage().system) / 1e6}`,

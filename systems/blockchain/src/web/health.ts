@@ -2,6 +2,7 @@
  * Health checks over HTTP. They are served at several paths, for the probes and scripts of earlier blockchain
  * deployments.
  */
+import { residentBytes } from "@coracle/base";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import type { WebBackend } from "./backend.ts";
 import { type Envelope, success } from "./envelope.ts";
@@ -54,7 +55,7 @@ function report({ backend, buckets, version, now, startedAt }: HealthContext, re
     uptime_seconds: Math.floor((now() - startedAt) / 1000),
     blockchain_height: backend.chain().height,
     connected_peers: backend.peers().length,
-    memory_usage_mb: Math.round(process.memoryUsage.rss() / 2 ** 20),
+    memory_usage_mb: Math.round(residentBytes() / 2 ** 20),
     rate_limits: { mode, degraded: degraded ?? null },
     reason: reason ?? null,
   };

@@ -2,7 +2,9 @@
  * INFO: the sections and fields that Redis' clients, exporters and dashboards read, with kvstore's values. Fields about
  * things that kvstore does not have, such as Redis' allocator, are absent.
  */
+
 import { totalmem } from "node:os";
+import { residentBytes } from "@coracle/base";
 import { usedBytes } from "../memory.ts";
 import { commandStats, errorStats, latencyStats } from "./info/activity.ts";
 import { type Fields, humanBytes } from "./info/fields.ts";
@@ -92,7 +94,7 @@ function memory({
   backend,
   eviction,
 }: ServerContext): Fields {
-  const [used, peak, rss] = [usedBytes(), counterRates.peakBytes, process.memoryUsage.rss()];
+  const [used, peak, rss] = [usedBytes(), counterRates.peakBytes, residentBytes()];
   const { evictor, settings } = eviction;
   let clientBytes = 0;
   for (const session of sessions()) {

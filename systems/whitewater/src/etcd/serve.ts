@@ -1,4 +1,5 @@
 /** The server on etcd's client port: accepts connections, and routes them to gRPC or to the JSON gateway. */
+
 import { createServer, type Server, type Socket } from "node:net";
 import {
   createSecureContext,
@@ -7,6 +8,7 @@ import {
   TLSSocket,
   type TlsOptions,
 } from "node:tls";
+import { residentBytes } from "@coracle/base";
 import { type RequestGuard, requestGuard } from "@coracle/pod";
 import type { Member } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
@@ -231,7 +233,7 @@ function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: 
   return { context, release };
 }
 
-const memoryMetric = async (): Promise<string> => `process_resident_memory_bytes ${process.memoryUsage.rss()}\n`;
+const memoryMetric = async (): Promise<string> => `process_resident_memory_bytes ${residentBytes()}\n`;
 
 const defaultClientUrls = ({ address }: Member): string[] => [
   `http://${address.slice(0, address.lastIndexOf(":"))}:2379`,

@@ -1,4 +1,6 @@
 /** JSON-RPC methods that control the node itself. */
+import { getHeapStatistics } from "node:v8";
+import { residentBytes } from "@coracle/base";
 import { formatAddress, parseAddress } from "../../address/address.ts";
 import { scriptOf } from "../../address/scripts.ts";
 import { messageOf } from "../../errors.ts";
@@ -25,9 +27,9 @@ function validate({ chain }: RpcContext, address: string): object {
 function memory(mode: string): object {
   if (mode === "mallocinfo") throw new RpcError("invalidParameter", "mallocinfo mode not available");
   if (mode !== "stats") throw new RpcError("invalidParameter", `unknown mode ${mode.slice(0, 100)}`);
-  const { heapTotal, heapUsed, rss } = process.memoryUsage();
+  const { total_heap_size: heapBytes, used_heap_size: used } = getHeapStatistics();
   return {
-    locked: { used: heapUsed, free: heapTotal - heapUsed, total: rss, locked: 0, chunks_used: 0, chunks_free: 0 },
+    locked: { used, free: heapBytes - used, total: residentBytes(), locked: 0, chunks_used: 0, chunks_free: 0 },
   };
 }
 
