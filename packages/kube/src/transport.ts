@@ -2,6 +2,8 @@
 import type { IncomingMessage } from "node:http";
 import { Agent as HttpAgent, request as httpRequest, type RequestOptions } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
+import { isIP } from "node:net";
+import { type ConnectionOptions, checkServerIdentity } from "node:tls";
 import type { KubeConnection, TlsSettings } from "./config/types.ts";
 import { type Deadline, deadline } from "./deadline.ts";
 import { errorFromConnection, errorFromStatus, KubeError } from "./errors.ts";
@@ -211,11 +213,15 @@ function parseServer(server: string): URL {
   throw new KubeError("config", `"${server}" is not the address of an API server; it looks like https://host:port`);
 }
 
+/** An IP address may not be sent as the server name (RFC 6066), and Node.js 26 throws. It is only verified. */
+const expectName = (name: string): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> =>
+  isIP(name) === 0 ? { servername: name } : { checkServerIdentity: (_, peer) => checkServerIdentity(name, peer) };
+
 const tlsOptions = ({ ca, cert, key, serverName, insecureSkipVerify }: TlsSettings) => ({
   ...(ca !== undefined && { ca }),
   ...(cert !== undefined && { cert }),
   ...(key !== undefined && { key }),
-  ...(serverName !== undefined && { servername: serverName }),
+  ...(serverName !== undefined && expectName(serverName)),
   rejectUnauthorized: insecureSkipVerify !== true,
 });
 

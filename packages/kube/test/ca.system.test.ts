@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { makeCertificate, program, tempDir } from "@coracle/testing";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { fixedCredentials } from "../src/config/credentials.ts";
 import { createTransport } from "../src/transport.ts";
 
 const dir = tempDir(beforeAll, afterAll);
 
-function certificate(name) {
-  const { certFile, keyFile } = makeCertificate(dir, name, { altNames: "IP:127.0.0.1" });
+function certificate(name, altNames = "IP:127.0.0.1") {
+  const { certFile, keyFile } = makeCertificate(dir, name, { altNames });
   return { cert: readFileSync(certFile, "utf8"), key: readFileSync(keyFile, "utf8") };
 }
 
@@ -43,3 +43,19 @@ it.skipIf(!program("openssl"))(
     }
   },
 );
+
+it.skipIf(!program("openssl"))("a tls-server-name that is an IP address is verified, but not sent", async () => {
+  const pem = certificate("tunnel", "IP:10.0.0.1");
+  const listener = createServer(pem, ({ socket }, response) => response.end(socket.servername || "no name"));
+  await new Promise((resolve) => listener.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => listener.close().closeAllConnections());
+  const ask = async (serverName) => {
+    const server = `https://127.0.0.1:${listener.address().port}`;
+    const connection = { server, tls: { ca: pem.cert, serverName }, credentials: fixedCredentials("Bearer t") };
+    const transport = createTransport(connection, "test");
+    onTestFinished(() => transport.close());
+    return String(await transport.exchange({ method: "GET", path: "/version", timeoutMs: 30_000 }));
+  };
+  expect(await ask("10.0.0.1")).toBe("no name");
+  await expect(ask("10.0.0.2")).rejects.toThrow("does not match");
+});
