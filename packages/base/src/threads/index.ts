@@ -2,6 +2,7 @@
 
 export { ThreadError } from "../errors.ts";
 export { compiledPath, compiledUrl } from "./compiled.ts";
+export { heapLimits } from "./heap-limits.ts";
 export { JobThread } from "./job-thread.ts";
 export { LastKnown } from "./last-known.ts";
 export { nextMessage, type Watchdog } from "./next-message.ts";

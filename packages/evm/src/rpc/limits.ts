@@ -1,3 +1,5 @@
+import { heapLimits } from "@coracle/base/threads";
+
 /** Limits for clients. Names and defaults follow the `[json-rpc]` section of mezod's `app.toml`, where it has them. */
 export interface RpcLimits {
   /** The gas limit of a call or an estimate. 0 means no limit. */
@@ -88,9 +90,8 @@ const defaultLimits: RpcLimits = {
  * together, and V8 ends the whole process if a large string overshoots the limit. So this is far above the budgets; it
  * ends a thread that has found a way around them.
  */
-export const threadLimits = ({ maxAnswerBytes }: Pick<RpcLimits, "maxAnswerBytes"> = defaultLimits) => ({
-  maxOldGenerationSizeMb: Math.max(Math.ceil((8 * maxAnswerBytes) / MIB), scaled(512), 256),
-});
+export const threadLimits = ({ maxAnswerBytes }: Pick<RpcLimits, "maxAnswerBytes"> = defaultLimits) =>
+  heapLimits(Math.max(Math.ceil((8 * maxAnswerBytes) / MIB), scaled(512), 256));
 
 /** Returns the limits, with defaults for those that are missing or undefined. */
 export function resolveLimits(given: Partial<RpcLimits> = {}): RpcLimits {

@@ -7,7 +7,7 @@
  */
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
-import { compiledUrl, JobThread } from "@coracle/base/threads";
+import { compiledUrl, heapLimits, JobThread } from "@coracle/base/threads";
 import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
@@ -76,7 +76,7 @@ export class LongReads {
     const start = () =>
       new Worker(compiledUrl("../long-read-thread.js", import.meta.url), {
         workerData: { dir: store.dir, limits: { ...limits, maxSteps: MAX_STEPS } } satisfies ThreadData,
-        resourceLimits: { maxOldGenerationSizeMb: Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20) },
+        resourceLimits: heapLimits(Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20)),
         execArgv: [],
       });
     this.#thread = new JobThread(start, { idleMs: 10_000 });

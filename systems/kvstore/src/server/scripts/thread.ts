@@ -4,7 +4,7 @@
  */
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
-import { compiledPath } from "@coracle/base/threads";
+import { compiledPath, heapLimits } from "@coracle/base/threads";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { type Cloneable, fromCloneable, toCloneable } from "../../lua/cloneable.ts";
 import { ReplyError } from "../../reply.ts";
@@ -77,7 +77,7 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
     workerData: { job, maxBytes, port: port2, counts } satisfies ThreadData,
     transferList: [port2],
     execArgv: [],
-    resourceLimits: { maxOldGenerationSizeMb: (2 * maxBytes) / 2 ** 20 },
+    resourceLimits: heapLimits((2 * maxBytes) / 2 ** 20),
   });
   let end: ProgramThread["end"] = () => {};
   const result = new Promise<Result>((resolve, reject) => {
