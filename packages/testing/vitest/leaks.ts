@@ -50,12 +50,15 @@ interface Leftovers {
 
 const settleMs = 5_000;
 const pollMs = 100;
+/** From Node.js 22 on, npm and other tools keep compiled code there, on purpose. */
+const COMPILE_CACHE = "node-compile-cache";
 
 /** Waits a moment, because a process that was just killed may still be ending. */
 export async function leftovers(dir: string): Promise<Leftovers> {
   const deadline = Date.now() + settleMs;
   for (;;) {
-    const found = { files: readdirSync(dir), processes: processesNaming(dir) };
+    const files = readdirSync(dir).filter((name) => name !== COMPILE_CACHE);
+    const found = { files, processes: processesNaming(dir) };
     if ((found.processes.length === 0 && found.files.length === 0) || Date.now() > deadline) return found;
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }

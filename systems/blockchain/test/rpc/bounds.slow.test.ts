@@ -233,7 +233,8 @@ it("a REST page of transactions yields to the event loop, and is refused with to
 it("a transaction that is read from a large block does not keep the block in memory", async () => {
   const { node } = await busyNode();
   const [coin] = await node.matureCoins(1);
-  const large = spend([coin!], outputs(1000));
+  // Larger than the slabs that small buffers share, which have 64 KiB in Node.js 26.
+  const large = spend([coin!], outputs(2000));
   const [coinbase] = (await node.miner.generateBlock(Buffer.of(0x51), [large])).transactions;
   const found = await node.chain.transaction(txid(coinbase!));
   expect(found?.tx.outputs[0]?.script.buffer.byteLength).toBeLessThan(encodeTransaction(large).length);

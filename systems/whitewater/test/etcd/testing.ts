@@ -2,9 +2,11 @@
  * Runs a cluster of one member that serves etcd's clients. The gRPC client here has a codec of its own, so that our
  * codec is not tested against itself.
  */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkServerIdentity } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { openRaft } from "@coracle/raft";
 import { Client, type ClientDuplexStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
@@ -116,8 +118,11 @@ export class RawClient {
 
   /** With `ca`, connects by TLS. */
   constructor(port: number, ca?: Buffer) {
-    const secured = ca === undefined ? credentials.createInsecure() : credentials.createSsl(ca);
+    const verify = { checkServerIdentity: (_, peer) => checkServerIdentity("127.0.0.1", peer) };
+    const secured = ca === undefined ? credentials.createInsecure() : credentials.createSsl(ca, null, null, verify);
     this.#client = new Client(`127.0.0.1:${port}`, secured, {
+      // grpc-js would send the IP address as the server name, which Node.js 26 refuses.
+      ...(ca && { "grpc.ssl_target_name_override": "localhost" }),
       "grpc.max_receive_message_length": -1,
       "grpc.max_send_message_length": -1,
       // Otherwise all clients of one server share a connection.
