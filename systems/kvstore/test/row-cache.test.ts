@@ -206,3 +206,10 @@ describe("the LMDB table behind the row cache", () => {
     }
   });
 });
+
+it.each([10, 50_000])("a row of %d bytes stays intact when LMDB reuses its read buffer", (length) => {
+  const reused = new Uint8Array(length).fill(1);
+  const row = new RowCache(100_000).get(Buffer.from("k"), () => reused, undefined, 1);
+  reused.fill(2);
+  expect(row?.equals(Buffer.alloc(length - 1, 1))).toBe(true);
+});

@@ -10,7 +10,7 @@
  * for the disk, large ones belong in the thread of lmdb-writer.ts.
  */
 import { type Database, open, type RangeOptions, type RootDatabase } from "lmdb";
-import { EMPTY } from "../buffers.ts";
+import { copyOf, EMPTY } from "../buffers.ts";
 import { uint32At } from "./bytes.ts";
 import { corrupt } from "./datafile.ts";
 import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
@@ -42,7 +42,9 @@ const ABORTABLE = 1;
 const KEY_PREFIX = 1;
 
 /** `getHeader` truncates strings that are longer than this. */
-const LONG_BYTES = 64 * 1024;
+const LONG_BYTES = 1024;
+/** `getHeader` does not verify the checksum of a longer string, so that its cost is bounded. */
+const MAX_VERIFIED_BYTES = 64 * 1024;
 
 /**
  * The address space that is mapped at first; it takes neither memory nor disk. When the file outgrows its map, lmdb
@@ -68,8 +70,9 @@ export interface RowTable {
   /** The rows have checksums (row-checksum.ts): read them by `get` and `rows`, write them by `put`. */
   readonly data: Table;
   readonly expiries: Table;
-  get(key: Uint8Array): Buffer | undefined;
-  /** Like `get`, but reads only the tag and expiry of a long string, and then does not verify its checksum. */
+  /** The bytes belong to LMDB, and are valid until its next call. */
+  get(key: Uint8Array): Uint8Array | undefined;
+  /** A copy of the row, but only the tag and expiry of a long string. */
   getHeader(key: Uint8Array): Buffer | undefined;
   /** The length of what `get` would return. Does not verify the checksum. */
   lengthOf(key: Uint8Array): number | undefined;
@@ -112,6 +115,10 @@ export interface LmdbFile {
 const read = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
   key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinary as unknown as Read).call(table, key, view);
 
+/** Like `read`, without a copy: the bytes belong to LMDB, and are valid until its next call. */
+const borrow = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
+  key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinaryFast as unknown as Read).call(table, key, view);
+
 export function openLmdb(dir: string): LmdbFile {
   const env: RootDatabase<Buffer, Buffer> = open({
     ...TABLE_OPTIONS,
@@ -133,19 +140,17 @@ export function openLmdb(dir: string): LmdbFile {
     data,
     expiries,
     get: (key) => {
-      const row = read(data, key, view);
+      const row = borrow(data, key, view);
       return row && verified(key, row);
     },
     getHeader: (key) => {
-      // These bytes belong to LMDB, and are valid until its next call.
-      const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
-      if (!bytes) return undefined;
-      const isTruncated = bytes.length > LONG_BYTES && !isCollection(bytes);
-      const row = Buffer.from(bytes.subarray(0, isTruncated ? MAX_HEADER_BYTES : bytes.length));
-      return isTruncated ? row : verified(key, row);
+      const row = borrow(data, key, view);
+      if (!row) return undefined;
+      if (row.length <= LONG_BYTES || isCollection(row)) return copyOf(verified(key, row));
+      return copyOf((row.length > MAX_VERIFIED_BYTES ? row : verified(key, row)).subarray(0, MAX_HEADER_BYTES));
     },
     lengthOf: (key) => {
-      const bytes = (data.getBinaryFast as unknown as Read).call(data, key, view);
+      const bytes = borrow(data, key, view);
       return bytes && bytes.length - CHECKSUM_BYTES;
     },
     *rows(query, transaction = view?.transaction) {

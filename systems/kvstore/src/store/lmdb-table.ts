@@ -27,7 +27,7 @@ export class LmdbTable implements LowerLayer {
    * written are added too.
    */
   readonly #cache = new RowCache(CACHE_BYTES);
-  readonly #read = (key: Uint8Array): Buffer | undefined => {
+  readonly #read = (key: Uint8Array): Uint8Array | undefined => {
     chargeSteps(READ_STEPS);
     return this.#content.get(key);
   };

@@ -1,5 +1,7 @@
-/** The size of `ReusedBuffer`. A longer row gets its own Buffer, which costs little beside the work on its bytes. */
+/** Up to this length, the views are reused too. */
 const SHORT_BYTES = 256;
+/** A longer row gets its own Buffer, which costs little beside the work on its bytes. */
+const MAX_BYTES = 128 * 1024;
 
 /**
  * A scratch buffer for scans over millions of short rows, which would otherwise spend most of their time on allocation.
@@ -8,11 +10,16 @@ const SHORT_BYTES = 256;
 export class ReusedBuffer {
   readonly #bytes = Buffer.allocUnsafeSlow(SHORT_BYTES);
   readonly #viewsByLength = new Array<Buffer | undefined>(SHORT_BYTES + 1).fill(undefined);
+  #longBytes: Buffer | undefined;
   #source: { readonly bytes: Uint8Array; readonly start: number; readonly view: Uint8Array } | undefined;
 
   /** Its content is arbitrary. */
   ofLength(length: number): Buffer {
-    if (length > SHORT_BYTES) return Buffer.allocUnsafe(length);
+    if (length > MAX_BYTES) return Buffer.allocUnsafe(length);
+    if (length > SHORT_BYTES) {
+      this.#longBytes ??= Buffer.allocUnsafeSlow(MAX_BYTES);
+      return this.#longBytes.subarray(0, length);
+    }
     this.#viewsByLength[length] ??= this.#bytes.subarray(0, length);
     return this.#viewsByLength[length];
   }

@@ -7,6 +7,7 @@
  * when its room is needed. More generations would keep the rows in use more exactly, but searching a log costs a miss
  * of the processor's cache, and those are the largest part of a read.
  */
+import { copyOf } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import { RowLog } from "./row-log.ts";
@@ -18,7 +19,8 @@ const MIN_ADOPTED_ROWS = 16_384;
 /** The share of the cache that a generation may fill. Rows that fit into it are all found in the first search. */
 const GENERATION_SHARE = 3 / 4;
 
-type Read = (key: Uint8Array) => Buffer | undefined;
+/** The cache copies the bytes at once, so they may be a reused buffer. */
+type Read = (key: Uint8Array) => Uint8Array | undefined;
 
 export class RowCache {
   readonly #maxBytes: number;
@@ -74,10 +76,12 @@ export class RowCache {
     const row = position < 0 ? read?.(key) : this.#old.storedAt(position);
     // Parts are read without their tag. One that is missing is mostly about to be written.
     if (row || skipped === 0) this.#add(key, row, hash);
-    return skipped > 0 ? row?.subarray(skipped) : row;
+    if (!row) return undefined;
+    const cachedAt = this.#young.positionOf(key, hash);
+    return cachedAt >= 0 ? this.#young.storedAt(cachedAt, skipped) : copyOf(row.subarray(skipped));
   }
 
-  #add(key: Uint8Array, row: Buffer | undefined, hash: number): void {
+  #add(key: Uint8Array, row: Uint8Array | undefined, hash: number): void {
     const sizeBytes = ROW_BYTES + key.length + (row?.length ?? 0);
     if (sizeBytes > this.#maxBytes / 32) this.drop(key, hash);
     else this.#youngWithRoom(sizeBytes).set(key, row, hash);

@@ -4,7 +4,7 @@
  * other members, as if they were real data.
  */
 import { crc32 } from "node:zlib";
-import { setUint32 } from "./bytes.ts";
+import { setUint32, uint32At } from "./bytes.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
 
 export const CHECKSUM_BYTES = 4;
@@ -57,5 +57,5 @@ export function verifyChecksum(key: Uint8Array, row: Buffer): Buffer | undefined
   const end = row.length - CHECKSUM_BYTES;
   if (end < 0) return undefined;
   const stored = row.subarray(0, end);
-  return row.readUInt32BE(end) === checksum(key, stored) ? stored : undefined;
+  return uint32At(row, end) === checksum(key, stored) ? stored : undefined;
 }
