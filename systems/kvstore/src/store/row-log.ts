@@ -4,8 +4,10 @@
  * lookup creates no string. The rows lie back to back in chunks (row-format.ts has their bytes). A row's `position`
  * packs its chunk's index (the high bits) and its offset in that chunk (the low `CHUNK_BITS`) into one integer.
  */
+import { isMainThread } from "node:worker_threads";
 import { copyInto } from "../buffers.ts";
 import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
+import { expectGarbage } from "./garbage.ts";
 import {
   CHUNK_BITS,
   CHUNK_BYTES,
@@ -235,6 +237,8 @@ export class RowLog {
     const last = this.#chunks[this.#activeChunk];
     if (last && last.usedBytes + length <= last.bytes.length) return last;
     const chunkBytes = last ? Math.min(CHUNK_BYTES, 4 * last.bytes.length) : FIRST_CHUNK_BYTES;
+    // Under load, chunks are replaced all the time. Other threads may end before they can undo the setting.
+    if (chunkBytes === CHUNK_BYTES && isMainThread) expectGarbage();
     const chunk = { bytes: Buffer.allocUnsafeSlow(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
     this.#activeChunk = this.#freeChunks.pop() ?? this.#chunks.length;
     this.#setChunk(this.#activeChunk, chunk);
