@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { Exec, KubeConfig, PortForward, type V1Status } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { WebSocket } from "ws";
 import { commandOverWebSocket } from "../../src/streams/websocket/command.ts";
 import { startKubectlServer } from "./kubectl-server.ts";
 
@@ -59,8 +60,23 @@ test("exec over WebSocket ignores input that follows the end of stdin", async ()
   const stdin = new PassThrough();
   const kubelet = { exec: async () => ({ stdin, stdout: new PassThrough(), exitCode: Promise.resolve(0) }) };
   const socket = Object.assign(new EventEmitter(), { send() {}, close() {}, pause() {}, resume() {} });
-  await commandOverWebSocket({ kubelet, query: new URLSearchParams("stdin=true") }, async () => socket);
+  await commandOverWebSocket(
+    { kubelet, request: { headers: {} }, query: new URLSearchParams("stdin=true") },
+    async () => socket,
+  );
   for (const message of ["\0early", "\xff\0", "\0late"]) socket.emit("message", Buffer.from(message, "latin1"));
   await setImmediate();
   expect([String(stdin.read()), stdin.writableEnded]).toEqual(["early", true]);
+});
+
+test.each([
+  ["answers a ping", true],
+  ["does not answer pings", false],
+])("exec over WebSocket pings before any output, which then reaches a client that %s", async (_, autoPong) => {
+  const url = `${api.url}/api/v1/namespaces/default/pods/shell/exec?stdout=true&command=echo&command=early`;
+  const socket = new WebSocket(url, "v5.channel.k8s.io", { autoPong });
+  const received: string[] = [];
+  socket.once("ping", () => socket.on("message", (message) => received.push(String(message))));
+  await once(socket, "close");
+  expect(received).toEqual(["\x01", "\x01early\n", expect.stringContaining("Success")]);
 });

@@ -6,6 +6,7 @@ import { Readable, Writable } from "node:stream";
 import type { WebSocket } from "ws";
 import { openSession, pipeSession, readCommandRequest, resize } from "../command.ts";
 import type { StreamContext } from "../types.ts";
+import { waitForClient } from "./client-ready.ts";
 
 export const commandProtocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"] as const;
 
@@ -25,6 +26,8 @@ export async function commandOverWebSocket(context: StreamContext, upgrade: () =
   socket.on("message", (message: Buffer) => {
     if (message[0] === channel.resize) resize(session, message.toString("utf8", 1));
   });
+  // kubectl and other users of client-go offer v5 alone.
+  if (context.request.headers["sec-websocket-protocol"] === "v5.channel.k8s.io") await waitForClient(socket);
   // An empty message tells the client that the process is connected.
   socket.send(Buffer.of(stdout ? channel.stdout : stderr ? channel.stderr : channel.error));
   await pipeSession(session, {
