@@ -131,10 +131,18 @@ export class FaultRun {
       return this.#waitUntilSettled();
     }
     const healedAt = this.#recorder.now();
-    await this.#waitUntilSettled();
-    // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
-    await this.#wait(() => this.#pendingWriteSince(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
-    const faultReport = this.#reportOf(name, input, injection, atMs, termBefore);
+    const reportRecovery = async (): Promise<FaultReport> => {
+      await this.#waitUntilSettled();
+      // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
+      await this.#wait(() => this.#pendingWriteSince(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
+      return this.#reportOf(name, input, injection, atMs, termBefore);
+    };
+    let faultReport = await reportRecovery();
+    if (faultReport.newLeader === undefined) {
+      // A leader may have served on while its Lease expired. The election that follows belongs to this fault.
+      await this.#wait(() => (this.#terms.isRenewedSince(healedAt) ? undefined : "the Lease to be renewed"));
+      if (this.#terms.after(termBefore)) faultReport = await reportRecovery();
+    }
     this.#currentReport = undefined;
     this.#reports.push(faultReport);
     report(`${faultReport.newLeader ?? "no other"} leads; ${Math.round(faultReport.downtimeMs)} ms without a write`);

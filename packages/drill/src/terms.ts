@@ -31,6 +31,8 @@ export interface TermTracker {
   newest(): number;
   /** The first term after the one with that number. */
   after(transitions: number): Term | undefined;
+  /** Whether the Lease was renewed or taken after that time. Always true for a system without a Lease. */
+  isRenewedSince(atMs: number): boolean;
   stop(): void;
 }
 
@@ -39,6 +41,7 @@ class TermLog implements TermTracker {
   readonly #terms: Term[] = [];
   readonly #now: () => number;
   readonly #end = new AbortController();
+  #renewedAtMs = Infinity;
   holder: string | undefined;
   missing = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
   leads = (member: string): boolean | undefined => member === this.holder;
@@ -56,7 +59,12 @@ class TermLog implements TermTracker {
     this.#terms.push({ holder, transitions, atMs: this.#now() });
   }
 
+  noteRenewal(): void {
+    this.#renewedAtMs = this.#now();
+  }
+
   leader = () => this.holder;
+  isRenewedSince = (atMs: number) => this.#renewedAtMs > atMs;
   newest = () => this.#terms.at(-1)?.transitions ?? -1;
   after = (transitions: number) => this.#terms.find((term) => term.transitions > transitions);
   stop = () => this.#end.abort();
@@ -132,6 +140,7 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
     // The holder is part of the key, since not every program increments `leaseTransitions`.
     const term = `${spec?.holderIdentity} ${spec?.leaseTransitions}`;
     log.holder = holder || undefined;
+    if (holder) log.noteRenewal();
     if (!holder || term === last) return;
     last = term;
     log.begin(holder);

@@ -8,6 +8,7 @@ import type { Term, TermTracker } from "../src/terms.ts";
 interface System {
   write(): void;
   elect(): void;
+  letLeaseExpire(): void;
 }
 
 interface Behaviour {
@@ -23,7 +24,9 @@ async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behavio
   const pod = { metadata: { name: "kv-0" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
   const members = { pods: () => [pod], pod: () => pod, members: () => [{ name: "kv-0" }] };
   let term: Term | undefined;
+  let isRenewed = true;
   const terms = {
+    isRenewedSince: () => isRenewed,
     leader: () => "kv-0",
     missing: () => undefined,
     newest: () => 0,
@@ -33,6 +36,10 @@ async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behavio
     write: () => void recorder.writeTimes.push(recorder.now()),
     elect: () => {
       term = { holder: "kv-0", transitions: 1, atMs: recorder.now() };
+      isRenewed = true;
+    },
+    letLeaseExpire: () => {
+      isRenewed = false;
     },
   };
   const plugin = {
@@ -65,6 +72,15 @@ describe.concurrent("a fault's report", () => {
     };
     const [report] = await reportsOf({ afterFault });
     expect(report?.firstWriteMs).toBeGreaterThan(report?.electedMs as number);
+  });
+
+  it("includes the election that follows if the leader served without its Lease", async () => {
+    const afterFault = ({ write, elect }: System) => {
+      write();
+      void setImmediate().then(elect).then(write);
+    };
+    const [report] = await reportsOf({ underFault: (system) => system.letLeaseExpire(), afterFault });
+    expect(report?.newLeader).toBe("kv-0");
   });
 
   it("is not produced if writes never resume after the fault", async () => {

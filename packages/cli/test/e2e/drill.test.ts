@@ -116,7 +116,8 @@ describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
     const report = await drill(LONG_SECONDS, faults);
     expectKept(report, faults);
     const silent = report.faults.filter(({ fault }) => ["api-away", "api-hang"].includes(fault));
-    expect(silent.map(({ newLeader }) => newLeader)).toEqual([undefined, undefined]);
+    // No replica is promoted: the primary takes its expired Lease again.
+    expect(silent.map(({ newLeader }) => newLeader)).toEqual(silent.map(({ target }) => target));
   });
 
   it("keeps its guarantees with dropped watches, a DNS outage, clock jumps, and a full or slow disk", async () => {
