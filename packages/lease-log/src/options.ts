@@ -84,7 +84,7 @@ export interface LogLimits {
   readonly replicaWindowBytes: number;
   /** Longest frame of entries; default 1 MiB. A single longer entry is still sent. */
   readonly batchBytes: number;
-  /** Newest entries kept in memory for replicas; default 32 MiB. */
+  /** Most memory for entries that replicas still lack; default 32 MiB. */
   readonly cacheBytes: number;
   /**
    * Bytes of log kept on disk although the flushed state includes them, so that a replica that was away catches up

@@ -189,6 +189,14 @@ export class Core {
     return neededAfter(this.#node);
   }
 
+  /** The index up to which all connected replicas have the log; Infinity if there are none. */
+  get replicated(): number {
+    let lowest = Infinity;
+    for (const replica of this.#node.leading?.replicas.values() ?? [])
+      if (isConnected(replica)) lowest = Math.min(lowest, replica.match);
+    return lowest;
+  }
+
   /** How long the next tick may be delayed while only messages arrive; 0 for the normal tick rate. */
   tickDelayMs(at: StepTime): number {
     return tickDelayMs(this.#node, at);

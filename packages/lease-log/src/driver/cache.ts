@@ -1,10 +1,13 @@
 /**
  * An in-memory cache of the newest log entries, in encoded blocks (entries.ts). Invariant: the cache covers everything
- * after `applied`, so that applying never waits for the disk. Beyond that it keeps up to `maxBytes` for replicas that
- * are a little behind.
+ * after `applied`, so that applying never waits for the disk. Beyond that it keeps up to `maxBytes` of what replicas
+ * still lack.
  */
 import type { Entry } from "../types.ts";
 import { type Block, collectEntries, headOf, sliceBlock } from "./entries.ts";
+
+/** A small block is a view that keeps a whole buffer alive, such as a slab of Node's pool. */
+const memoryOf = ({ bytes }: Block): number => bytes.buffer.byteLength;
 
 export class EntryCache {
   readonly #maxBytes: number;
@@ -22,7 +25,7 @@ export class EntryCache {
 
   push(block: Block): void {
     this.#blocks.push(block);
-    this.#bytes += block.bytes.length;
+    this.#bytes += memoryOf(block);
   }
 
   truncateAfter(index: number): void {
@@ -30,7 +33,7 @@ export class EntryCache {
       const block = this.#blocks.at(-1) as Block;
       if (block.first + block.count - 1 <= index) return;
       this.#blocks.pop();
-      this.#bytes -= block.bytes.length;
+      this.#bytes -= memoryOf(block);
       if (block.first <= index) this.push(sliceBlock(block, block.first, index));
     }
   }
@@ -40,13 +43,13 @@ export class EntryCache {
     this.#bytes = 0;
   }
 
-  /** Drops the oldest applied blocks until the cache is within its limit. */
-  trim(applied: number): void {
+  /** Drops applied blocks: those up to `replicated`, and then the oldest until the cache is within its limit. */
+  trim(applied: number, replicated: number): void {
     let dropped = 0;
-    while (this.#bytes > this.#maxBytes && dropped < this.#blocks.length) {
-      const block = this.#blocks[dropped] as Block;
-      if (block.first + block.count - 1 > applied) break;
-      this.#bytes -= block.bytes.length;
+    for (const block of this.#blocks) {
+      const last = block.first + block.count - 1;
+      if (last > applied || (last > replicated && this.#bytes <= this.#maxBytes)) break;
+      this.#bytes -= memoryOf(block);
       dropped++;
     }
     if (dropped > 0) this.#blocks.splice(0, dropped);

@@ -296,7 +296,7 @@ export class LogDriver implements OpenReplicatedLog {
   #onTick(lease: LeaseWatch): void {
     lease.check();
     this.#stepper.submit({ type: "tick" });
-    this.#storage.cache.trim(this.#settings.stateMachine.applied().index);
+    this.#storage.cache.trim(this.#settings.stateMachine.applied().index, this.#core.replicated);
     if (this.#compaction.isDue) this.#compact();
     const isFull = this.#diskFull.pollChange(this.#settings.isFull());
     if (isFull !== undefined) this.#stepper.submit({ type: "disk", isFull });
