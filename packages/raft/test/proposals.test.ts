@@ -1,0 +1,15 @@
+import { expect, it } from "vitest";
+import { commandOf, Proposals } from "../src/driver/proposals.ts";
+
+it("proposals keep little more memory alive than their bytes, whatever is allocated between them", () => {
+  const proposals = new Proposals({ maxCommandBytes: 1 << 20, maxPending: 5000, maxPendingBytes: 1 << 24 }, 1);
+  const commands = Array.from({ length: 2000 }, (_, i) => String(i).padEnd(i === 1000 ? 70_000 : 100));
+  for (const command of commands) {
+    proposals.add(Buffer.from(command), 0, { resolve() {}, reject() {} });
+    Buffer.allocUnsafe(3000);
+  }
+  const taken = proposals.take(Infinity);
+  expect(taken.map(({ bytes }) => String(commandOf({ command: bytes })))).toEqual(commands);
+  const buffers = [...new Set(taken.map(({ bytes }) => bytes.buffer))];
+  expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(2 * commands.join("").length);
+});
