@@ -12,8 +12,8 @@ import { storedValue } from "../src/store/value.ts";
 
 const value = storedValue(Buffer.from("1"));
 
-async function open(dir: string) {
-  const store = await openStore({ dir, writeDelayMs: 1e9 });
+async function open(dir: string, writeDelayMs = 1e9) {
+  const store = await openStore({ dir, writeDelayMs });
   onTestFinished(async () => {
     await store.close();
     rmSync(dir, { recursive: true });
@@ -42,4 +42,32 @@ it("a flush fails if the disk has no room for the changes", async () => {
   using write = vi.spyOn(LmdbWriter.prototype, "write");
   write.mockImplementationOnce((_, done) => void setImmediate(done, diskFull(dir)));
   await expect(store.flush()).rejects.toMatchObject({ code: "disk-full" });
+});
+
+const setField = (name: string) => operation("edit", "hset", "hash", name, "value");
+const setString = (name: string) => operation("put", name, value);
+
+it.each([
+  ["strings that keep changing", 1, setString, Infinity],
+  ["a large hash that keeps changing", 10, setField, Infinity],
+  ["a large hash that changes for three delays", 4, setField, 3],
+])("the write-behind of %s begins after delay number %i", async (_, expected, change, busyDelays) => {
+  const store = await open(mkdtempSync(join(tmpdir(), "kvstore-flush-")), 500);
+  const write = vi.spyOn(LmdbWriter.prototype, "write");
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    write.mockRestore();
+  });
+  const apply = (count: number) => {
+    const changes = Array.from({ length: count }, (_, i) => change(`name:${i}`));
+    store.apply([{ epoch: 1, index: store.applied().index + 1, command: encodeEntry(Date.now(), changes) }]);
+  };
+  apply(4000);
+  let delays = 0;
+  for (; write.mock.calls.length === 0 && delays < 20; delays++) {
+    if (delays < busyDelays) apply(1);
+    vi.advanceTimersByTime(500);
+  }
+  expect(delays).toBe(expected);
 });

@@ -22,8 +22,8 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
   ["kvstore_applied_index", "Index of the last applied log entry", ({ log }) => log.status().applied.index],
   ["kvstore_writes_blocked", "1 while writes are refused", (replica) => (writesBlocked(replica) === undefined ? 0 : 1)],
   ["kvstore_staleness_seconds", "Age of a replica's data", ({ log }) => log.status().staleMs / 1000],
-  ["kvstore_keys", "Keys stored, about a second ago", ({ store }) => store.written.size],
-  ["kvstore_keys_expiring", "Keys with an expiry, about a second ago", ({ store }) => store.written.expiring],
+  ["kvstore_keys", "Keys stored, a few seconds ago", ({ store }) => store.written.size],
+  ["kvstore_keys_expiring", "Keys with an expiry, a few seconds ago", ({ store }) => store.written.expiring],
   ["kvstore_maxmemory_bytes", "The maxmemory limit; 0 for none", ({ server }) => server.eviction.settings.maxmemory],
   [
     "kvstore_data_bytes",

@@ -102,7 +102,7 @@ export interface StoreOptions {
   readonly now?: () => number;
   /** How read commands inside transactions are answered. */
   readonly query?: Query;
-  /** How long a change may stay in memory only; default 500 ms. */
+  /** How long a change may stay in memory only; default 500 ms. Ten times as long while collections are busy. */
   readonly writeDelayMs?: number;
   /** With this many bytes of changes in memory, an entry is spilled to disk midway; default 96 MiB. */
   readonly spillBytes?: number;

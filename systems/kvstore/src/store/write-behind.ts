@@ -7,7 +7,7 @@
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `FLUSH_COUNT` or `FLUSH_BYTES`,
- *   but only after the one before it is done.
+ *   but only after the one before it is done. While collections keep changing, it may wait `MAX_DELAYS` times as long.
  * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
  *   applies entries waits for the writing thread.
  * - A generation writes new pages before the old ones are free, so generations are small when the disk is short of room
@@ -36,6 +36,11 @@ import { otherTableSet } from "./staged-restore.ts";
 
 const FLUSH_COUNT = 65_536;
 const FLUSH_BYTES = 16 * 1024 * 1024;
+const MAX_DELAYS = 10;
+/** A generation with fewer bytes of collections' parts is cheap to write. */
+const MIN_POSTPONED_BYTES = 256 * 1024;
+/** A generation with more changes is slow to count and to sort. */
+const MAX_POSTPONED_COUNT = 32_768;
 /** `fill` is 1 when this much has accumulated while another generation is being written. */
 const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
@@ -284,11 +289,25 @@ export class WriteBehind {
     return new Promise((resolve) => this.#writeWaiters.push(resolve));
   }
 
-  #scheduleFlush(): void {
+  /**
+   * Changes of a large collection rewrite the same few thousand B-tree leaves again and again. Each generation copies
+   * them all several times, so one that lasts longer costs hardly more.
+   */
+  get #isWorthPostponing(): boolean {
+    const parts = this.#layers[partsOf(this.#writtenRestoreState.live)].top.overlay;
+    const { count } = this.#topSize;
+    const isMostlyParts = 2 * parts.count > count && parts.sizeBytes >= MIN_POSTPONED_BYTES;
+    return isMostlyParts && count <= MAX_POSTPONED_COUNT && !this.#middleState && !this.#writer.isBusy;
+  }
+
+  #scheduleFlush(delays = 1): void {
     if (this.#flushTimer || this.#writer.isBusy || this.#isAbandoned || !(this.#topState || this.#middleState)) return;
+    const sequence = this.#appliedSequence;
     this.#flushTimer = setTimeout(
       () => {
         this.#flushTimer = undefined;
+        const isChanging = this.#appliedSequence > sequence;
+        if (isChanging && delays < MAX_DELAYS && this.#isWorthPostponing) return this.#scheduleFlush(delays + 1);
         // A timer may fire a little early by `performance.now`, and nothing else would try again.
         this.#retryAt = 0;
         this.#isFlushOverdue = this.#writer.isBusy;
