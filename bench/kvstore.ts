@@ -40,11 +40,15 @@ const cpuOf = ({ pids: [primary = 0, ...replicas] }: System): number[] => [
   1e6 * cpuSeconds(replicas.slice(0, 1)),
 ];
 
+/** Longer than kvstore takes to write its last changes to LMDB. That work must not fall into another system's round. */
+const WRITE_BEHIND_MS = 1500;
+
 /** Valkey is the first of the systems. */
 async function measure(systems: readonly System[], { name, operations, run }: Workload): Promise<Row[]> {
   const results = await alternate(systems, options, async (system) => {
     const before = cpuOf(system);
     const result = await run(system);
+    if (system.name.startsWith("kvstore") && !/GET|RANGE/.test(name)) await sleep(WRITE_BEHIND_MS);
     return { ...result, micros: cpuOf(system).map((now, i) => (now - before[i]!) / operations) };
   });
   const rates = results.map((rounds) => pluck(rounds, "perSecond"));
@@ -81,7 +85,7 @@ async function comparison(): Promise<string[]> {
     `${valkeyVersion()}: \`appendfsync always\`, two replicas; except with \`WAITAOF\`, it answers before its replicas have the write.`,
     "kvstore: three processes; sync answers when the disks of all three have it, async when the primary's has. Bare Node.js answers without reading the request: it is the limit. Client and servers share the processors.",
     "Unless a row says otherwise: 50 clients with one command under way each, 100,000 random keys or members, and values of a few bytes.",
-    `Medians of ${options.rounds} rounds; the ratio is the median of the rounds' own ratios. CPU time is microseconds per command. With a core for each thread, the serving thread's time bounds the rate.`,
+    `Medians of ${options.rounds} rounds; the ratio is the median of the rounds' own ratios. CPU time is microseconds per command, with what kvstore writes behind after a round. With a core for each thread, the serving thread's time bounds the rate.`,
     table([...COLUMNS, ...CPU_COLUMNS], rows),
     "Resident memory in MB of the primary and the replicas. The load is every row except those of 16 KiB.",
     memory.join("\n"),

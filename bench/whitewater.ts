@@ -4,14 +4,18 @@
  *
  *     npm run bench -- whitewater [--rounds 3] [--seconds 3] [--kills 5] [--loads s,m,l] [--clients 1,16,100,1000]
  *         [--wide] [--large 200000] [--only etcd]
+ *
+ * If `KUBE_APISERVER=` names that program, or it is on the PATH, writes through it are measured too.
  */
 
 import { execFileSync, spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, median, pluck } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
-import { cpuSeconds, residentMb } from "./harness/processes.ts";
+import { cpuSeconds, findProgram, residentMb } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
+import { apiServerVersion, type Create, createConfigMaps, startApiServer } from "./whitewater/kube-apiserver.ts";
 import { LARGE_HEAD, large } from "./whitewater/large.js";
 import { fill, type LoadResult, load, PUT, putOf, putOnce, RANGE, rangeOf, VALUE } from "./whitewater/load.js";
 import { endpointsOf, type System, startEtcd, startWhitewater, V3 } from "./whitewater/servers.js";
@@ -38,7 +42,7 @@ const LOAD_HEAD = ["", "per second", "p50 ms", "p99 ms", "slowest ms", "CPU µs 
 const put = (n: number): Buffer => putOf(`bench/${n % KEYS}`, VALUE);
 
 /** One row for each system. */
-async function compare(systems: readonly System[], what: string, run: (system: System) => Promise<LoadResult>) {
+async function compare<S extends System>(systems: readonly S[], what: string, run: (system: S) => Promise<LoadResult>) {
   const results = await alternate(systems, { rounds, warmUp: 0 }, async (system) => {
     const before = cpuSeconds(system.pids());
     const result = await run(system);
@@ -80,6 +84,23 @@ async function wide(systems: readonly System[]): Promise<Row[]> {
   return [
     ...(await compare(systems, `range of ${fixed(KEYS)} keys, ${RANGE_CLIENTS} clients`, list)),
     ...(await compare(systems, `a change seen by ${fixed(WATCHERS)} watchers`, watch)),
+  ];
+}
+
+async function throughKubernetes(systems: readonly System[]): Promise<string[]> {
+  const program = findProgram("kube-apiserver", "KUBE_APISERVER");
+  if (!program) return [];
+  const served: (System & { readonly create: Create })[] = [];
+  for (const system of systems) served.push({ ...system, create: await startApiServer(program, system.ports) });
+  for (const { create } of served) await createConfigMaps(create, 16, 3 * seconds);
+  const rows: Row[] = [];
+  for (const clients of [1, 16, 100]) {
+    const what = `new ConfigMap of 1 KiB, ${clients} at once`;
+    rows.push(...(await compare(served, what, ({ create }) => createConfigMaps(create, clients, seconds))));
+  }
+  return [
+    `## Through kube-apiserver\n\n${apiServerVersion(program)}, connected to all three members. The CPU time is the store's alone.`,
+    table(LOAD_HEAD, rows),
   ];
 }
 
@@ -150,6 +171,7 @@ await benchmark(async () => {
   for (const { ports } of systems) await load(ports, 100, seconds, PUT, put);
   const keyRows = await singleKeys(systems);
   const wideRows = options.wide ? await wide(systems) : [];
+  const kubernetes = await withCleanup(() => throughKubernetes(systems));
   const killRows = await kills(systems);
   const checks: Row[] = [];
   for (const size of options.loads.split(",").filter(Boolean))
@@ -163,6 +185,7 @@ await benchmark(async () => {
     table(["load", "writes/s", "slowest s", "deviation s", "CPU µs per write", "verdict"], checks),
     `## Questions from many connections\n\nConnections are spread over the members, each has one question under way. ${rounds} rounds of ${seconds} s.`,
     table(LOAD_HEAD, [...keyRows, ...wideRows]),
+    ...kubernetes,
     `## Very many keys at once\n\n${options.large} keys of 1 KiB, and one client that writes all the time, one write after the other, each through the next member.`,
     table(LARGE_HEAD, largeRows),
     "## `kill -9` of the leader to the next acknowledged write, ms",
