@@ -209,7 +209,7 @@ function contextOf(
     waiters.count > 0 || !watchers.isEmpty || tracking.isOn || events.isOn || eviction.evictor !== undefined;
   backend.store.onChange = (key, stored, operation, isNew, database) => {
     const isExpiry = operation?.code === OPERATIONS.reap.code;
-    const isEvicted = eviction.changed(key, stored, operation, database);
+    const isEvicted = eviction.recordChange(key, stored, operation, database);
     // Blocked clients normally learn of writes in the batch's dry run. A long write has its dry run on a worker thread.
     if (proposer.hasLongWrite && !isExpiry) touched(key, stored, operation, isNew, database);
     else if (!key || isExpiry) waiters.changed(database, key, stored === undefined);

@@ -22,7 +22,7 @@ export interface LockWatchOptions {
   /** Called after each answer that contains locks. */
   readonly onLocks?: (() => void) | undefined;
   /** Called after each request, whether it succeeded or not. */
-  readonly onAsked?: () => void;
+  readonly onPolled?: () => void;
 }
 
 /** How many locks to request in advance. Enough for several full blocks. */
@@ -69,13 +69,13 @@ export class LockWatch {
   async run(signal: AbortSignal): Promise<void> {
     const { pollMs = POLL_MS } = this.#options;
     while (!signal.aborted) {
-      await this.ask();
+      await this.poll();
       await pause(pollMs, signal);
     }
   }
 
-  /** Asks the sidecar once. If no answer comes, the known locks stay. */
-  async ask(): Promise<void> {
+  /** Polls the sidecar once. If no answer comes, the known locks stay. */
+  async poll(): Promise<void> {
     const { sidecar, lastMinted, logger, onLocks } = this.#options;
     const before = this.#failure;
     try {
@@ -93,7 +93,7 @@ export class LockWatch {
         logger.warn({ reason: this.#failure }, "no locks from the Ethereum sidecar; blocks go on without");
     }
     try {
-      this.#options.onAsked?.();
+      this.#options.onPolled?.();
     } catch (error) {
       // The chain may have been closed during the request.
       logger.warn({ reason: messageOf(error) }, "the bridge's health could not be updated");

@@ -45,7 +45,7 @@ export class Blocks {
 
   /** Also fetches the newest and the oldest block, so that the route `status` needs nothing more of consensus. */
   async #readStatus(): Promise<NodeStatus> {
-    const status = await this.ask(({ status }) => status());
+    const status = await this.query(({ status }) => status());
     await this.decided(status.height);
     // The oldest may be deleted at this moment. That must not stop the feed.
     await this.decided(status.firstHeight).catch(() => undefined);
@@ -59,7 +59,7 @@ export class Blocks {
   };
 
   /** Sends a request to consensus, queueing it while `MAX_CONCURRENT_REQUESTS` are in flight. */
-  async ask<T>(request: (consensus: Consensus) => Promise<T>): Promise<T> {
+  async query<T>(request: (consensus: Consensus) => Promise<T>): Promise<T> {
     if (this.#inFlight >= MAX_CONCURRENT_REQUESTS) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#inFlight++;
     try {
@@ -74,7 +74,7 @@ export class Blocks {
   async decided(height: number): Promise<DecidedSummary | undefined> {
     const known = this.#decided.get(height);
     if (known) return known;
-    const block = await this.ask((consensus) => consensus.block(height));
+    const block = await this.query((consensus) => consensus.block(height));
     if (!block) return undefined;
     this.#decided.set(height, block);
     if (this.#decided.size > CACHED_BLOCKS) this.#decided.delete(this.#decided.keys().next().value as number);

@@ -71,8 +71,15 @@ export class Bridge {
     this.#depositStart = options.depositStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
     this.#identityPin = identityPinOf(options);
-    const onAsked = () => this.#overview.update();
-    this.#locks = new LockWatch({ sidecar, identityPin: this.#identityPin, lastMinted, onLocks, onAsked, ...polling });
+    const onPolled = () => this.#overview.update();
+    this.#locks = new LockWatch({
+      sidecar,
+      identityPin: this.#identityPin,
+      lastMinted,
+      onLocks,
+      onPolled,
+      ...polling,
+    });
     this.#withdrawals = new WithdrawalWatch({
       sidecar: guardSidecar(sidecar, () => this.#locks.requireOwnEthereum()),
       ...withdrawalSources(chain, accounts),

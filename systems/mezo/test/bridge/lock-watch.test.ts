@@ -18,15 +18,15 @@ it("a validator prefetches the next ten deposits, and keeps them while the sidec
   const watch = new LockWatch({ sidecar, lastMinted: () => chain.lastMinted, logger });
   expect(watch.after(3n)).toEqual([]);
   expect(watch.failure).toContain("has not answered");
-  await watch.ask();
+  await watch.poll();
   expect(numbers(watch.after(3n))).toEqual([4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
   expect(watch.pending).toBe(30);
 
   sidecar.locksFrom = async () => {
     throw new TypeError("no answer");
   };
-  await watch.ask();
-  await watch.ask();
+  await watch.poll();
+  await watch.poll();
   expect(watch.failure).toBe("no answer");
   // Each change is reported once.
   expect(told).toEqual(["the Ethereum sidecar answers", "no answer"]);

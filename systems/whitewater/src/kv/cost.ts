@@ -73,14 +73,15 @@ export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost 
 /** A transaction may scan the whole store twice, plus this many keys. It blocks later writes on every member. */
 const MAX_SCANNED_KEYS = 32_000_000;
 
-export function scansTooMuch(store: Pick<Store, "span">, request: TxnRequest): boolean {
+export function scansTooMuch(store: Pick<Store, "maxKeysIn">, request: TxnRequest): boolean {
   const scanned = scannedBy(store, request);
-  return scanned > MAX_SCANNED_KEYS && scanned > MAX_SCANNED_KEYS + 2 * store.span("", "\0");
+  return scanned > MAX_SCANNED_KEYS && scanned > MAX_SCANNED_KEYS + 2 * store.maxKeysIn("", "\0");
 }
 
-function scannedBy(store: Pick<Store, "span">, { compare, success, failure }: TxnRequest): number {
-  const spanOf = (range: KeyRange | undefined): number => (range?.rangeEnd ? store.span(range.key, range.rangeEnd) : 0);
+function scannedBy(store: Pick<Store, "maxKeysIn">, { compare, success, failure }: TxnRequest): number {
+  const keysIn = (range: KeyRange | undefined): number =>
+    range?.rangeEnd ? store.maxKeysIn(range.key, range.rangeEnd) : 0;
   const add = (sum: number, { requestRange, requestDeleteRange, requestTxn }: RequestOp): number =>
-    sum + spanOf(requestRange) + spanOf(requestDeleteRange) + (requestTxn ? scannedBy(store, requestTxn) : 0);
-  return compare.reduce((sum, each) => sum + spanOf(each), Math.max(success.reduce(add, 0), failure.reduce(add, 0)));
+    sum + keysIn(requestRange) + keysIn(requestDeleteRange) + (requestTxn ? scannedBy(store, requestTxn) : 0);
+  return compare.reduce((sum, each) => sum + keysIn(each), Math.max(success.reduce(add, 0), failure.reduce(add, 0)));
 }

@@ -138,7 +138,7 @@ async function pollPods(
     locations.noteDirect({ ...report.self, ...(report.at && { at: report.at }) });
     for (const location of report.known) locations.noteIndirect(location);
   };
-  await memberRecord.ask(actionFor(memberRecord.identity.name, action, founderNames));
+  await memberRecord.apply(actionFor(memberRecord.identity.name, action, founderNames));
   await Promise.all(locations.contacts().map(pollAddress));
   reports.set(memberRecord.identity.name, await memberRecord.report(memberRecord.identity.id));
   return reports;

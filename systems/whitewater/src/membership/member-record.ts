@@ -64,13 +64,13 @@ export class MemberRecord {
 
   async answer({ from, at, ask: action }: BootstrapRequest): Promise<PodReport> {
     this.#options.locations.noteDirect({ ...from, ...(at && { at }) });
-    await this.ask(action);
+    await this.apply(action);
     if (action.kind === "join") await this.#cluster?.requestJoin(from);
     return this.report(from.id);
   }
 
   /** Applies a bootstrap request to this pod's own record. A proposer is also one of its own acceptors. */
-  ask(action: BootstrapAction): Promise<void> {
+  apply(action: BootstrapAction): Promise<void> {
     return this.#change((record) => applyAction(record, action));
   }
 

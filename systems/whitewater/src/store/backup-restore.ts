@@ -109,7 +109,7 @@ export function* prepareRestoredKeys(
   keys.revision = Math.max(revision, FIRST_REVISION, minRevision);
   keys.compactRevision = Math.max(compactRevision, minRevision);
   const keysByLease = new Map<bigint, Set<string>>();
-  for (const { found, scanned } of keys.pieces("", "\0", keys.revision)) {
+  for (const { found, scanned } of keys.scan("", "\0", keys.revision)) {
     for (const { key, lease } of found) if (lease !== 0n) addLeaseKey(keysByLease, lease, key);
     yield scanned;
   }

@@ -31,7 +31,7 @@ const results: Readonly<Record<(typeof compareResults)[number], (order: number) 
 export function* comparisonHolds(keys: Keyspace, comparison: Compare, revision: number): Steps<boolean> {
   if (comparison.rangeEnd === "") return holdsFor(keys.get(comparison.key, revision), comparison);
   let hasKeys = false;
-  for (const { found, scanned } of keys.pieces(comparison.key, comparison.rangeEnd, revision)) {
+  for (const { found, scanned } of keys.scan(comparison.key, comparison.rangeEnd, revision)) {
     hasKeys ||= found.length > 0;
     const allHold = found.every((version) => holdsFor(version, comparison));
     yield 1 + scanned + (found.length * comparison.value.length) / BYTES_PER_KEY;

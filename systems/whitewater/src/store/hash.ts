@@ -34,7 +34,7 @@ export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
 }
 
 function* hasKeys(keyspace: Keyspace, revision: number): Steps<boolean> {
-  for (const { found, scanned } of keyspace.pieces("", "\0", revision)) {
+  for (const { found, scanned } of keyspace.scan("", "\0", revision)) {
     if (found.length > 0) return true;
     yield scanned;
   }

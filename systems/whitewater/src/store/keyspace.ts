@@ -48,7 +48,7 @@ export class Keyspace implements Footprint {
   }
 
   /** Yields a range's keys at `revision`, in order. Between chunks, writes and compaction up to `revision` may run. */
-  *pieces(key: string, rangeEnd: string, revision: number): Generator<RangeChunk, void, void> {
+  *scan(key: string, rangeEnd: string, revision: number): Generator<RangeChunk, void, void> {
     // In etcd, the range end "\0" means all keys from `key` on.
     const end = rangeEnd === "\0" ? undefined : rangeEnd;
     for (let from: string | undefined = key; from !== undefined; ) {
@@ -70,9 +70,9 @@ export class Keyspace implements Footprint {
     }
   }
 
-  /** An upper bound for the keys that `pieces` would look at. */
-  span(key: string, rangeEnd: string): number {
-    return this.#ordered.span(key, rangeEnd === "\0" ? undefined : rangeEnd);
+  /** An upper bound for the keys that `scan` would look at. */
+  maxKeysIn(key: string, rangeEnd: string): number {
+    return this.#ordered.maxKeysIn(key, rangeEnd === "\0" ? undefined : rangeEnd);
   }
 
   put(key: string, value: Uint8Array, lease: bigint): KeyVersion {

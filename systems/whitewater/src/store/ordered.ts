@@ -59,7 +59,7 @@ export class OrderedKeys {
   }
 
   /** An upper bound for the keys that `walk` would visit, found without visiting them. */
-  span(from: string, end: string | undefined): number {
+  maxKeysIn(from: string, end: string | undefined): number {
     const last = end === undefined ? this.#runs.length - 1 : this.#runOf(end);
     return Math.max(0, last - this.#runOf(from) + 1) * RUN_LENGTH;
   }

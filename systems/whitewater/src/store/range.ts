@@ -21,7 +21,7 @@ export function* range(keyspace: Keyspace, request: RangeRequest, current: numbe
     const version = keyspace.get(request.key, revision);
     if (version !== undefined) matches.visit(version);
   } else
-    for (const { found, scanned } of keyspace.pieces(request.key, request.rangeEnd, revision)) {
+    for (const { found, scanned } of keyspace.scan(request.key, request.rangeEnd, revision)) {
       for (const version of found) matches.visit(version);
       yield scanned;
     }
@@ -51,7 +51,7 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
   const answer = function* (more: boolean): Steps<RangeResult> {
     return { header: { revision: current }, kvs: yield* rows(kept, keysOnly), more, count: kept.length };
   };
-  for (const { found, scanned } of keyspace.pieces(key, request.rangeEnd || `${key}\0`, revision)) {
+  for (const { found, scanned } of keyspace.scan(key, request.rangeEnd || `${key}\0`, revision)) {
     for (const version of found) {
       if (kept.length === max || bytes >= PART_BYTES) return yield* answer(true);
       kept.push(version);

@@ -95,8 +95,8 @@ class ReplicatedStore implements Store {
     return this.#loading !== undefined;
   }
 
-  span(key: string, rangeEnd: string): number {
-    return this.#state.keys.span(key, rangeEnd);
+  maxKeysIn(key: string, rangeEnd: string): number {
+    return this.#state.keys.maxKeysIn(key, rangeEnd);
   }
 
   valueBytesOf(key: string): number {

@@ -40,7 +40,7 @@ export interface Store extends StateMachine {
   /** Whether the keys were freed to make room for a snapshot. Reads wait meanwhile, and there is no `history`. */
   readonly isLoading: boolean;
   /** An upper bound for the keys that a read of this range looks at. */
-  span(key: string, rangeEnd: string): number;
+  maxKeysIn(key: string, rangeEnd: string): number;
   /** Length of the key's present value; 0 if there is no such key. */
   valueBytesOf(key: string): number;
   /** The restore whose parts are being collected. */

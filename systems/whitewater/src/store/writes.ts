@@ -49,7 +49,7 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
     const version = keys.get(key, keys.openRevision);
     if (version !== undefined) remove(version);
   } else
-    for (const { found, scanned } of keys.pieces(key, rangeEnd, keys.openRevision)) {
+    for (const { found, scanned } of keys.scan(key, rangeEnd, keys.openRevision)) {
       for (const version of found) remove(version);
       yield scanned;
     }

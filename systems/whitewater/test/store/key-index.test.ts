@@ -51,7 +51,7 @@ it("the sorted index stays in order while whole ranges of keys are inserted and 
         .sort()
         .join(),
     );
-    expect(ordered.span(start, end)).toBeGreaterThanOrEqual(walked.length);
+    expect(ordered.maxKeysIn(start, end)).toBeGreaterThanOrEqual(walked.length);
   }
 });
 

@@ -34,7 +34,7 @@ export class Queries {
   answer(method: string, params: unknown, isGone: () => boolean = () => false): unknown {
     const retryOnThread = async (error: unknown) => {
       if (!this.#thread || !(error instanceof OverLimitError)) throw error;
-      const answer = await this.#thread.ask(method, params, isGone);
+      const answer = await this.#thread.execute(method, params, isGone);
       // The answer may refer to a block that this thread does not see yet.
       this.#context.backend.refresh?.();
       return answer;

@@ -44,7 +44,7 @@ export class QueryThread {
   }
 
   /** Rejects with the method's error, or with -32005 if too many queries wait or this one has waited too long. */
-  async ask(method: string, params: unknown, isGone: () => boolean): Promise<RawJson> {
+  async execute(method: string, params: unknown, isGone: () => boolean): Promise<RawJson> {
     if (this.#waiting >= MAX_WAITING) throw busy(`${MAX_WAITING} long queries are waiting`);
     this.#waiting++;
     const end = performance.now() + (this.#limits.httpTimeoutMs || Number.POSITIVE_INFINITY);

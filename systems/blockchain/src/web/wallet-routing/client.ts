@@ -31,7 +31,7 @@ export interface WebserverClient {
   /** The client's address, as another webserver tells it. */
   clientOf(request: FastifyRequest): string | undefined;
   /** Rejects with BlockchainError("busy") if the pod does not answer, or its answer breaks off. */
-  ask(pod: string, request: FastifyRequest, options: ForwardOptions): Promise<Response>;
+  call(pod: string, request: FastifyRequest, options: ForwardOptions): Promise<Response>;
 }
 
 export function webserverClient(webservers: Pick<Webservers, "others"> | undefined, adminKey: string): WebserverClient {
@@ -48,7 +48,7 @@ export function webserverClient(webservers: Pick<Webservers, "others"> | undefin
       const address = request.headers[CLIENT_HEADER];
       return sentByWebserver(request) && typeof address === "string" ? address : undefined;
     },
-    ask: async (pod, { headers }, { method, path, body, client = "", isStream, isRepeatable, signal }) => {
+    call: async (pod, { headers }, { method, path, body, client = "", isStream, isRepeatable, signal }) => {
       const peer = webservers?.others().find(({ id }) => id === pod);
       if (!peer) throw unavailable(pod);
       const passed = ["accept", "x-api-key", "last-event-id", "idempotency-key"].flatMap((name) => {

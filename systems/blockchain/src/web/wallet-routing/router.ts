@@ -41,7 +41,7 @@ export function createWalletRouter(
   wallets: Wallets,
   adminKey: string,
 ): WalletRouter {
-  const { ask: call, sentByWebserver, clientOf } = webserverClient(webservers, adminKey);
+  const { call, sentByWebserver, clientOf } = webserverClient(webservers, adminKey);
   if (webservers === undefined)
     return {
       sentByWebserver,

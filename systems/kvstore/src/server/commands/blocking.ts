@@ -43,7 +43,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
     context: ExecutionContext,
     isWaiting = false,
   ): CommandResult => {
-    session.server.eviction.used(session, command, args, context.space.index);
+    session.server.eviction.recordAccess(session, command, args, context.space.index);
     try {
       const taken = metered(new WorkMeter(session.server.workLimits), () => request.take(session, context, isWaiting));
       return taken ?? { reply: request.timeoutReply, operations: [] };

@@ -110,7 +110,7 @@ export class ScriptCalls implements ScriptHost {
     if (this.#isReadonly && mayWrite(this.#session, command, args)) return READONLY;
     const { eviction } = this.#session.server;
     if (command.kind === "read") {
-      eviction.used(this.#session, command, args, this.#context.space.index);
+      eviction.recordAccess(this.#session, command, args, this.#context.space.index);
       this.#session.server.tracking.readInScript(this.#session, command, args);
       return readOrOffload(this.#session, command, args, this.#context);
     }

@@ -127,7 +127,7 @@ async function runQueued(session: Session, commands: readonly QueuedCommand[], w
     return { command, args, database };
   });
   for (const { command, args, database } of queued)
-    if (command.kind === "read") session.server.eviction.used(session, command, args, database);
+    if (command.kind === "read") session.server.eviction.recordAccess(session, command, args, database);
   if (queued.length > MANY_COMMANDS) {
     await nextTurn();
     if (session.server.pause.holdsAny(session, queued)) return PAUSED;

@@ -82,14 +82,14 @@ export class Eviction {
   }
 
   /** Records the keys that a command reads. */
-  used(session: Session, command: Command, args: Args, database = session.database): void {
+  recordAccess(session: Session, command: Command, args: Args, database = session.database): void {
     if (!this.#evictor || !usesKeys(command, args)) return;
     if (session.client.isNoTouch && command.name !== "touch") return;
     for (const key of keysOf(command, args)) this.#evictor.read(database, key);
   }
 
   /** Records a change of the data, as a `ChangeListener` gets it. Returns whether it is an eviction. */
-  changed(
+  recordChange(
     key: Uint8Array | undefined,
     stored: Buffer | undefined,
     operation: CurrentOperation | undefined,

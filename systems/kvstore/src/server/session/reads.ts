@@ -76,7 +76,7 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
       if (call.kind === "read" && call.args.length > SLICE_STEPS) break;
       const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
       replies.push(reply);
-      if (call.kind === "read") eviction.used(session, call.command, call.args);
+      if (call.kind === "read") eviction.recordAccess(session, call.command, call.args);
       sizeBytes += replyBytes(reply);
       if (sizeBytes > MAX_SLICE_REPLY_BYTES) break;
     }
@@ -98,7 +98,7 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
 async function answerLong(session: Session, { command, name, args, isPlain }: Read): Promise<Reply> {
   if (session.isClosed) return null;
   const { longReads, cursors, eviction } = session.server;
-  eviction.used(session, command, args);
+  eviction.recordAccess(session, command, args);
   const position = command.name === "scan" ? cursors.known(String(args[0])) : undefined;
   const options = { encoding: isPlain ? ("plain" as const) : session.respVersion, position };
   // A client that tracks keys would get an invalidation before the reply that it is about, and then cache old data.

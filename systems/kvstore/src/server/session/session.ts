@@ -214,7 +214,7 @@ export class Session {
 
   /** The operation to log for a write, or the reason why it is refused. */
   planWrite(command: WriteCommand, args: readonly Buffer[], now: number, database: number): Operation | ReplyError {
-    this.server.eviction.used(this, command, args, database);
+    this.server.eviction.recordAccess(this, command, args, database);
     // Keys expire by the log's time if that is ahead of this clock, so a time to live must count from it too.
     const logNow = Math.max(now, this.server.backend.store.timeMs);
     const planned =

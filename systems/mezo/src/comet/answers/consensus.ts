@@ -45,7 +45,7 @@ const upper = (hash: string | undefined): string => hash?.toUpperCase() ?? "";
 const proposalOf = ({ rounds, round }: HeightState) => rounds.find((known) => known.round === round)?.proposal;
 
 export async function consensusState({ blocks }: Environment) {
-  const state = await blocks.ask((consensus) => consensus.state());
+  const state = await blocks.query((consensus) => consensus.state());
   const { height, round, step, validators, proposer, locked, valid } = state;
   const index = inOrder(validators).findIndex(({ publicKey }) => publicKey === proposer);
   return {
@@ -63,7 +63,7 @@ export async function consensusState({ blocks }: Environment) {
 
 /** Returns the fields that this node's state shares with CometBFT's. Leaves out the blocks themselves. */
 export async function dumpConsensusState({ blocks }: Environment) {
-  const state = await blocks.ask((consensus) => consensus.state());
+  const state = await blocks.query((consensus) => consensus.state());
   const { peers } = await blocks.status();
   const { height, round, step, validators, proposer, locked, valid, time } = state;
   const members = inOrder(validators);

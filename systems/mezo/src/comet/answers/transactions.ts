@@ -72,7 +72,7 @@ function watchForInclusion({ feed, facts }: Environment, hash: string) {
 }
 
 export async function unconfirmed({ blocks }: Environment, { limit }: { readonly limit?: number }) {
-  const { total, bytes, transactions } = await blocks.ask(({ waiting }) => waiting(pageSize(limit)));
+  const { total, bytes, transactions } = await blocks.query(({ waiting }) => waiting(pageSize(limit)));
   return {
     n_txs: String(transactions.length),
     total: String(total),
@@ -82,7 +82,7 @@ export async function unconfirmed({ blocks }: Environment, { limit }: { readonly
 }
 
 export async function countUnconfirmed({ blocks }: Environment) {
-  const { total, bytes } = await blocks.ask(({ waiting }) => waiting(0));
+  const { total, bytes } = await blocks.query(({ waiting }) => waiting(0));
   return { n_txs: String(total), total: String(total), total_bytes: String(bytes), txs: null };
 }
 

@@ -87,7 +87,7 @@ export function startValidator(
     }),
     lastMinted,
     logger,
-    onAsked: () => overview.update(),
+    onPolled: () => overview.update(),
   });
   const payouts = () => locks.requireOwnEthereum().then(() => world.sidecar.payouts);
   const watch = new WithdrawalWatch({
@@ -128,5 +128,5 @@ export function startValidator(
     };
   };
   const overview = new BridgeOverview({ chain, locks, withdrawals: watch, now });
-  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.ask()), loopOf(() => watch.poll())] };
+  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.poll()), loopOf(() => watch.poll())] };
 }
