@@ -39,7 +39,7 @@ export type BlockchainErrorCode =
   | "damaged"
   | "database"
   | "failed"
-  /** The file is not a snapshot of the coins, or has other coins than it should. */
+  /** The file is not a UTXO snapshot, or has other coins than it should. */
   | "bad-snapshot"
   /** A thread that checks signatures or looks for blocks has ended. */
   | "verifier"

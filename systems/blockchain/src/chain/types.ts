@@ -320,7 +320,7 @@ export interface BlockHolder {
   watched?(): ReadonlySet<string>;
 }
 
-/** The start of a new node from a snapshot of the coins. */
+/** The start of a new node from a UTXO snapshot. */
 export interface ChainSnapshot {
   /** Whether this new node takes no blocks until it has its snapshot. */
   readonly isAwaited: boolean;

@@ -45,7 +45,7 @@ export const SETTINGS = {
     min: 0,
     max: 1_000_000_000,
   }),
-  snapshot: setting.string({ help: "file with a snapshot of the coins, from which a new node starts" }),
+  snapshot: setting.string({ help: "file with a UTXO snapshot, from which a new node starts" }),
   snapshotHash: setting.string({
     help: "txoutset_hash of the snapshot to trust; a new node accepts no blocks until it has loaded the snapshot",
   }),

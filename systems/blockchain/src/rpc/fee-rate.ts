@@ -7,7 +7,7 @@ import { satoshis } from "./values.ts";
 const DEFAULT = 0.1;
 
 export const maxfeerate = withDefault(
-  param.amount("coins per 1000 virtual bytes that it may pay at most; 0: any"),
+  param.amount("BTC per 1000 virtual bytes that it may pay at most; 0: any"),
   DEFAULT,
 );
 

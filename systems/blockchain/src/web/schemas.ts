@@ -199,7 +199,7 @@ export const walletInfo = object({
   balance: satoshis,
   pending: satoshis,
   immature: satoshis,
-  words_confirmed: { type: "boolean", description: "its owner has confirmed to have the recovery words" },
+  words_confirmed: { type: "boolean", description: "its owner has confirmed having the recovery phrase" },
 });
 
 export const historyEntry = object({

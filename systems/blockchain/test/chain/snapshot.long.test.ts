@@ -1,4 +1,4 @@
-/** A new chain that starts from a snapshot of another one's coins, and checks the old blocks afterwards. */
+/** A new chain that starts from another one's UTXO snapshot, and checks the old blocks afterwards. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdir, readFile, writeFile } from "node:fs/promises";

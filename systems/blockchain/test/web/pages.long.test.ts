@@ -51,7 +51,7 @@ describe.skipIf(!executablePath)("the web UI", () => {
     await payerPage.getByRole("link", { name: "New wallet" }).click();
     await payerPage.getByLabel("Restore one").check();
     await payerPage.getByLabel("Name").fill("again");
-    await payerPage.getByLabel(/^Recovery words/).fill(words.join(" "));
+    await payerPage.getByLabel(/^Recovery phrase/).fill(words.join(" "));
     await payerPage.getByRole("button", { name: "Restore" }).click();
     await payerPage.getByRole("row").filter({ hasText: "+1.5" }).waitFor();
   }, 300_000);

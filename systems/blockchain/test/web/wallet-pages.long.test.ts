@@ -37,7 +37,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await view(page, "History").click();
     await page.getByText("Nobody has confirmed yet").waitFor();
 
-    await page.getByRole("link", { name: "Write them down now" }).click();
+    await page.getByRole("link", { name: "Write it down now" }).click();
     await page.getByRole("button", { name: "I have written them down" }).click();
     await confirmWords(
       page,
@@ -54,7 +54,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
     await page.getByRole("button", { name: "Create" }).click();
     await page.getByRole("alert").filter({ hasText: "The two passphrases differ" }).waitFor();
     const secret = await newWallet(page, "locked", "open sesame ");
-    await view(page, "Recovery words").click();
+    await view(page, "Recovery phrase").click();
     await page.getByLabel("Passphrase of this wallet").fill("open sesame");
     await page.getByRole("button", { name: "Show the words" }).click();
     await page.getByRole("alert").filter({ hasText: "not the passphrase" }).waitFor();
@@ -67,7 +67,7 @@ describe.skipIf(!executablePath)("the wallet's pages", () => {
 
     // Reload, back and forward keep wallet and view.
     await page.reload();
-    await page.getByRole("heading", { name: "Recovery words" }).waitFor();
+    await page.getByRole("heading", { name: "Recovery phrase" }).waitFor();
     await view(page, "Receive").click();
     await page.getByLabel("Wallet", { exact: true }).selectOption("savings");
     await page.goBack();

@@ -11,7 +11,7 @@ export interface Prompter {
 /** How a command communicates with the user. */
 export interface Terminal {
   readonly print: (line: string) => void;
-  /** Prints any other line to stderr. */
+  /** Prints progress or a notice to stderr, so that stdout has only the command's result. */
   readonly note: (line: string) => void;
   readonly withPrompter: <T>(work: (prompter: Prompter) => Promise<T>) => Promise<T>;
 }

@@ -16,7 +16,7 @@ export const views = [
   ["", "History"],
   ["/receive", "Receive"],
   ["/send", "Send"],
-  ["/words", "Recovery words"],
+  ["/words", "Recovery phrase"],
 ] as const;
 
 /** The address of a view. The wallet is in it, so that reload, back and bookmarks find the same one. */

@@ -66,7 +66,7 @@ export function Create({ apiKey, wallets, reload }: CreateProps) {
       </label>
       {kind === "restore" && (
         <label>
-          Recovery words, in their order
+          Recovery phrase
           <textarea name="words" rows={3} required maxLength={400} autoComplete="off" spellCheck={false} />
         </label>
       )}

@@ -149,10 +149,10 @@ const Tabs = ({ path, id }: { readonly path: string; readonly id: string }) => (
 const Unconfirmed = ({ id }: { readonly id: string }) => (
   <p className="notice">
     <span>
-      <strong>Nobody has confirmed yet to have this wallet's recovery words.</strong> Without them, a lost disk takes
-      the coins with it.
+      <strong>Nobody has confirmed yet that they have this wallet's recovery phrase.</strong> Without it, a lost disk
+      takes the coins with it.
     </span>
-    <Link href={viewAddress("/words", id)}>Write them down now</Link>
+    <Link href={viewAddress("/words", id)}>Write it down now</Link>
   </p>
 );
 

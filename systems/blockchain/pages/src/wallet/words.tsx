@@ -1,4 +1,4 @@
-/** Shows a wallet's recovery words (its BIP 39 mnemonic), and has their owner confirm some of them. */
+/** Shows a wallet's recovery phrase (its BIP 39 mnemonic), and has the owner confirm some of its words. */
 import { useEffect, useState } from "react";
 import { request } from "../api/client.ts";
 import { Failure, StepHeading } from "../parts/parts.tsx";
@@ -32,7 +32,7 @@ export function Words({ wallet, apiKey, changed }: WalletContext) {
   if (words === undefined)
     return (
       <form className="card" onSubmit={submitTo((form) => run(String(form.get("passphrase") ?? "")))}>
-        <h2>Recovery words</h2>
+        <h2>Recovery phrase</h2>
         <p>
           Whoever sees these words can take the coins. Make sure that nobody looks on, and that nothing records the
           screen.

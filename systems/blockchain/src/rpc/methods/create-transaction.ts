@@ -26,7 +26,7 @@ const MAX_OUTPUTS = 32_258;
 
 const parameters = {
   inputs: param.list("what to spend", param.object("txid, vout and maybe sequence")),
-  outputs: param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such"),
+  outputs: param.json("BTC by address, and data in hexadecimal under `data`; one object, or a list of such"),
   locktime: withDefault(param.integer("height or time before which it is in no block", 0, FINAL_SEQUENCE), 0),
   replaceable: withDefault(param.boolean("may be replaced (BIP 125)"), true),
   version: withDefault(param.integer("its version", 1, 3), 2),

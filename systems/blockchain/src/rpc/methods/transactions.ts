@@ -184,7 +184,7 @@ export const transactionMethods: readonly RpcMethod[] = [
     "sendrawtransaction",
     CATEGORY,
     "submits a transaction to the mempool and relays it",
-    { hexstring, maxfeerate, maxburnamount: withDefault(param.amount("coins that may become unspendable"), 0) },
+    { hexstring, maxfeerate, maxburnamount: withDefault(param.amount("BTC that may become unspendable"), 0) },
     (context, values) => send(context, values.hexstring, values.maxfeerate, values.maxburnamount),
   ),
 ];

@@ -28,7 +28,7 @@ export const balanceMethods: readonly RpcMethod[] = [
       dummy: optional(param.string("must be *")),
       minconf: withDefault(param.integer("confirmations at least"), 0),
       include_watchonly: ignored,
-      avoid_reuse: optional(param.boolean("leave out coins of addresses that were spent from")),
+      avoid_reuse: optional(param.boolean("don't count UTXOs of reused addresses")),
     },
     function* (wallet, { dummy, minconf, avoid_reuse }) {
       if (dummy !== undefined && dummy !== "*")

@@ -14,7 +14,7 @@ import { coins } from "../views/numbers.ts";
 import { scriptOfText, slicedWalletMethod, walletMethod } from "./common.ts";
 import { readOptions } from "./options.ts";
 
-const amount = optional(param.amount("coins"));
+const amount = optional(param.amount("an amount in BTC"));
 
 const queryOptions = {
   minimumAmount: amount,

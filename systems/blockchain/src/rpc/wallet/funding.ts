@@ -23,7 +23,7 @@ type Network = RpcContext["chain"]["network"];
 /** Bitcoin Core reports these failures to build a payment with the general wallet error code. */
 const FUNDING_ERRORS = { insufficient: "walletError", "bad-fee": "walletError", "bad-amount": "walletError" } as const;
 
-const outputs = param.json("coins by address, and data in hexadecimal under `data`; one object, or a list of such");
+const outputs = param.json("BTC by address, and data in hexadecimal under `data`; one object, or a list of such");
 const optionNames = Object.keys(planOptions);
 const options = withFields(withDefault(param.object("choices of coins, change and fee"), {}), optionNames);
 

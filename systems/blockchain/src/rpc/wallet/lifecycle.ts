@@ -28,7 +28,7 @@ export const lifecycleMethods: readonly RpcMethod[] = [
       disable_private_keys: withDefault(param.boolean("it only watches imported descriptors"), false),
       blank: withDefault(param.boolean("without keys, for imported descriptors"), false),
       passphrase: optional(param.string("encrypts the wallet")),
-      avoid_reuse: optional(param.boolean("leave coins of addresses alone that were spent from")),
+      avoid_reuse: optional(param.boolean("don't spend UTXOs of reused addresses")),
       descriptors: withDefault(param.boolean("must be true"), true),
       load_on_startup,
       external_signer: withDefault(param.boolean("must be false"), false),

@@ -21,7 +21,7 @@ const payers = optional(param.json("indexes of the outputs that pay the fee"));
 /** Each method takes some of these in its options, and some have two names. */
 export const planOptions = {
   ...feeParameters,
-  feeRate: optional(param.amount("coins per 1000 virtual bytes")),
+  feeRate: optional(param.amount("BTC per 1000 virtual bytes")),
   replaceable: flag,
   add_inputs: flag,
   include_unsafe: flag,

@@ -94,14 +94,14 @@ export const sendingMethods: readonly RpcMethod[] = [
     "pays to an address",
     {
       address: param.string("an address"),
-      amount: param.amount("coins"),
+      amount: param.amount("an amount in BTC"),
       comment: optional(param.string("kept in the wallet only")),
       comment_to: ignored,
       subtractfeefromamount: withDefault(param.boolean("the receiver pays the fee"), false),
       replaceable,
       conf_target: feeParameters.conf_target,
       estimate_mode: feeParameters.estimate_mode,
-      avoid_reuse: optional(param.boolean("leave coins of addresses alone that were spent from")),
+      avoid_reuse: optional(param.boolean("don't spend UTXOs of reused addresses")),
       fee_rate: feeParameters.fee_rate,
       verbose,
     },
@@ -123,7 +123,7 @@ export const sendingMethods: readonly RpcMethod[] = [
     "pays several addresses in one transaction",
     {
       dummy: optional(param.string("must be empty")),
-      amounts: param.object("coins by address"),
+      amounts: param.object("BTC by address"),
       minconf: ignored,
       comment: optional(param.string("kept in the wallet only")),
       subtractfeefrom: optional(param.list("addresses that pay the fee", param.json("an address"))),
@@ -152,7 +152,7 @@ export const sendingMethods: readonly RpcMethod[] = [
   walletMethod(
     "settxfee",
     "sets the wallet's default fee rate, until a restart",
-    { amount: param.amount("coins per 1000 virtual bytes; 0: estimated") },
+    { amount: param.amount("BTC per 1000 virtual bytes; 0: estimated") },
     (wallet, { amount }, { mempool }) => {
       const [rate, minimum] = [perByte(amount), mempool.info().minFeeRate / 1_000];
       if (rate > 0 && rate < minimum)

@@ -26,7 +26,7 @@ export const mnemonicRoutes: readonly Route[] = [
     method: "POST",
     path: "/wallets/:name/words",
     requestClass: "ledger",
-    summary: "Its recovery words. If it has a passphrase, that is always needed, even while the wallet is unlocked",
+    summary: "Its recovery phrase. If it has a passphrase, that is always needed, even while the wallet is unlocked",
     params: walletParamsSchema,
     body: { ...schemas.object({ passphrase: schemas.passphrase }, ["passphrase"]), nullable: true },
     answer: schemas.object({ mnemonic: { type: "string" } }),
@@ -39,7 +39,7 @@ export const mnemonicRoutes: readonly Route[] = [
     method: "POST",
     path: "/wallets/:name/words/confirmed",
     requestClass: "ledger",
-    summary: "Notes that its owner has the recovery words",
+    summary: "Notes that its owner has the recovery phrase",
     params: walletParamsSchema,
     answer: schemas.walletInfo,
     handle: async (call) => {

@@ -52,14 +52,14 @@ export async function signIn(page: Page, key = walletKey): Promise<void> {
   await page.getByRole("button", { name: "Use this key" }).click();
 }
 
-/** Enters the recovery words that the page asks for. */
+/** Enters the words of the recovery phrase that the page asks for. */
 export async function confirmWords(page: Page, words: readonly string[]): Promise<void> {
   for (const input of await page.getByLabel(/^Word \d+$/).all())
     await input.fill(words[Number(await input.getAttribute("name"))] ?? "");
   await page.getByRole("button", { name: "Confirm" }).click();
 }
 
-/** Resolves with the recovery words of the new wallet, which are confirmed. */
+/** Resolves with the new wallet's recovery phrase, after confirming it. */
 export async function newWallet(page: Page, name: string, passphrase = ""): Promise<readonly string[]> {
   await page.getByLabel("Name").fill(name);
   await page.getByLabel(/^Passphrase/).fill(passphrase);

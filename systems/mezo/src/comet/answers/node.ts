@@ -72,7 +72,7 @@ export async function genesisChunked({ genesis }: Environment, { chunk = 0 }: { 
   const text = await genesis.text();
   const total = Math.ceil(text.length / CHUNK_BYTES);
   if (chunk < 0 || chunk >= total)
-    throw new MezoError("usage", `there are ${total} chunks, from 0 on; ${chunk} is none of them`);
+    throw new MezoError("usage", `chunk ${chunk} is out of range: it must be between 0 and ${total - 1}`);
   const data = base64(text.subarray(chunk * CHUNK_BYTES, (chunk + 1) * CHUNK_BYTES));
   return { chunk: String(chunk), total: String(total), data };
 }
@@ -109,6 +109,6 @@ export async function abciQuery({ facts, blocks }: Environment, { path = "" }: {
     return {
       response: { code: 0, log: "", ...common, value: base64(Buffer.from(facts.version)), codespace: "" },
     };
-  const log = `there is no query ${path.slice(0, 100)} here: /app/version is one, and state is read by Ethereum's JSON-RPC`;
+  const log = `unknown query ${path.slice(0, 100)}: only /app/version is supported; use Ethereum's JSON-RPC for state`;
   return { response: { ...UNKNOWN, log, ...common, value: null } };
 }
