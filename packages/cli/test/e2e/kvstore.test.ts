@@ -84,7 +84,7 @@ describe.runIf(kubectl)("the commands that coracle suggests", () => {
     expect(taken.strayed()).toBe(0);
   });
 
-  it("include coracle env, after which each call of kvstore looks up the address and password", async () => {
+  it("let kvstore connect without flags after coracle env, and respect --port and CORACLE_HOME", async () => {
     const shell = `eval "$(coracle env)" && `;
     expect(await coracle.ok(`${shell} kvstore put prepared shell && kvstore read prepared`)).toBe("OK\nshell\n");
     // If the user names a server, only that one is asked.

@@ -31,7 +31,7 @@ function screened(transactions: readonly Transaction[], before: readonly Transac
 describe("a wallet's TxStore, after pre-filtering a block for relevant transactions,", () => {
   const known = pay(coinbase(THEIRS), OURS);
 
-  it("does not look at the transactions of others again", () => {
+  it("skips an unrelated transaction without looking up its scripts again", () => {
     const other = pay(coinbase(THEIRS), THEIRS);
     const { txStore, lookups, connect } = screened([other]);
     txStore.poolAdded(other);

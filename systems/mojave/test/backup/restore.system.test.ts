@@ -126,7 +126,7 @@ it("a restore restarts all workloads if the backup is refused", async () => {
   expect(world.replicas()).toEqual([2, 3, 1]);
 });
 
-it("a failed restore leaves all pods stopped while a disk may have the backup, until one succeeds", async () => {
+it("keeps all pods stopped after a restore fails midway, and starts them once a later restore succeeds", async () => {
   const world = cluster();
   for (world.fill of ["breaks", "refuses"]) {
     await expect(world.restore()).rejects.toThrow("Restore again to finish");

@@ -74,7 +74,7 @@ describe("the lease expiry timer", () => {
     expect(expired.length).toBe(1);
   });
 
-  it("includes the renewal count in an expiry, and skips revoked leases", () => {
+  it("reports an expired lease with its renewal count, and does not report a revoked lease", () => {
     const { expired, leases, clock, grant, advance } = clocked();
     grant(1n, 5);
     grant(2n, 5);
