@@ -58,7 +58,7 @@ describe("a development chain", () => {
     expect([chain.head.number, chain.state.account(bob!.address)?.nonce]).toEqual([0n, 0n]);
   });
 
-  it("adds the interval to every block's timestamp in anvil_mine, and to all but the first in hardhat_mine", async () => {
+  it("adds the interval to every block's time in anvil_mine, and to all but the first in hardhat_mine", async () => {
     await call("anvil_mine", 2, 100);
     await call("hardhat_mine", 2, 100);
     await call("anvil_mine", 2, 0);
