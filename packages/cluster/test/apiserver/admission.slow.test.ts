@@ -302,13 +302,23 @@ describe("an admission policy", () => {
     },
   );
 
+  const mutate = async (name: string, mutations: ApiObject[], fields: ApiObject = {}) => {
+    const spec = { matchConstraints: { resourceRules: rules }, reinvocationPolicy: "Never", mutations, ...fields };
+    expect((await post(`${base}/mutatingadmissionpolicies`, { metadata: { name }, spec })).status).toBe(201);
+    const binding = { metadata: { name }, spec: { policyName: name } };
+    expect((await post(`${base}/mutatingadmissionpolicybindings`, binding)).status).toBe(201);
+  };
+
+  it("runs each mutation on the result of the last, and with Ignore skips only the one that fails", async () => {
+    const appendTo = (field: string) => ({
+      patchType: "JSONPatch",
+      jsonPatch: { expression: `[JSONPatch{op: "replace", path: "/data/a", value: object.data.${field} + "!"}]` },
+    });
+    await mutate("append", ["a", "absent", "a"].map(appendTo), { failurePolicy: "Ignore" });
+    expect((await post(configMaps, map("a", { a: "1" }))).body.data).toEqual({ a: "1!!" });
+  });
+
   it("mutates the object before a validating policy checks it", async () => {
-    const mutate = async (name: string, mutations: ApiObject[], fields: ApiObject = {}) => {
-      const spec = { matchConstraints: { resourceRules: rules }, reinvocationPolicy: "Never", mutations, ...fields };
-      expect((await post(`${base}/mutatingadmissionpolicies`, { metadata: { name }, spec })).status).toBe(201);
-      const binding = { metadata: { name }, spec: { policyName: name } };
-      expect((await post(`${base}/mutatingadmissionpolicybindings`, binding)).status).toBe(201);
-    };
     const expression = `Object{metadata: Object.metadata{annotations: {"from": object.metadata.name + "{a: b}"}}}`;
     await mutate("apply", [{ patchType: "ApplyConfiguration", applyConfiguration: { expression } }]);
     const step = `[JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("x/y"), value: string(size(object.data))}]`;

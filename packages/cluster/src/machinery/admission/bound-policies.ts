@@ -22,6 +22,8 @@ interface BoundPolicy {
 export interface MatchedPolicy extends BoundPolicy {
   /** Evaluates one of the policy's expressions; its variables are available. */
   value(expression: string): unknown;
+  /** Returns `value` for the object as a mutation has left it. */
+  valueFor(object: ApiObject): MatchedPolicy["value"];
 }
 
 const GROUP = "admissionregistration.k8s.io";
@@ -69,7 +71,7 @@ export class BoundPolicies {
       for (const params of this.#paramsOf(each, attributes())) {
         const { spec, metadata } = each.policy;
         if (await matchConditionsHold({ ...spec, name: metadata?.name }, attributes(), params))
-          yield { ...each, value: await evaluatorOf(spec, attributes(), params) };
+          yield { ...each, ...(await evaluatorsOf(spec, attributes(), params)) };
       }
     }
   }
@@ -115,17 +117,24 @@ const scopeOf = ({ resourceRules, excludeResourceRules, namespaceSelector, objec
   objectSelector,
 });
 
-async function evaluatorOf(
+async function evaluatorsOf(
   spec: ApiObject,
   attributes: AdmissionAttributes,
   params: ApiObject | undefined,
-): Promise<MatchedPolicy["value"]> {
+): Promise<Pick<MatchedPolicy, "value" | "valueFor">> {
   const { run, toCel } = await loadCel();
-  const variables = { ...(toCel(variablesOf(attributes, params)) as object), variables: {} };
   const budget = ruleBudget();
-  const value = (expression: string) => run(expression, variables, budget);
-  // A variable that fails to evaluate stays undefined, so only the expressions that use it fail.
-  for (const { name, expression } of items(spec.variables))
-    variables.variables = { ...variables.variables, [name]: attempt(() => value(expression)) };
-  return value;
+  const evaluatorOf = (current: AdmissionAttributes): MatchedPolicy["value"] => {
+    const variables = { ...(toCel(variablesOf(current, params)) as object), variables: {} };
+    const value = (expression: string) => run(expression, variables, budget);
+    // A variable that fails to evaluate stays undefined, so only the expressions that use it fail.
+    for (const { name, expression } of items(spec.variables))
+      variables.variables = { ...variables.variables, [name]: attempt(() => value(expression)) };
+    return value;
+  };
+  const value = evaluatorOf(attributes);
+  return {
+    value,
+    valueFor: (object) => (object === attributes.object ? value : evaluatorOf({ ...attributes, object })),
+  };
 }

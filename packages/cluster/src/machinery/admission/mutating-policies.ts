@@ -47,19 +47,19 @@ export class MutatingPolicies {
   }
 }
 
+/** Each mutation sees the changes of those before it. The failure policy `Ignore` skips only the one that fails. */
 function applyPolicy(matched: MatchedPolicy, object: ApiObject, attributes: AdmissionAttributes): ApiObject {
-  const { policy, binding, value } = matched;
-  try {
-    return items(policy.spec.mutations).reduce<ApiObject>(
-      (each, mutation) => applyMutation(mutation, each, value, attributes),
-      object,
-    );
-  } catch (error) {
-    if (policy.spec.failurePolicy === "Ignore") return object;
-    const names = namesOf({ policy, binding });
-    const why = (error as Error).message.split("\n")[0];
-    throw new StatusError("Invalid", `policy ${names} denied request: ${why}`);
-  }
+  const { policy, binding, valueFor } = matched;
+  return items(policy.spec.mutations).reduce<ApiObject>((current, mutation) => {
+    try {
+      return applyMutation(mutation, current, valueFor(current), attributes);
+    } catch (error) {
+      if (policy.spec.failurePolicy === "Ignore") return current;
+      const names = namesOf({ policy, binding });
+      const why = (error as Error).message.split("\n")[0];
+      throw new StatusError("Invalid", `policy ${names} denied request: ${why}`);
+    }
+  }, object);
 }
 
 /** Converts the value of an expression to plain JSON. */
