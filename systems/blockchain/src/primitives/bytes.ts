@@ -85,6 +85,15 @@ export class ByteReader {
     return size;
   }
 
+  /** A CompactSize that is not a size, and may use all 64 bits. */
+  compactU64(): bigint {
+    if (this.#bytes[this.#offset] !== 0xff) return BigInt(this.#varInt());
+    this.u8();
+    const value = this.u64();
+    if (value <= 0xffffffffn) throw malformed("non-canonical compact size");
+    return value;
+  }
+
   /** Reads a count. Throws if the remaining bytes can't hold that many elements of `elementBytes` each. */
   count(elementBytes = 1): number {
     const count = this.compactSize();
@@ -216,6 +225,10 @@ export class ByteWriter {
     if (size <= 0xffff) return this.u8(0xfd).u16(size);
     if (size <= 0xffffffff) return this.u8(0xfe).u32(size);
     return this.u8(0xff).u64(BigInt(size));
+  }
+
+  compactU64(value: bigint): this {
+    return value > 0xffffffffn ? this.u8(0xff).u64(value) : this.compactSize(Number(value));
   }
 
   bytes(value: Uint8Array): this {

@@ -37,7 +37,7 @@ export function writeTimedAddress(writer: ByteWriter, address: TimedAddress): vo
 /** Undefined if the address is on a network that this node can't reach, such as Tor. */
 export function readAddressV2(reader: ByteReader): TimedAddress | undefined {
   const time = reader.u32();
-  const services = BigInt(reader.compactSize(Number.MAX_SAFE_INTEGER));
+  const services = reader.compactU64();
   const network = reader.u8();
   const bytes = reader.varBytes(V2_MAX_ADDRESS_BYTES);
   const port = readPort(reader);
@@ -49,7 +49,7 @@ export function readAddressV2(reader: ByteReader): TimedAddress | undefined {
 
 export function writeAddressV2(writer: ByteWriter, { time, services, host, port }: TimedAddress): void {
   const bytes = addressBytes(host);
-  writer.u32(time).compactSize(Number(services));
+  writer.u32(time).compactU64(services);
   if (isIPv4(host)) writer.u8(IPV4).varBytes(bytes.subarray(12));
   else writer.u8(IPV6).varBytes(bytes);
   writer.u16be(port);
@@ -61,10 +61,11 @@ export function addressText(bytes: Buffer): string {
   return compress(groups.join(":"));
 }
 
-/** RFC 5952: replaces the longest run of zero groups by `::`. */
+/** RFC 5952: replaces the first longest run of zero groups by `::`. */
 function compress(text: string): string {
   const runs = text.match(/(?:^|:)0(?::0)+(?=:|$)/g) ?? [];
-  const longest = runs.reduce((best, run) => (run.length > best.length ? run : best), "");
+  const groupsIn = (run: string): number => run.replaceAll(":", "").length;
+  const longest = runs.reduce((best, run) => (groupsIn(run) > groupsIn(best) ? run : best), "");
   if (longest === "") return text;
   const at = text.indexOf(longest);
   return `${text.slice(0, at)}::${text.slice(at + longest.length).replace(/^:/, "")}`;
