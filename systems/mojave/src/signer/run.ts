@@ -24,7 +24,7 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
   const { name, inKubernetes, logger, host, startHealth } = serverContext(settings);
   const listening = { host: settings["signer.addr"] ?? host, port: settings["signer.port"] };
   const token = readSecret("SIGNER_TOKEN");
-  if (!inKubernetes && token === undefined && !/^(127\.|::1$|localhost$)/.test(listening.host))
+  if (!inKubernetes && token === undefined && !/^(127(\.\d+){1,3}|::1|localhost)$/.test(listening.host))
     throw new MojaveError("config", `Others may reach ${listening.host}: set SIGNER_TOKEN or SIGNER_TOKEN_FILE.`);
   const key = await readOrCreateKey(settings.keyFile);
   const signer = await signerOf(settings, key, logger);
