@@ -3,7 +3,7 @@
  *
  * It measures three things for each variant. First, how long after `kubectl scale` every member's discovery shows the
  * new pod, and the pod votes. Second, how many requests to DNS and the API an idle minute causes. Third, how long
- * writes stop, and a deleted pod stays away, while DNS or the API is unavailable. Takes about three minutes.
+ * writes stop, and a deleted pod stays away, while DNS or the API is unavailable. Takes about ten minutes.
  */
 
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
@@ -202,7 +202,7 @@ const ms = (value: number): string => `${Math.round(value)} ms`;
 
 /**
  * The variant's manifests with fewer pods, and with a grace period so short that a removed pod is gone before the next
- * round.
+ * round. It must still be longer than a pod takes to join.
  */
 function manifestsOf(variant: string): string {
   const folder = tempDir();
@@ -210,7 +210,7 @@ function manifestsOf(variant: string): string {
   const file = join(folder, "statefulset.yaml");
   const text = readFileSync(file, "utf8")
     .replace("replicas: 5", `replicas: ${REPLICAS}`)
-    .replace(/^( +)- name: DATA_DIR$/m, '$1- name: REMOVE_AFTER\n$1  value: "3s"\n$&');
+    .replace(/^( +)- name: DATA_DIR$/m, '$1- name: REMOVE_AFTER\n$1  value: "10s"\n$&');
   if (!text.includes("REMOVE_AFTER") || !text.includes(`replicas: ${REPLICAS}`))
     throw new TypeError(`${file} is not as expected`);
   writeFileSync(file, text);
