@@ -6,9 +6,8 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { eventually, freePort } from "@coracle/testing";
 import { defer, tempDir } from "../harness/cleanup.ts";
-import { inParallel, throughput, timed } from "../harness/measure.ts";
 import { startProcess } from "../harness/processes.ts";
-import { type LoadResult, VALUE } from "./load.js";
+import { closedLoop, type LoadResult, VALUE } from "./load.js";
 
 const HOST = "127.0.0.1";
 const START_TIMEOUT_MS = 120_000;
@@ -52,16 +51,5 @@ export async function startApiServer(program: string, storePorts: readonly numbe
 }
 
 /** Each client creates one ConfigMap after another. */
-export async function createConfigMaps(create: Create, clients: number, seconds: number): Promise<LoadResult> {
-  const end = performance.now() + seconds * 1000;
-  const latencies: number[] = [];
-  let failed = 0;
-  const run = async (): Promise<void> => {
-    for (let sentAt = performance.now(); sentAt < end; sentAt = performance.now()) {
-      if (await create()) latencies.push(performance.now() - sentAt);
-      else failed++;
-    }
-  };
-  const timing = await timed(() => inParallel(clients, run));
-  return { ...throughput(latencies, timing.seconds), failed };
-}
+export const createConfigMaps = (create: Create, clients: number, seconds: number): Promise<LoadResult> =>
+  closedLoop(new Array<Create>(clients).fill(create), seconds);

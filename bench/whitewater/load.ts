@@ -31,20 +31,30 @@ export async function load(
   messageOf: (n: number) => Buffer,
 ): Promise<LoadResult> {
   const callers = await inParallel(clients, (i) => Caller.open(ports[i % ports.length] as number, method));
+  let next = 0;
+  const senders = callers.map((caller) => () => caller.ask(messageOf(next++)));
+  const result = await closedLoop(senders, seconds);
+  for (const caller of callers) caller.close();
+  return result;
+}
+
+/** Sends one request, and resolves with whether it succeeded. */
+type Send = () => Promise<boolean>;
+
+/** Each sender sends one request after another for `seconds`. */
+export async function closedLoop(senders: readonly Send[], seconds: number): Promise<LoadResult> {
   const latencies: number[] = [];
   let failed = 0;
-  let next = 0;
   const startedAt = performance.now();
   const end = startedAt + seconds * 1000;
-  const run = async (caller: Caller): Promise<void> => {
+  const run = async (send: Send): Promise<void> => {
     while (performance.now() < end) {
       const sentAt = performance.now();
-      if (await caller.ask(messageOf(next++))) latencies.push(performance.now() - sentAt);
+      if (await send()) latencies.push(performance.now() - sentAt);
       else failed++;
     }
-    caller.close();
   };
-  await Promise.all(callers.map(run));
+  await Promise.all(senders.map(run));
   return { ...throughput(latencies, (performance.now() - startedAt) / 1000), failed };
 }
 
