@@ -17,7 +17,8 @@ import { type BenchCluster, startBenchCluster } from "./parts/cluster.ts";
 
 const VARIANTS = ["dns-srv", "kubernetes-api", "init-container"] as const;
 const REPLICAS = 3;
-const IDLE_MS = 15_000;
+/** Longer than the 30 s between two polls of DNS. */
+const IDLE_MS = 60_000;
 const OUTAGE_S = 8;
 /** A pod that is not seen within this time will never be: DNS caches answers for 30 s, as on a real cluster. */
 const SEEN_MS = 45_000;
