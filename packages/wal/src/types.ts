@@ -57,7 +57,15 @@ export interface Wal {
    * that. If the disk is too full even so, this does nothing.
    */
   roll(): Promise<void>;
+  /**
+   * Runs `task` while nothing else writes to the log, so that no append takes the disk space that the task frees. The
+   * task must use its argument: calls on the log itself wait until it has ended. Its error does not fail the log.
+   */
+  exclusively(task: (log: Compactor) => Promise<void>): Promise<void>;
   /** Drops everything; the next record gets `nextIndex`. */
   reset(nextIndex: number): Promise<void>;
   close(): Promise<void>;
 }
+
+/** The operations that shorten a log. */
+export type Compactor = Pick<Wal, "roll" | "dropBefore">;

@@ -13,7 +13,7 @@ import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
 import { encodeRecord } from "./record.ts";
 import { Segment } from "./segment.ts";
-import type { Wal, WalOptions } from "./types.ts";
+import type { Compactor, Wal, WalOptions } from "./types.ts";
 
 const MEBIBYTE = 1 << 20;
 
@@ -167,6 +167,19 @@ class SegmentedWal implements Wal {
     return this.#enqueue({ firstIndex: 0, makesRoom: true, run: () => this.#rollUnlessFull() });
   }
 
+  exclusively(task: (log: Compactor) => Promise<void>): Promise<void> {
+    const runNow = (run: () => Promise<void>): Promise<void> =>
+      new Promise((resolve, reject) => void this.#runBatch([{ firstIndex: 0, run, resolve, reject }]));
+    const log: Compactor = {
+      roll: () => runNow(() => this.#rollUnlessFull()),
+      dropBefore: (index) => runNow(() => this.#drop(index)),
+    };
+    return new Promise((resolve, reject) => {
+      const run = () => Promise.resolve(log).then(task).then(resolve, reject);
+      this.#enqueue({ firstIndex: 0, makesRoom: true, run }).catch(reject);
+    });
+  }
+
   reset(nextIndex: number): Promise<void> {
     return this.#enqueue({ firstIndex: 0, dropsFrom: 0, run: () => this.#reset(nextIndex) }, () => {
       this.#nextIndex = nextIndex;
@@ -287,6 +300,7 @@ class SegmentedWal implements Wal {
     if (overtaking.length === 0) return;
     this.#queue = this.#queue.filter((operation) => !overtaking.includes(operation));
     for (const operation of overtaking) await this.#runBatch([operation]);
+    this.#throwIfFailed();
   }
 
   #pause(): Promise<void> {

@@ -276,3 +276,25 @@ describe("a log that is rolled and compacted as far as possible", () => {
     await again.close();
   });
 });
+
+describe("exclusively", () => {
+  it("lets the task shorten the log while appends wait", async () => {
+    const wal = await open();
+    await wal.append([text("old")]);
+    const compacted = wal.exclusively(async (log) => {
+      await log.roll();
+      await log.dropBefore(2);
+      expect([wal.firstIndex, wal.durableIndex, wal.lastIndex]).toEqual([2, 1, 2]);
+    });
+    await Promise.all([compacted, wal.append([text("new")])]);
+    expect(await all(wal)).toEqual(["new"]);
+    await wal.close();
+  });
+
+  it("passes on the task's error, and keeps the log usable", async () => {
+    const wal = await open();
+    await expect(wal.exclusively(() => Promise.reject(new Error("no snapshot")))).rejects.toThrow("no snapshot");
+    expect(await wal.append([text("a")])).toBe(1);
+    await wal.close();
+  });
+});

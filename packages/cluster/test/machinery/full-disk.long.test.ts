@@ -77,6 +77,28 @@ it("on a disk that others filled, only deletions and small writes succeed until 
   expect(again.get("pods", "default", "ends")?.metadata.annotations?.i?.trim()).toBe("999");
 });
 
+it.for([1, 4, 20])(
+  "on a full disk, the log leaves room for the next snapshot although the last one was much smaller (%i writers)",
+  async (writers, context) => {
+    if (!isMounted) return context.skip();
+    const full = await open();
+    await expect.poll(reserved).toBeGreaterThan(0);
+    for (let i = 0; i < 20; i++) await full.create("configmaps", configMap(`c-${i}`, { text: "x".repeat(50_000) }));
+    await expect.poll(reserved).toBeGreaterThan(1_250_000);
+    fillDisk();
+    const rewrite = async (name: string) => {
+      for (let i = 0; i < 200 / writers; i++)
+        await full.modify("configmaps", "default", name, (draft) => {
+          draft.data = { text: String(i).padEnd(49_000 - i) };
+        });
+    };
+    await Promise.all(names(full).slice(0, writers).map(rewrite));
+    await full.close();
+    const again = await open();
+    expect(again.get("configmaps", "default", "c-0")?.data?.text?.trim()).toBe(String(200 / writers - 1));
+  },
+);
+
 it("if the registry itself filled the disk, deletions succeed, also after a restart, and then writes", {
   timeout: 60_000,
 }, async (context) => {

@@ -5,12 +5,11 @@
  *
  * When disk space is low, a snapshot replaces the log as soon as it fits. Both still work on a disk that others have
  * filled, since both reserve space: the log preallocates it, and the next snapshot overwrites the file `snapshot.new`.
- * The log's reservation comes first, since no write can succeed without it.
  */
 
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { openWal, reserveRoomFor, type Wal } from "@coracle/wal";
+import { type Compactor, openWal, reserveRoomFor, type Wal } from "@coracle/wal";
 import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
 import type { StoredObject } from "../types.ts";
@@ -35,6 +34,8 @@ const LOG_RESERVE_BYTES = 1 << 20;
 const LOW_SPACE_LOG_BYTES = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
 const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
+/** The part of that which is never given to the log. */
+const MIN_SPARE_BYTES = 128 << 10;
 /** If the disk is still full after this many polls, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
@@ -131,7 +132,7 @@ export class DiskJournal implements Journal {
     await space.check();
     space.reservedBytes = reserved;
     // While the log waits for room, reserve only what is needed.
-    const wanted = space.stateBytes + (space.isFull ? 0 : SPARE_BYTES);
+    const wanted = space.stateBytes + (space.isFull ? MIN_SPARE_BYTES : SPARE_BYTES);
     const possible = reserved + Math.max(0, space.freeBytes - LOW_SPACE_LOG_BYTES);
     const size = Math.min(wanted, possible);
     await space.trackWrite(Math.max(0, size - reserved), () => reserveRoomFor(this.#path, size)).catch(() => {});
@@ -224,11 +225,20 @@ export class DiskJournal implements Journal {
     if (!storage) return;
     await space.check();
     if (space.stateBytes > space.reservedBytes + space.freeBytes) return;
+    // The snapshot frees the room that the next one needs. If the log took that room, it could never be dropped again.
+    if (space.isLow) await this.#wal.exclusively((log) => this.#replaceLog(log, storage));
+    else await this.#replaceLog(this.#wal, storage);
+  }
+
+  async #replaceLog(log: Compactor, storage: Storage): Promise<void> {
     // Begin a new segment: only whole segments can be dropped, and never the newest.
-    await this.#wal.roll();
+    await log.roll();
     const { version } = storage;
     this.#snapshotSize = await writeSnapshot(this.#path, version, captureEntries(storage));
-    await this.#wal.dropBefore(version - this.#versionOffset + 1);
+    await log.dropBefore(version - this.#versionOffset + 1);
+    // The next snapshot has the first claim on what was just freed, before changes that wait for the log.
+    const needed = this.#space.stateBytes + MIN_SPARE_BYTES;
+    if (needed > (await sizeOfFile(`${this.#path}.new`))) await reserveRoomFor(this.#path, needed).catch(() => {});
     await this.#reserveRoom();
   }
 
