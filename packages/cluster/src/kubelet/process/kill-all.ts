@@ -4,6 +4,8 @@ import { findProcesses, signal } from "./proc.ts";
 
 /** Try no longer than this, since a process that waits for a broken disk can't be killed. */
 const LIMIT_MS = 2000;
+/** Search at least this often before giving up: on a stalled machine, one search may take all the time. */
+const MIN_SEARCHES = 10;
 const PAUSE_MS = 5;
 
 /**
@@ -12,10 +14,11 @@ const PAUSE_MS = 5;
  */
 export async function killAllProcesses(containerID: string): Promise<void> {
   const deadline = performance.now() + LIMIT_MS;
-  for (;;) {
+  for (let searches = 1; ; searches++) {
     const { members, isSettled } = findProcesses(containerID);
     for (const pid of members) signal(pid, "SIGKILL");
-    if ((members.length === 0 && isSettled) || performance.now() > deadline) return;
+    if (members.length === 0 && isSettled) return;
+    if (searches >= MIN_SEARCHES && performance.now() > deadline) return;
     await delay(PAUSE_MS);
   }
 }

@@ -17,11 +17,8 @@ export interface ProcessStat {
   /** User and system time of the process and its reaped children. */
   readonly cpuTicks: number;
   readonly residentBytes: number;
-  /**
-   * The process has memory but no environment yet, because execve(2) is in progress. Also true for other users'
-   * processes, which show neither.
-   */
-  readonly isExecuting: boolean;
+  /** The process has variables, or execve(2) has yet to set them up. False for kernel threads, and after `env -i`. */
+  readonly mayHaveEnvironment: boolean;
 }
 
 /** Reads AT_PAGESZ (key 6) from the auxiliary vector, a list of pairs. Some kernels have pages of 16 or 64 KiB. */
@@ -52,7 +49,7 @@ export function statOf(pid: number): ProcessStat | undefined {
     cpuTicks: field(14) + field(15) + field(16) + field(17),
     startTicks: fields[19] ?? "",
     residentBytes: field(24) * pageBytes,
-    isExecuting: field(23) > 0 && field(51) === 0,
+    mayHaveEnvironment: field(23) > 0 && (field(51) === 0 || field(51) > field(50)),
   };
 }
 
@@ -115,11 +112,11 @@ export function findProcesses(containerID: string): { readonly members: number[]
   const mark = `${CONTAINER_MARK}=${containerID}`;
   const members: number[] = [];
   let isSettled = true;
-  for (const { pid, state, isExecuting } of allProcesses()) {
-    if (state === "Z") continue;
-    const environment = environmentOf(pid);
-    if (environment?.includes(mark)) members.push(pid);
-    else if (isExecuting && environment?.length === 0) isSettled = false;
+  for (const pid of allPids()) {
+    const environment = tryReadFile(`/proc/${pid}/environ`);
+    if (environment?.split("\0").includes(mark)) members.push(pid);
+    // The status is read last, since execve(2) may begin or end between the two reads.
+    else if (environment === "" && statOf(pid)?.mayHaveEnvironment) isSettled = false;
   }
   return { members, isSettled };
 }
