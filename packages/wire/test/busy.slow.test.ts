@@ -65,7 +65,7 @@ async function pair(limits: WireOptions["limits"] = {}) {
 }
 
 it("a peer with a blocked event loop signals that it is busy, and outlasts the idle timeout", async () => {
-  const { seen, missTurn, block, goOn } = await pair({ idleMs: 1500 });
+  const { seen, missTurn, block, goOn } = await pair({ idleMs: 4500 });
   const signals = () => seen.filter((event) => event === "busy a").length;
   // Starting the thread that signals may take longer than the idle timeout, so the peer answers pings until then.
   missTurn();
@@ -73,7 +73,7 @@ it("a peer with a blocked event loop signals that it is busy, and outlasts the i
   const before = signals();
   block();
   // They come at least 20 ms apart.
-  await expect.poll(signals).toBeGreaterThan(before + 110);
+  await expect.poll(signals).toBeGreaterThan(before + 330);
   goOn();
   await expect.poll(() => seen).toContain("done a");
   expect(seen.filter((event) => event !== "busy a")).toEqual(["up a", "done a"]);

@@ -168,7 +168,7 @@ it("a full disk under one of three members drops it from the in-sync set, writes
   await using group = new ProcessGroup({
     dir: others,
     dirs: { "kvstore-0": join(disk, "kvstore-0") },
-    flags: ["--disk-reserve-mib", "0"],
+    flags: ["--disk-reserve-mib", "0", "--fast-failover=false"],
     // Outlasts a stall, so that the primary stays.
     leaseMs: 6000,
   });
@@ -201,6 +201,7 @@ it("a member with a much smaller disk rejoins by itself once the data fits again
     dirs: { "kvstore-2": join(disk, "kvstore-2") },
     // The client stays with the first primary.
     leaseMs: 15_000,
+    flags: ["--fast-failover=false"],
     onLine: (_, line) => lines.push(line),
   });
   for (const id of ["kvstore-0", "kvstore-1", "kvstore-2"]) await group.start(id);

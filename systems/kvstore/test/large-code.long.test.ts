@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
 import { ScriptCache } from "../src/server/scripts/cache.ts";
 import { Libraries } from "../src/server/scripts/libraries.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
 import { METADATA_EDITS, metadataArguments } from "../src/store/metadata.ts";
 import { flat, framesIn } from "./support/frames.ts";
 import { MemoryParts } from "./support/parts.ts";
@@ -34,7 +35,7 @@ it("a script or library with too many syntax nodes is refused, but one with a lo
 });
 
 it("a script that compiles code in a loop is aborted at its memory limit", async () => {
-  await using solo = await startSolo();
+  await using solo = await startSolo({ workLimits: workLimitsOf(256) });
   const source = "local s, t = string.rep('a=1 ', 160000), {} for i = 1, 100 do t[i] = loadstring(s) end";
   const answers = await send(solo.server.port, ["eval", source, "0"], ["ping"]);
   expect(answers).toEqual([expect.stringContaining("MiB of memory"), "+PONG"]);

@@ -159,7 +159,7 @@ it.each([
   using client = await TestConnection.open(solo.server.port);
   for (const one of ["multi", ...Array<string>(count).fill(line), "exec"]) client.send(one);
   try {
-    await expect.poll(() => sendLines("info clients").then(String), { timeout: 8000 }).toContain("blocked_clients:1");
+    await expect.poll(() => sendLines("info clients").then(String)).toContain("blocked_clients:1");
     expect([await sendLines("get paused"), seen]).toEqual([["$-1"], []]);
   } finally {
     vi.restoreAllMocks();

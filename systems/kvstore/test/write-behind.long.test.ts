@@ -3,7 +3,8 @@
  * rest in the log.
  */
 import { spawnSync } from "node:child_process";
-import { cp } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -195,10 +196,19 @@ describe("changes in the write-behind buffer", () => {
   });
 });
 
+/** `cp` takes a file's size first, and so misses what a commit appends meanwhile. A stream reads to the end. */
+async function openCopy(name: string, copy: string) {
+  await cp(join(dir, name), join(dir, copy), { recursive: true });
+  await writeFile(
+    join(dir, copy, "data.mdb"),
+    createReadStream(join(dir, name, "data.mdb"), { highWaterMark: 1 << 23 }),
+  );
+  return open(copy);
+}
+
 /** Returns the position and the number of keys that another process would find in the file after a crash now. */
 async function whatTheTreeHolds(name: string): Promise<{ at: number; keys: number }> {
-  await cp(join(dir, name), join(dir, "crashed"), { recursive: true });
-  const found = await open("crashed");
+  const found = await openCopy(name, "crashed");
   return { at: found.applied().index, keys: found.reader().size };
 }
 
@@ -207,8 +217,7 @@ async function whatTheTreeHolds(name: string): Promise<{ at: number; keys: numbe
  * rounds were counted.
  */
 async function valuesInCopy(name: string, copy: string) {
-  await cp(join(dir, name), join(dir, copy), { recursive: true });
-  const found = await open(copy);
+  const found = await openCopy(name, copy);
   const rows = [...found.reader().range({})].map(({ key, stored }) => [String(key), String(valueIn(stored))] as const);
   const values = new Set(rows.filter(([key]) => key !== "rounds").map(([, value]) => value));
   return { at: found.applied().index, values, rounds: rows.find(([key]) => key === "rounds")?.[1] };

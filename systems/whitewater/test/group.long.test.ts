@@ -78,7 +78,7 @@ it("a member's data folder is inaccessible to other users", async () => {
 it("a leader that is told to stop transfers leadership, and the cluster continues", async () => {
   const group = groupIn("a");
   await group.startAll();
-  const { leader } = await group.status();
+  const { leader } = await group.until(({ leader }) => leader !== null);
   const stopping = group.members.find(({ name }) => name === leader?.name);
   expect(await stopping?.kill("SIGTERM")).toBe(0);
   await put(group, "after", "stop");

@@ -86,7 +86,7 @@ it("a restore continues when the leader is killed in the middle", async () => {
   for (let n = 0; n < 8; n++) await put(`key-${n}`, "x".repeat(900_000));
   await save(target(), file);
   await put("later", "gone");
-  const { leader } = await group.status();
+  const { leader } = await group.until(({ leader }) => leader !== null);
   const isLeader = ({ name }) => name === leader.name;
   const endpoints = [...group.members.filter((one) => !isLeader(one)), group.members.find(isLeader)];
   let requests = 0;
@@ -127,7 +127,7 @@ it("a restore reports an unknown outcome if the response to its last step is los
     else request.socket.destroy();
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const mute = { endpoints: [`127.0.0.1:${server.address().port}`], timeoutMs: 1000 };
+  const mute = { endpoints: [`127.0.0.1:${server.address().port}`], timeoutMs: 30_000 };
   await expect(restore(mute, file, true, 1)).rejects.toMatchObject({
     code: "unknown",
     message: expect.stringMatching(/Either all of it is there or nothing has changed\./),

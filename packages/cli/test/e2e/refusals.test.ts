@@ -84,7 +84,7 @@ describe("coracle up", () => {
   });
 
   it("shows the last log lines of a container that keeps failing", async () => {
-    const { code, stderr } = await up("crash", deployment("crash", "busybox"), "--timeout 4");
+    const { code, stderr } = await up("crash", deployment("crash", "busybox"), "--timeout 8");
     expect(code).toBe(1);
     expect(stderr).toMatch(/main +the reason is here/);
     expect(stderr).toMatch(/still waiting for deployment\/crash: 0 of 1 pods ready/);

@@ -20,7 +20,7 @@ let dir: string;
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "nodes-"));
-  cluster = await openCluster({ nodes: 3, nodeGracePeriodMs: 2000, evictionTolerationMs: 300 });
+  cluster = await openCluster({ nodes: 3, nodeGracePeriodMs: 5000, evictionTolerationMs: 300 });
   await writeFile(join(dir, "kubeconfig"), cluster.kubeconfig);
 });
 

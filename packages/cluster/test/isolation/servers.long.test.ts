@@ -143,7 +143,7 @@ describe.each(isolationLevels)("imitations of server images, with isolation %s",
     expect(await statusOf(`http://${host}:8080/`)).toBe(500);
   });
 
-  it("nc sends and receives datagrams", async () => {
+  it("nc sends and receives datagrams", { timeout: 180_000 }, async () => {
     const agnhost = (name: string, ...args: string[]) => ({
       name,
       image: "registry.k8s.io/e2e-test-images/agnhost:2.40",

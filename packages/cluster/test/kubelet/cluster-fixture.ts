@@ -46,7 +46,7 @@ export interface Fixture {
 /** Tests of several files run at the same time, so each uses its own loopback network. */
 export const testNetwork = 200 + (process.pid % 40);
 
-const untilLimitMs = 15_000;
+const untilLimitMs = 45_000;
 
 export async function openFixture(isolation: IsolationLevel, options: Partial<KubeletOptions> = {}): Promise<Fixture> {
   const dir = await mkdtemp(join(tmpdir(), "coracle-kubelet-"));

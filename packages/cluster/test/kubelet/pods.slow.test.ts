@@ -390,6 +390,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
     const hook = (script: string) => ({ exec: { command: ["sh", "-c", script] } });
     const folder = `${fixture.dir}/hooks`;
     await fixture.runReady("hooks", {
+      terminationGracePeriodSeconds: 10,
       volumes: [{ name: "out", hostPath: { path: folder, type: "DirectoryOrCreate" } }],
       containers: [
         {

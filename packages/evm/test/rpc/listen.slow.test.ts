@@ -188,8 +188,8 @@ describe("connections", () => {
   });
 
   it("end when idle, and when their client disconnects", async () => {
-    const server = await start({ limits: { httpTimeoutMs: 50, httpIdleTimeoutMs: 50 } });
     for (const text of ["", post("a")]) {
+      const server = await start({ limits: text ? { httpIdleTimeoutMs: 50 } : { httpTimeoutMs: 50 } });
       const socket = connectTcp({ port: server.port, host: "127.0.0.1" });
       if (text) socket.write(text);
       await once(socket.resume(), "close");

@@ -84,10 +84,10 @@ describe("JSON-RPC on a thread of its own", () => {
     await ask(server.http, "evm_die").catch(() => undefined);
     await death;
     // The new thread's backend waits for a message before it is ready.
-    await expect.poll(answer, { timeout: 10_000 }).toMatchObject({ status: 503 });
+    await expect.poll(answer).toMatchObject({ status: 503 });
     expect(await (await answer())!.json()).toMatchObject({ id: null, error: { code: -32002 } });
     ports[1]!.postMessage("begin");
-    await expect.poll(async () => (await answer())?.status, { timeout: 10_000 }).toBe(200);
+    await expect.poll(async () => (await answer())?.status).toBe(200);
     expect(await (await answer())!.json()).toMatchObject({ result: "0x539" });
   });
 });

@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { libraries } from "@coracle/testing";
+import { freePort, libraries } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { testFolder } from "../chain/support.ts";
 import { type DevelopmentChain, solc, startChain } from "./chain.ts";
@@ -93,7 +93,8 @@ it.runIf(load)(
   "client libraries' block subscriptions resume after the node has restarted",
   async () => {
     const blocks = Object.fromEntries(Object.keys(feeds).map((name) => [name, 0]));
-    const mining = ["--data-dir", join(testFolder(), "chain"), "--block-time", "1"];
+    const port = String(await freePort());
+    const mining = ["--data-dir", join(testFolder(), "chain"), "--block-time", "1", "--http-port", port];
     let chain = await startChain(...mining);
     const open = Object.entries(feeds).map(([name, start]): Feed => {
       const onBlock = () => {
@@ -108,7 +109,7 @@ it.runIf(load)(
       await expect.poll(min).toBeGreaterThan(0);
       await chain.stop();
       for (const name of Object.keys(blocks)) blocks[name] = 0;
-      chain = await startChain(...mining, "--http-port", new URL(chain.url).port);
+      chain = await startChain(...mining);
       await expect.poll(min).toBeGreaterThan(1);
     } finally {
       for (const feed of open) feed.stop();

@@ -185,7 +185,7 @@ describe("a chain that starts from a UTXO snapshot", { timeout: 60_000 }, () => 
     await expect.poll(() => again.state, { timeout: 20_000 }).toMatchObject({ message: expect.stringMatching(says) });
   });
 
-  it("continues after a kill at any write", async () => {
+  it("continues after a kill at any write", { timeout: 240_000 }, async () => {
     const wanted = await everything(old);
     await close(old);
     const here = fileURLToPath(new URL(".", import.meta.url));

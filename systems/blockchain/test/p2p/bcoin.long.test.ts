@@ -89,7 +89,7 @@ describe.skipIf(path === undefined)("with a bcoin peer", { timeout: BOUND_MS * 2
     await bcoin.rpc("generatetoaddress", 3, address);
     await until(() => inStep(node), "we in step with bcoin");
     expect(node.chain.tip.height).toBe(603);
-    expect(await bcoin.wallet<number>("getbalance")).toBeGreaterThanOrEqual(7);
+    await expect.poll(() => bcoin.wallet<number>("getbalance")).toBeGreaterThanOrEqual(7);
   });
 
   it("bcoin reorganises to the node's branch, which has more work", async () => {

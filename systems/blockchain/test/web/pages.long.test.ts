@@ -45,7 +45,8 @@ describe.skipIf(!executablePath)("the web UI", () => {
     expect(await row.textContent()).toContain(label);
     await row.getByRole("link").last().click();
     await shopPage.getByText(/^Confirmed \(1\)$/).waitFor();
-    expect((await ask<{ balance: number }>(payer, `/api/v1/wallet/${address}/balance`)).balance).toBe(150_000_000);
+    // The payer's node may get the block after the shop's.
+    await expect.poll(() => ask(payer, `/api/v1/wallet/${address}/balance`)).toMatchObject({ balance: 150_000_000 });
 
     // The words alone restore the coins, on any node.
     await payerPage.getByRole("link", { name: "New wallet" }).click();

@@ -27,13 +27,15 @@ const eventually = (name: string, path: string, request: object, token?: string)
 const key = Buffer.from("a");
 
 it("users and tokens are shared by all members, and can be set up only when every member answers", async () => {
-  const leader = (await group.status()).leader?.name ?? "";
+  const leader = (await group.until(({ leader }) => leader !== null)).leader?.name ?? "";
   const [one = "", other = ""] = group.members.map(({ name }) => name).filter((name) => name !== leader);
   const root = { name: "root", password: "all" };
   await group.members.find(({ name }) => name === other)?.kill("SIGKILL");
   expect(await ask(one, "Auth/UserAdd", root)).toMatchObject({ code: 9, message: expect.stringContaining(other) });
   await group.start(other);
   await eventually(one, "Auth/UserAdd", root).toHaveProperty("ok");
+  // A read waits until the restarted member has caught up.
+  expect(await ask(other, "KV/Range", { key })).toHaveProperty("ok");
   expect(await ask(other, "Auth/UserGrantRole", { user: "root", role: "root" })).toHaveProperty("ok");
   expect(await ask(leader, "Auth/AuthEnable", {})).toHaveProperty("ok");
   const outcome = await ask(one, "Auth/Authenticate", root);

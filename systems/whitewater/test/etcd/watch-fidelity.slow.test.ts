@@ -65,6 +65,7 @@ class Watches {
   readonly told = new Map<string, unknown[]>();
   isProgressTold = false;
   ended = "";
+  creations = 0;
   readonly #stream;
 
   constructor(client: RawClient) {
@@ -82,6 +83,7 @@ class Watches {
     }
     const told = this.told.get(watchId) ?? [];
     this.told.set(watchId, told);
+    if (created) this.creations++;
     if (created || canceled) told.push({ created, canceled, compactRevision, cancelReason });
     told.push(...events);
   }
@@ -97,10 +99,6 @@ class Watches {
   summary(): unknown {
     const told = [...this.told].sort(([a], [b]) => Number(a) - Number(b));
     return { told, progress: this.isProgressTold, ended: this.ended };
-  }
-
-  get answers(): number {
-    return [...this.told.values()].reduce((sum, all) => sum + all.length, 0);
   }
 }
 
@@ -126,10 +124,7 @@ describe.skipIf(etcd === undefined)("watches, compared with a real etcd", () => 
   async function alike([expected, actual]: readonly Watches[]): Promise<void> {
     // Either server may still be sending events, so compare until both agree.
     await expect
-      .poll(() => [actual!, expected!].map((stream) => JSON.stringify(stream.summary())), {
-        timeout: 5000,
-        interval: 10,
-      })
+      .poll(() => [actual!, expected!].map((stream) => JSON.stringify(stream.summary())), { interval: 10 })
       .toSatisfy(([one, other]: string[]) => one === other);
   }
 
@@ -153,7 +148,7 @@ describe.skipIf(etcd === undefined)("watches, compared with a real etcd", () => 
           } else if ("progress" in one) write({ progressRequest: {} });
           else if ("path" in one) await both(one.path, one.body);
           else if (mayBeBehind) continue;
-          else if ("cancel" in one) write({ cancelRequest: { watchId: one.cancel } });
+          else if ("cancel" in one) await cancelled(streams, one.cancel);
           else await both("KV/Compact", { revision: Math.max(1, revision - one.compact) });
         }
         await settled(streams);
@@ -180,9 +175,16 @@ describe.skipIf(etcd === undefined)("watches, compared with a real etcd", () => 
 
   /** Creates a watch on both servers, and waits for their answers. */
   async function created(streams: readonly Watches[], createRequest: object): Promise<void> {
-    const before = streams.map(({ answers }) => answers);
+    const before = streams.map(({ creations }) => creations);
     for (const stream of streams) stream.write({ createRequest });
-    await until(() => streams.every(({ answers }, at) => answers > before[at]!));
+    await until(() => streams.every(({ creations }, at) => creations > before[at]!));
+  }
+
+  /** Cancels a watch between two writes. Not every cancellation is answered, so an invalid watch follows it. */
+  async function cancelled(streams: readonly Watches[], watchId: unknown): Promise<void> {
+    await alike(streams);
+    for (const stream of streams) stream.write({ cancelRequest: { watchId } });
+    await created(streams, { key: bytes("b"), rangeEnd: bytes("a") });
   }
 
   /** Creates a last watch and makes a change for it. Then both servers must agree on everything. */
