@@ -7,6 +7,7 @@
  * terms in the log never go down. Only then is it proposed again. So callers don't notice a change of leader, and
  * nothing is applied twice.
  */
+import { Slabs } from "@coracle/base/slabs";
 import type { LogEntry } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 
@@ -14,9 +15,6 @@ const ORIGIN_BYTES = 6;
 const ID_BYTES = 12;
 /** Bytes counted for a proposal beyond its command. */
 const OVERHEAD_BYTES = 64;
-const SLAB_BYTES = 64 * 1024;
-/** A longer proposal gets a buffer of its own. */
-const MAX_SHARED_BYTES = SLAB_BYTES / 8;
 const NOTHING = new Uint8Array(0);
 
 /** The command that the system proposed, without the proposal's id. */
@@ -48,8 +46,8 @@ export class Proposals {
   #bytes = 0;
   #nextNumber = 1;
   #appliedTerm = 0;
-  #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
-  #slabUsedBytes = 0;
+  /** Not Node's pool: a leader's log keeps the bytes until a snapshot, and with them their whole buffer. */
+  readonly #slabs = new Slabs();
 
   constructor(limits: ProposalLimits, origin: number) {
     this.#limits = limits;
@@ -81,22 +79,11 @@ export class Proposals {
   }
 
   #encode(number: number, command: Uint8Array): Buffer {
-    const bytes = this.#allocate(ID_BYTES + command.length);
+    const bytes = this.#slabs.allocate(ID_BYTES + command.length);
     bytes.writeUIntBE(this.#origin, 0, ORIGIN_BYTES);
     bytes.writeUIntBE(number, ORIGIN_BYTES, ID_BYTES - ORIGIN_BYTES);
     bytes.set(command, ID_BYTES);
     return bytes;
-  }
-
-  /** Not from Node's pool: a leader's log keeps the bytes until a snapshot, and with them their whole buffer. */
-  #allocate(length: number): Buffer {
-    if (length > MAX_SHARED_BYTES) return Buffer.allocUnsafeSlow(length);
-    if (this.#slabUsedBytes + length > SLAB_BYTES) {
-      this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
-      this.#slabUsedBytes = 0;
-    }
-    this.#slabUsedBytes += length;
-    return this.#slab.subarray(this.#slabUsedBytes - length, this.#slabUsedBytes);
   }
 
   /** The next proposals to send: up to `maxBytes`, but at least one. */

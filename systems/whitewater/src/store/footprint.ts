@@ -2,7 +2,7 @@
  * What the store's parts take in memory. The figures are those of V8 on 64 bits, and a test compares them with a real
  * heap. They are counted instead of measured, because a measurement includes garbage, and so says little.
  */
-import { MAX_SHARED } from "./slabs.ts";
+import { MAX_SHARED_BYTES } from "@coracle/base/slabs";
 
 export interface Footprint {
   /** Bytes of the JavaScript heap. */
@@ -27,11 +27,11 @@ export const LEASE_BYTES = 640;
 export const heapOfKey = (key: string): number => KEY_BYTES + key.length;
 
 export const heapOfVersion = (valueBytes: number, lease: bigint): number =>
-  VERSION_BYTES + (valueBytes > MAX_SHARED ? BUFFER_BYTES : 0) + (lease === 0n ? 0 : ATTACHMENT_BYTES);
+  VERSION_BYTES + (valueBytes > MAX_SHARED_BYTES ? BUFFER_BYTES : 0) + (lease === 0n ? 0 : ATTACHMENT_BYTES);
 
 /** Includes the unused end of a slab (a buffer shared by small values), which is half a value on average. */
 export const buffersOfValue = (valueBytes: number): number =>
-  valueBytes > MAX_SHARED ? valueBytes : valueBytes + ((valueBytes * valueBytes) >>> 17);
+  valueBytes > MAX_SHARED_BYTES ? valueBytes : valueBytes + ((valueBytes * valueBytes) >>> 17);
 
 export const NO_FOOTPRINT: Footprint = { heapBytes: 0, bufferBytes: 0 };
 

@@ -3,7 +3,7 @@
  * them, and snapshots copy them. Blocks are append-only; compaction replaces them instead of changing them, so that
  * readers are not disturbed.
  */
-import { MAX_SHARED } from "./slabs.ts";
+import { MAX_SHARED_BYTES } from "@coracle/base/slabs";
 import { BYTES_PER_KEY, type Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
 
@@ -94,7 +94,7 @@ export class History {
       const gapBytes = (this.#gaps.get(block) ?? 0) + slabBytesOf(dead);
       const keptBytes = slabBytesOf(kept);
       const isSparse = gapBytes > keptBytes * MAX_GAP_RATIO;
-      if (isSparse) for (const version of kept) if (version.length <= MAX_SHARED) onMoved(version);
+      if (isSparse) for (const version of kept) if (version.length <= MAX_SHARED_BYTES) onMoved(version);
       blockIndex = this.#replace(blockIndex, kept, isSparse ? 0 : gapBytes);
       yield block.length + keptBytes / BYTES_PER_KEY;
     }
@@ -131,4 +131,4 @@ export class History {
 }
 
 const slabBytesOf = (versions: Block): number =>
-  versions.reduce((sum, { length }) => sum + (length > MAX_SHARED ? 0 : length), 0);
+  versions.reduce((sum, { length }) => sum + (length > MAX_SHARED_BYTES ? 0 : length), 0);

@@ -1,11 +1,12 @@
 /** The multi-version key space (etcd's MVCC store), in memory: each key's versions, indexed by key and by revision. */
+
+import { Slabs } from "@coracle/base/slabs";
 import { noBytes } from "../proto/fields.ts";
 import type { KeyValue } from "../proto/kv.ts";
 import { BUCKET_BYTES, buffersOfValue, type Footprint, heapOfKey, heapOfVersion } from "./footprint.ts";
 import { History } from "./history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { OrderedKeys } from "./ordered.ts";
-import { Slabs } from "./slabs.ts";
 import { STEP_KEYS, type Steps } from "./steps.ts";
 import { KeyVersion } from "./version.ts";
 
