@@ -16,6 +16,8 @@ export interface ReplaceOptions {
   readonly draft?: string;
   /** If false, an existing file stays as it is, and the call rejects with EEXIST. Default: true. */
   readonly overwrite?: boolean;
+  /** If false, nothing is synced: readers see no partial file, but a power failure may leave one. Default: true. */
+  readonly durable?: boolean;
 }
 
 const OWNER_ONLY = 0o600;
@@ -27,8 +29,8 @@ const lastCalls = new Map<string, Promise<void>>();
  * system's error or the content's, and leaves no temporary file, which might fill the disk.
  */
 export function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
-  const { mode = OWNER_ONLY, draft = `${path}.new`, overwrite = true } = options;
-  const run = () => replace(path, content, { mode, draft, overwrite });
+  const { mode = OWNER_ONLY, draft = `${path}.new`, overwrite = true, durable = true } = options;
+  const run = () => replace(path, content, { mode, draft, overwrite, durable });
   const replaced = (lastCalls.get(draft) ?? Promise.resolve()).then(run, run).finally(() => {
     if (lastCalls.get(draft) === replaced) lastCalls.delete(draft);
   });
@@ -39,7 +41,7 @@ export function replaceFile(path: string, content: Content, options: ReplaceOpti
 async function replace(
   path: string,
   content: Content,
-  { mode, draft, overwrite }: Required<ReplaceOptions>,
+  { mode, draft, overwrite, durable }: Required<ReplaceOptions>,
 ): Promise<void> {
   // An old temporary file would keep its permissions, or might be a symbolic link.
   await rm(draft, { force: true });
@@ -47,7 +49,7 @@ async function replace(
   try {
     try {
       await (typeof content === "function" ? content(file) : writeFile(file, content));
-      await file.sync();
+      if (durable) await file.sync();
     } finally {
       await file.close();
     }
@@ -55,26 +57,30 @@ async function replace(
   } finally {
     await rm(draft, { force: true });
   }
-  await syncPath(dirname(path));
+  if (durable) await syncPath(dirname(path));
 }
 
 /** Like `replaceFile`, for content that must be read without a turn of the event loop. */
-export function replaceFileSync(path: string, chunks: Iterable<Chunk>, mode = OWNER_ONLY): void {
+export function replaceFileSync(
+  path: string,
+  chunks: Iterable<Chunk>,
+  { mode = OWNER_ONLY, durable = true } = {},
+): void {
   const draft = `${path}.new`;
   rmSync(draft, { force: true });
   try {
-    syncAndClose(openSync(draft, "wx", mode), chunks);
+    writeAndClose(openSync(draft, "wx", mode), chunks, durable);
     renameSync(draft, path);
   } finally {
     rmSync(draft, { force: true });
   }
-  syncAndClose(openSync(dirname(path), "r"), []);
+  if (durable) writeAndClose(openSync(dirname(path), "r"), [], true);
 }
 
-function syncAndClose(descriptor: number, chunks: Iterable<Chunk>): void {
+function writeAndClose(descriptor: number, chunks: Iterable<Chunk>, durable: boolean): void {
   try {
     for (const chunk of chunks) writeFileSync(descriptor, chunk);
-    fsyncSync(descriptor);
+    if (durable) fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }

@@ -38,12 +38,18 @@ async function watchSyncs(): Promise<string[]> {
 
 describe.each([
   ["replaceFile", replaceFile],
-  ["replaceFileSync", async (path, chunks) => replaceFileSync(path, chunks)],
+  ["replaceFileSync", async (path, chunks, options?) => replaceFileSync(path, chunks, options)],
 ])("%s", (_, replace) => {
   it("syncs the content before the rename, and the folder after it", async () => {
     const syncs = await watchSyncs();
     await replace(path, ["n", Buffer.from("ew")]);
     expect(syncs).toEqual(["file: old", "folder: new"]);
+  });
+
+  it("syncs nothing with `durable: false`", async () => {
+    const syncs = await watchSyncs();
+    await replace(path, ["new"], { durable: false });
+    expect([read(), syncs]).toEqual(["new", []]);
   });
 
   it("keeps the old content and leaves no temporary file if writing fails", async () => {

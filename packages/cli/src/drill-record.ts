@@ -3,8 +3,9 @@
  * show it. Each line is an object with the keys that have changed (see `dashboard/protocol.ts`). The file of a system's
  * last drill is kept until the next one.
  */
-import { appendFileSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
+import { replaceFileSync } from "@coracle/base/files";
 import { identityOf } from "@coracle/cluster/identity";
 import type { DrillProgress } from "@coracle/drill";
 import type { Counts, DrillFaultRow, DrillRow } from "./dashboard/protocol.ts";
@@ -25,8 +26,7 @@ export class DrillRecord {
     ignoreErrors(() => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
       // Replace the file, so that readers notice that this is another drill.
-      writeFileSync(`${file}.new`, "", { mode: 0o600 });
-      renameSync(`${file}.new`, file);
+      replaceFileSync(file, [], { durable: false });
     });
     this.#write({ drill: this.#drill, process: identityOf(process.pid) });
   }

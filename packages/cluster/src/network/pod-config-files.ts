@@ -1,6 +1,7 @@
 /** Small files that pass settings to running pods. Pods watch them; they are replaced when their content changes. */
-import { chmodSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFileSync } from "@coracle/base/files";
 
 /** Files are written synchronously. They are small, and a pod must not start before its file exists. */
 export class PodConfigFiles {
@@ -23,9 +24,7 @@ export class PodConfigFiles {
   }
 
   #write(file: string, text: string): void {
-    // Written elsewhere and renamed, so that no pod ever reads an incomplete file.
-    writeFileSync(`${file}.new`, text, { mode: 0o644 });
-    renameSync(`${file}.new`, file);
+    replaceFileSync(file, [text], { mode: 0o644, durable: false });
     this.#written.set(file, text);
   }
 

@@ -68,7 +68,7 @@ export function startDumping(file: string, chain: Chain, intervalMs: number, out
     const { block, state } = chain.position;
     const version = `${block} ${state?.id}`;
     if (version === dumped) return;
-    replaceFileSync(file, [dumpOf(chain)], 0o666);
+    replaceFileSync(file, [dumpOf(chain)], { mode: 0o666 });
     dumped = version;
   };
   const timer = setInterval(() => {

@@ -35,7 +35,7 @@ export async function readBans(path: string, logger: Logger): Promise<readonly B
 /** Writes synchronously: the file is small and rarely changes. */
 export function writeBans(path: string, bans: readonly Ban[], logger: Logger): void {
   try {
-    replaceFileSync(path, [JSON.stringify(bans)], FILE_MODE);
+    replaceFileSync(path, [JSON.stringify(bans)], { mode: FILE_MODE });
   } catch (error) {
     logger.warn("the list of bans can't be written", { path, reason: messageOf(error) });
   }

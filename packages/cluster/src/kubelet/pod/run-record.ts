@@ -1,6 +1,6 @@
 /** The records of a pod on disk, with which the next run of the cluster finds its processes. */
-import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { tryReadDir, tryReadJson } from "../host-files.ts";
 import type { ContainerSpec } from "../isolation/types.ts";
 import type { ProcessIdentity } from "../process/identity.ts";
@@ -26,11 +26,10 @@ export interface RunRecord {
 
 /**
  * Writes the record completely or not at all. Only its owner can read the file, since environment variables may contain
- * secrets.
+ * secrets. It is not synced, because no process survives a power failure.
  */
 export async function writeRecord(path: string, record: PodRecord | RunRecord): Promise<void> {
-  await writeFile(`${path}.new`, JSON.stringify(record), { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  await replaceFile(path, JSON.stringify(record), { durable: false });
 }
 
 export interface SavedPod {
