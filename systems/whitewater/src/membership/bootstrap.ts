@@ -32,7 +32,7 @@ export interface BootstrapOptions {
   readonly others: () => readonly string[];
   /** Rejects if nobody answers at this address in time. */
   readonly ask: (address: string, request: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
-  readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
+  readonly clusterIdOf: (members: readonly MemberIdentity[]) => string;
   /** Wipes the log and the data, after the cluster has removed this member. */
   readonly wipeData: () => Promise<void>;
   readonly logger: Logger;
@@ -62,10 +62,10 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
     const step = nextStep({ ...view, others: options.others(), reports });
     const wasJoining = action.kind === "join";
     action = step.kind === "ask" ? step.ask : { kind: "standing" };
-    if (step.kind === "sit") await memberRecord.recordCluster(step.roster);
+    if (step.kind === "start") await memberRecord.recordCluster(step.roster);
     if (step.kind === "renew") await memberRecord.renew();
     const reason = describeStep(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
-    if (reason !== lastReason) options.logger.info("no seat yet", { step: reason });
+    if (reason !== lastReason) options.logger.info("not a member yet", { step: reason });
     lastReason = reason;
     options.onWaiting(reason);
     // Don't pause between the steps of forming a cluster, because the other pods wait for them.
@@ -75,7 +75,7 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
 
 const describeStep = (step: string): string =>
   ({
-    join: "asks the cluster for a seat",
+    join: "asks to join the cluster",
     prepare: "proposes a cluster",
     accept: "proposes a cluster",
     renew: "takes a new id",

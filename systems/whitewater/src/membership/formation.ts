@@ -28,12 +28,12 @@ export interface FormationView {
   /** Reports of this round by pod name, including this pod's own. */
   readonly reports: ReadonlyMap<string, PodReport>;
   /** Returns the id of the cluster that these disks would form. */
-  readonly clusterIdOf: (seats: readonly MemberIdentity[]) => string;
+  readonly clusterIdOf: (members: readonly MemberIdentity[]) => string;
 }
 
 export type Step =
   /** Record that this disk belongs to the cluster, then start. */
-  | { readonly kind: "sit"; readonly roster: InitialCluster }
+  | { readonly kind: "start"; readonly roster: InitialCluster }
   /** The cluster removed this disk's member before it started. The disk is empty, so it just takes a new id. */
   | { readonly kind: "renew" }
   /** Send this request to all pods in the next round. */
@@ -79,7 +79,7 @@ function joinCluster(view: FormationView, cluster: InitialCluster, statuses: Rea
   if (asked.record !== record) return wait("asks again after its own promise");
   if (mayStillForm(view, cluster)) return wait(`has accepted another cluster, ${record.accepted?.roster.clusterId}`);
   if (isRemoved) return { kind: "renew" };
-  return { kind: "sit", roster: { clusterId: cluster.clusterId, seats: cluster.seats } };
+  return { kind: "start", roster: { clusterId: cluster.clusterId, seats: cluster.seats } };
 }
 
 /** Whether the proposal that this disk accepted could still become a cluster, although another one exists. */

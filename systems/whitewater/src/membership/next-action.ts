@@ -148,7 +148,7 @@ function addLearner(view: ReconcileView): Action | undefined {
     request && {
       kind: "change",
       change: { kind: "add-learner", member: request },
-      reason: `${request.name} asked for a seat`,
+      reason: `${request.name} asked to join`,
     }
   );
 }

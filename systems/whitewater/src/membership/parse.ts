@@ -61,7 +61,7 @@ const parseLocation = (value: unknown): PodLocation => {
 };
 
 export const parseMemberIdentity = (value: unknown): MemberIdentity => {
-  const fields = fieldsOf(value, "seat");
+  const fields = fieldsOf(value, "member");
   return {
     id: parseName(fields.id, "id"),
     name: parseName(fields.name, "name"),

@@ -254,7 +254,7 @@ async function forwardJoinRequest(
   if (leader === undefined) return;
   const signal = AbortSignal.timeout(JOIN_TIMEOUT_MS);
   await raft.request(leader, JOIN_REQUEST, Buffer.from(JSON.stringify(identity)), signal).catch((error: unknown) => {
-    logger.debug("a seat request could not be passed on", { seat: identity, error });
+    logger.debug("a join request could not be passed on", { joiner: identity, error });
   });
 }
 
