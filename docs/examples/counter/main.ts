@@ -41,7 +41,7 @@ const log = await openReplicatedLog({
   host: "0.0.0.0",
   port: 7000,
 });
-const label = keepRoleLabel({ kube, identity, election, word: "leader", logger });
+const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader", logger });
 
 const server = createServer(async ({ method }, response) => {
   try {

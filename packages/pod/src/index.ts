@@ -13,7 +13,7 @@
  *   timing: electionTimingFromEnv(),
  *   logger,
  * });
- * const label = keepRoleLabel({ kube, identity: pod, election, word: "master", logger });
+ * const label = keepRoleLabel({ kube, identity: pod, election, leaderValue: "master", logger });
  * const peers = discover({ kube, logger, port: config.port });
  * election.subscribe(({ term }) => logger.info(term ? "leading" : "following", { epoch: term?.epoch }));
  * await runPod({

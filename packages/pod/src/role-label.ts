@@ -2,7 +2,7 @@
 import { pause } from "@coracle/base/async";
 import { Backoff, type KubeClient, KubeError, resources } from "@coracle/kube";
 import type { Election } from "./election/types.ts";
-import { messageOf } from "./errors.ts";
+import { messageOf, PodError } from "./errors.ts";
 import { silentLogger } from "./logging/logger.ts";
 import type { Logger } from "./logging/types.ts";
 
@@ -10,9 +10,13 @@ export interface RoleLabelOptions {
   readonly kube: KubeClient;
   readonly identity: { readonly name: string; readonly namespace: string };
   readonly election: Pick<Election, "subscribe">;
-  /** The label's value while this pod leads, such as "master". */
-  readonly word: string;
+  /** The label's value while this pod leads, such as "master". Required: PodError `config` is thrown without it. */
+  readonly leaderValue?: string;
   /** The label's value while this pod follows; without it the label is removed. */
+  readonly followerValue?: string;
+  /** @deprecated Use `leaderValue`. */
+  readonly word?: string;
+  /** @deprecated Use `followerValue`. */
   readonly followerWord?: string;
   /** Name of the label; default "role". */
   readonly label?: string;
@@ -35,7 +39,9 @@ export interface RoleLabelOptions {
  * label is gone, or after two seconds at most.
  */
 export function keepRoleLabel(options: RoleLabelOptions): { refresh(): void; stop(): Promise<void> } {
-  const label = new RoleLabel(options);
+  const { leaderValue = options.word, followerValue = options.followerWord ?? null } = options; // Former names
+  if (leaderValue === undefined) throw new PodError("config", 'keepRoleLabel needs a leaderValue, such as "leader".');
+  const label = new RoleLabel({ ...options, leaderValue, followerValue });
   label.start();
   return label;
 }
@@ -47,8 +53,10 @@ const STOP_TIMEOUT_MS = 2_000;
  */
 const POLL_MS = 10_000;
 
+type Settings = Omit<RoleLabelOptions, "followerValue"> & { leaderValue: string; followerValue: string | null };
+
 class RoleLabel {
-  readonly #options: RoleLabelOptions;
+  readonly #options: Settings;
   readonly #logger: Logger;
   readonly #stopping = new AbortController();
   #unsubscribe: () => void = () => undefined;
@@ -62,7 +70,7 @@ class RoleLabel {
   #backoffAbort = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: RoleLabelOptions) {
+  constructor(options: Settings) {
     this.#options = options;
     this.#logger = options.logger ?? silentLogger;
   }
@@ -82,9 +90,9 @@ class RoleLabel {
   }
 
   #currentValue(): string | null {
-    const { word, idle, followerWord = null } = this.#options;
-    if (!this.#isLeading) return followerWord;
-    return idle?.isIdle() ? idle.word : word;
+    const { leaderValue, idle, followerValue } = this.#options;
+    if (!this.#isLeading) return followerValue;
+    return idle?.isIdle() ? idle.word : leaderValue;
   }
 
   /** While this pod leads, writes the label again, which also checks the other pods. */
@@ -152,15 +160,15 @@ class RoleLabel {
   }
 
   async #unlabelOthers(): Promise<void> {
-    const { kube, identity, among, isInGroup, word, idle, followerWord = null, label = "role" } = this.#options;
+    const { kube, identity, among, isInGroup, leaderValue, idle, followerValue, label = "role" } = this.#options;
     if (among === undefined) return;
     const access = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
-    const leaders = idle ? `${label} in (${word},${idle.word})` : `${label}=${word}`;
+    const leaders = idle ? `${label} in (${leaderValue},${idle.word})` : `${label}=${leaderValue}`;
     const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${leaders}` });
     for (const { metadata = {} } of items) {
       if (metadata.name === identity.name || !this.#isLeading || isInGroup?.(metadata.name ?? "") === false) continue;
       // Include the version that was read: if that pod has begun to lead since, the patch fails and it keeps its label.
-      const patch = { metadata: { resourceVersion: metadata.resourceVersion, labels: { [label]: followerWord } } };
+      const patch = { metadata: { resourceVersion: metadata.resourceVersion, labels: { [label]: followerValue } } };
       await kube.patch(resources.pods, metadata.name as string, patch, access).catch((error: unknown) => {
         if (!(error instanceof KubeError && ["conflict", "not-found"].includes(error.code))) throw error;
       });

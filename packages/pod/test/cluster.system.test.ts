@@ -123,7 +123,7 @@ describe("an election", () => {
     const role = async () => (await kube.get(resources.pods, "labelled")).metadata?.labels?.role;
     const election = contend("three", "labelled");
     const identity = { name: "labelled", namespace: "default" };
-    const label = keepRoleLabel({ kube, identity, election, word: "leader" });
+    const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader" });
     const seen: (string | undefined)[] = [];
     const settles = async (wanted: string | undefined) => {
       for (let tries = 0; seen.at(-1) !== wanted || tries === 0; tries++) {

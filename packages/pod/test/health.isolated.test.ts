@@ -35,6 +35,12 @@ test("a probe succeeds while every check passes, and otherwise lists the reasons
   expect((await get("/healthz/ready")).status).toBe(200);
 });
 
+test.each(["serveJson", "tell"])("%s serves a report as JSON", async (method) => {
+  const { server, get } = await serve();
+  server[method]("/status", () => ({ height: 7 }));
+  expect(await get("/status")).toEqual({ status: 200, body: '{"height":7}\n' });
+});
+
 test("the readiness probe fails while the pod starts or stops", async () => {
   const { server, get } = await serve();
   server.hold("draining");

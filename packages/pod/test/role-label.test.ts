@@ -22,7 +22,7 @@ function setup(failures = 0) {
     },
   };
   const identity = { name: "pod-0", namespace: "blue" };
-  const keeper = keepRoleLabel({ kube: { patch } as KubeClient, identity, election, word: "master" });
+  const keeper = keepRoleLabel({ kube: { patch } as KubeClient, identity, election, leaderValue: "master" });
   const labels = () =>
     written.map((entry) => (entry as [string, { metadata: { labels: { role: unknown } } }])[1].metadata.labels.role);
   return { keeper, lead, labels, written };
@@ -51,7 +51,10 @@ test("a failed label update is retried with only the latest value", async () => 
   expect(labels()).toEqual(["master", null]);
 });
 
-test("the role label is removed from a former leader's pod, and left on a new leader's", async () => {
+test.each([
+  { leaderValue: "master", followerValue: "replica" },
+  { word: "master", followerWord: "replica" }, // Former names
+])("the role label is removed from a former leader's pod, and left on a new leader's (%j)", async (values) => {
   const written: [string, unknown][] = [];
   const patch = async (_: unknown, name: string, body: unknown) => {
     if (name === "pod-2") throw new KubeError("conflict", "it has changed");
@@ -71,8 +74,8 @@ test("the role label is removed from a former leader's pod, and left on a new le
     },
   };
   const kube = { patch, list } as unknown as KubeClient;
-  const options = { kube, identity: { name: "pod-0", namespace: "blue" }, election, word: "master" };
-  const keeper = keepRoleLabel({ ...options, followerWord: "replica", among: "app=x" });
+  const options = { kube, identity: { name: "pod-0", namespace: "blue" }, election };
+  const keeper = keepRoleLabel({ ...options, ...values, among: "app=x" });
   await until(() => written.length === 2, "both written");
   expect(asked).toEqual(["app=x,role=master"]);
   expect(written[1]).toEqual(["pod-1", { metadata: { resourceVersion: "pod-1's", labels: { role: "replica" } } }]);
@@ -94,7 +97,7 @@ test("an idle leader gets another label value, and the leaders of other groups k
         return () => undefined;
       },
     },
-    word: "master",
+    leaderValue: "master",
     among: "app=x",
     isInGroup: (pod) => pod.startsWith("pod-"),
     idle: { word: "idle", isIdle: () => isIdle },

@@ -109,9 +109,11 @@ class HealthEndpoint implements HealthServer {
     this.#unreadyReason = reason;
   }
 
-  tell(path: string, facts: () => object): void {
-    this.#routes[path] = async () => ({ status: 200, type: "application/json", body: `${JSON.stringify(facts())}\n` });
+  serveJson(path: string, report: () => object): void {
+    this.#routes[path] = async () => ({ status: 200, type: "application/json", body: `${JSON.stringify(report())}\n` });
   }
+
+  readonly tell = this.serveJson; // Former name
 
   stop(): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {

@@ -27,8 +27,10 @@ export interface HealthServer {
   ready(name: string, check: HealthCheck): () => void;
   /** Adds a liveness check. Use it only for problems that a restart would fix. */
   live(name: string, check: HealthCheck): () => void;
-  /** Serves the result of `facts` as JSON at `path`, for people and commands that look at one pod. */
-  tell(path: string, facts: () => object): void;
+  /** Serves the result of `report` as JSON at `path`, for people and commands that look at one pod. */
+  serveJson(path: string, report: () => object): void;
+  /** @deprecated Use `serveJson`. */
+  tell(path: string, report: () => object): void;
   /** Answers a request that arrived at another listener, which shares its port with the health checks. */
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
   /** Keeps the pod unready whatever the checks say, until called with undefined. For starting and stopping. */

@@ -157,7 +157,7 @@ class RunningNode {
       publicKey: this.#publicKey,
     });
     registerBridgeMetrics(health.metrics, () => this.#mezo);
-    health.tell("/status", () => this.#status);
+    health.serveJson("/status", () => this.#status);
     const logMissed = logMissedBlocks(log);
     this.#mezo = await openNode({
       ...consensusOptions(settings),

@@ -83,9 +83,9 @@ function registerReports(health: HealthServer, sequencer: Sequencer, status: () 
   registerBridgeMetrics(health.metrics, () => bridgeStatus(sequencer.records, sequencer.node.chain));
   health.ready("role", readiness(sequencer));
   health.live("disk", liveness(dir));
-  health.tell("/status", status);
+  health.serveJson("/status", status);
   // Mojave's own programs have their status at this path.
-  health.tell("/health", status);
+  health.serveJson("/health", status);
 }
 
 const POLL_MS = 1000;

@@ -112,7 +112,7 @@ async function checkerOf(settings: NodeSettings, checks: CheckSettings): Promise
 function reportStatus(node: MojaveNode, health: HealthServer): void {
   health.ready("chain", () => node.lag);
   registerMetrics(health.metrics, node);
-  health.tell("/status", () => {
+  health.serveJson("/status", () => {
     const { number, timestamp } = node.node.chain.head;
     const { checks } = node;
     return {

@@ -20,7 +20,7 @@ export interface ClusterEnvironment {
   /** The name of this sequencer among the others. */
   readonly id: string;
   readonly lease: string;
-  readonly arbiter: LeaderElection & Pick<Election, "start" | "stop">;
+  readonly election: LeaderElection & Pick<Election, "start" | "stop">;
   readonly peers: PeerDirectory | undefined;
   /** The shared secrets with which sequencers authenticate each other. */
   readonly proof: ReplicatedLogOptions["proof"];
@@ -51,11 +51,11 @@ export async function detectEnvironment(
 
 function alone(candidacy: CandidacyCheck, logger: Logger): ClusterEnvironment {
   const identity = { name: STANDALONE_ID, incarnation: STANDALONE_ID };
-  const arbiter = createElection({ access: memoryLease(LEASE), identity, candidacy, logger });
+  const election = createElection({ access: memoryLease(LEASE), identity, candidacy, logger });
   return {
     id: STANDALONE_ID,
     lease: LEASE,
-    arbiter,
+    election,
     peers: undefined,
     proof: undefined,
     hostOf: () => undefined,
@@ -80,11 +80,11 @@ async function inKubernetes(port: number, candidacy: CandidacyCheck, logger: Log
   await secret?.looked();
   const access = kubeLease(kube, { name: lease, namespace });
   const election = createElection({ access, identity, timing: electionTimingFromEnv(), candidacy, logger });
-  const label = keepRoleLabel({ kube, identity, election, word: "leader", followerWord: "standby", logger });
+  const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader", followerValue: "standby", logger });
   return {
     id,
     lease,
-    arbiter: election,
+    election,
     peers,
     proof: secret && { secrets: () => secret.values() },
     hostOf: (other) => peers.peers().find((peer) => peer.id === other)?.host,

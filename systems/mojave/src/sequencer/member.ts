@@ -22,7 +22,7 @@ export interface MemberOptions {
 
 export interface Member {
   readonly sequencer: Sequencer;
-  readonly election: ClusterEnvironment["arbiter"];
+  readonly election: ClusterEnvironment["election"];
   /** The clocks of the other in-sync sequencers. */
   times(): Promise<readonly number[]>;
   /** Starts the election, and stops everything except the log. */
@@ -58,12 +58,12 @@ export async function openMember({ settings, network, host, metrics, logger }: M
   const others = () => sequencer.log.status().inSync.filter((id) => id !== environment.id);
   return {
     sequencer,
-    election: environment.arbiter,
+    election: environment.election,
     times: () => timesOf(others().map(addressOf)),
     phases: [
       { name: "disk", stop: () => disk.stop() },
       ...environment.phases,
-      { name: "election", start: () => environment.arbiter.start(), stop: () => environment.arbiter.stop() },
+      { name: "election", start: () => environment.election.start(), stop: () => environment.election.stop() },
       { name: "stores", stop: () => sequencer.close() },
       { name: "node_config.json", stop: () => savedPeers?.save() },
     ],

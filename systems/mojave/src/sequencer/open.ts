@@ -1,6 +1,6 @@
 /**
  * Opens one sequencer: the chain, the key-value records, and the replicated log that changes both. The caller supplies
- * the leader election (`arbiter`) and the other sequencers (`peers`); see member.ts.
+ * the leader election and the other sequencers (`peers`); see member.ts.
  */
 import { join } from "node:path";
 import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, WriteQueue } from "@coracle/evm";
@@ -37,7 +37,7 @@ export interface SequencerOptions
   readonly network: Network;
   /** The name of the Lease that decides who leads. The other sequencers' log must have the same name. */
   readonly lease: string;
-  readonly arbiter: LeaderElection;
+  readonly election: LeaderElection;
   /** Undefined if this sequencer is alone. It then opens no port for others. */
   readonly peers: PeerDirectory | undefined;
   readonly host: string;
@@ -77,9 +77,9 @@ export const chainDirIn = (dir: string): string => join(dir, "chain");
 export const recordsDirIn = (dir: string): string => join(dir, "records");
 export const logDirIn = (dir: string): string => join(dir, "log");
 
-/** Resolves once the sequencer follows the log. The arbiter may then make it the leader. */
+/** Resolves once the sequencer follows the log. The election may then make it the leader. */
 export async function openSequencer(options: SequencerOptions): Promise<Sequencer> {
-  const { id, dir, network, lease, arbiter, peers, host, replicationPort: port, logger } = options;
+  const { id, dir, network, lease, election, peers, host, replicationPort: port, logger } = options;
   await privateFolder(dir);
   const chainDir = chainDirIn(dir);
   const { genesis } = network;
@@ -111,7 +111,7 @@ export async function openSequencer(options: SequencerOptions): Promise<Sequence
     const log = await openReplicatedLog({
       id,
       dir: logDirIn(dir),
-      arbiter,
+      arbiter: election,
       listen: peers !== undefined,
       peers: peers ?? NO_PEERS,
       proof: options.proof,

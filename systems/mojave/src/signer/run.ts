@@ -32,7 +32,7 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
   const health = await startHealth();
   health.hold("starting");
   health.ready("bitcoin", () => signer?.lag);
-  health.tell("/status", () => summaryOf(name, status()));
+  health.serveJson("/status", () => summaryOf(name, status()));
   const count = registerSignerMetrics(health.metrics, status);
   const sign = async (request: SignRequest) => {
     const answer = (await signer?.sign(request)) ?? { refusal: NO_CUSTODY };

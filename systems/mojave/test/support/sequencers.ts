@@ -95,7 +95,7 @@ export class TestSequencers implements AsyncDisposable {
       dir: this.dirOf(id),
       network: this.#network,
       lease: LEASE,
-      arbiter: election,
+      election,
       peers: this.#directory(),
       host: HOST,
       replicationPort: 0,
