@@ -29,7 +29,7 @@ export interface RoleLabelOptions {
   /** For several groups that `among` can't tell apart: whether a pod belongs to this one. */
   readonly isInGroup?: (pod: string) => boolean;
   /** Another label value for a leader that should get no clients yet. Call `refresh` when `isIdle` may have changed. */
-  readonly idle?: { readonly word: string; isIdle(): boolean };
+  readonly idle?: { readonly value: string; isIdle(): boolean };
   readonly logger?: Logger;
 }
 
@@ -92,7 +92,7 @@ class RoleLabel {
   #currentValue(): string | null {
     const { leaderValue, idle, followerValue } = this.#options;
     if (!this.#isLeading) return followerValue;
-    return idle?.isIdle() ? idle.word : leaderValue;
+    return idle?.isIdle() ? idle.value : leaderValue;
   }
 
   /** While this pod leads, writes the label again, which also checks the other pods. */
@@ -163,7 +163,7 @@ class RoleLabel {
     const { kube, identity, among, isInGroup, leaderValue, idle, followerValue, label = "role" } = this.#options;
     if (among === undefined) return;
     const access = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
-    const leaders = idle ? `${label} in (${leaderValue},${idle.word})` : `${label}=${leaderValue}`;
+    const leaders = idle ? `${label} in (${leaderValue},${idle.value})` : `${label}=${leaderValue}`;
     const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${leaders}` });
     for (const { metadata = {} } of items) {
       if (metadata.name === identity.name || !this.#isLeading || isInGroup?.(metadata.name ?? "") === false) continue;

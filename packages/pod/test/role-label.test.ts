@@ -100,7 +100,7 @@ test("an idle leader gets another label value, and the leaders of other groups k
     leaderValue: "master",
     among: "app=x",
     isInGroup: (pod) => pod.startsWith("pod-"),
-    idle: { word: "idle", isIdle: () => isIdle },
+    idle: { value: "idle", isIdle: () => isIdle },
   });
   await until(() => written.length === 2, "idle");
   isIdle = false;

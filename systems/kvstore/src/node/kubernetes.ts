@@ -107,7 +107,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     identity,
     election,
     ...sharding.labelOptions(started),
-    followerWord: "replica",
+    followerValue: "replica",
     among: process.env.LABEL_SELECTOR,
     logger,
   });

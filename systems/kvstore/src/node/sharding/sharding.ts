@@ -93,13 +93,13 @@ export class Sharding {
   }
 
   /** Options for the pod's role label. Each shard labels its own primary. */
-  labelOptions({ shards }: Pick<Replica, "shards">): Pick<RoleLabelOptions, "word" | "isInGroup" | "idle"> {
+  labelOptions({ shards }: Pick<Replica, "shards">): Pick<RoleLabelOptions, "leaderValue" | "isInGroup" | "idle"> {
     const { topology } = this;
     const isIdle = (): boolean => topology.shard > 0 && !(shards?.isOn && shards.ownedSlots > 0);
     return {
-      word: PRIMARY_ROLES.serving,
+      leaderValue: PRIMARY_ROLES.serving,
       isInGroup: (pod) => topology.isOwn(pod) || topology.peers.peers().some(({ id }) => id === pod),
-      idle: { word: PRIMARY_ROLES.idle, isIdle },
+      idle: { value: PRIMARY_ROLES.idle, isIdle },
     };
   }
 
@@ -113,7 +113,7 @@ export class Sharding {
     const member = { id, set: this.#set, settings, log, shards, whyNotData: () => store.ownership.whyNotJoin(0) };
     const supervisor = new ShardSupervisor({ ...member, topology, election, label, logger });
     const stopping = new AbortController();
-    health.tell("/shards", () => supervisor.report());
+    health.serveJson("/shards", () => supervisor.report());
     registerShardMetrics(health.metrics, topology, () => supervisor.report());
     return {
       name: "shards",
