@@ -3,7 +3,7 @@
  */
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
-import { poll, program, root } from "@coracle/testing";
+import { freePort, poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { mineLess } from "./blockchain-miners.ts";
 import { editor, guide } from "./guide.ts";
@@ -158,14 +158,19 @@ describe.runIf(required)("the guide's commands", () => {
     { line: "kubectl top pods -n blockchain", shows: [/miner-0 +\d+m +\d+Mi/, /webserver-0 +\d+m +\d+Mi/] },
   ]);
 
-  rows("access", [
-    {
-      line: `kubectl port-forward -n blockchain svc/webserver-service 8080:8080 > forward.log 2>&1 & forward=$!
+  it("access: kubectl port-forward -n blockchain svc/webserver-service 8080:8080", async () => {
+    // Use another local port, because some cluster's load balancer has 8080 here.
+    const port = await freePort();
+    await check({
+      line: `kubectl port-forward -n blockchain svc/webserver-service ${port}:8080 > forward.log 2>&1 & forward=$!
         trap 'kill $forward; cat forward.log' EXIT
         until grep -q Forwarding forward.log || ! kill -0 $forward; do sleep 0.1; done
-        curl -fsS http://localhost:8080/api/health/ready`,
-      shows: [/Forwarding from \S+:8080 -> 8080/, /"status":"healthy"/, /"mode":"shared"/],
-    },
+        curl -fsS http://localhost:${port}/api/health/ready`,
+      shows: [/Forwarding from 127\.0\.0\.1:\d+ -> 8080/, /"status":"healthy"/, /"mode":"shared"/],
+    });
+  });
+
+  rows("access", [
     {
       line: "kubectl exec -n blockchain webserver-1 -- curl -f http://webserver-service:8080/api/health/ready",
       shows: [/"status":"healthy"/],

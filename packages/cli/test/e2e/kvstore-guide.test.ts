@@ -1,6 +1,6 @@
 /** Runs the commands of the kvstore deployment guide with the real kubectl, word for word and in the guide's order. */
 import { join } from "node:path";
-import { poll, program, root } from "@coracle/testing";
+import { freePort, poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { editor, guide } from "./guide.ts";
 import { type Installation, install } from "./installation.ts";
@@ -117,12 +117,13 @@ describe.runIf(kubectl)("the guide's commands", () => {
 
   it("port-forward: kubectl port-forward -n kvstore kvstore-0 5555:5555", async () => {
     // Use another local port, because the load balancer has 5555 here.
-    const line = `kubectl port-forward -n kvstore kvstore-0 15555:5555 & forward=$!
+    const port = await freePort();
+    const line = `kubectl port-forward -n kvstore kvstore-0 ${port}:5555 & forward=$!
       trap 'kill $forward' EXIT
-      for attempt in $(seq 100); do nc -z 127.0.0.1 15555 && break; sleep 0.1; done
-      kvstore --port 15555 put testkey testvalue && kvstore --port 15555 read testkey`;
+      for attempt in $(seq 100); do nc -z 127.0.0.1 ${port} && break; sleep 0.1; done
+      kvstore --port ${port} put testkey testvalue && kvstore --port ${port} read testkey`;
     const outcome = await coracle.sh(line, { cwd });
-    expect(outcome.output).toContain("Forwarding from 127.0.0.1:15555 -> 5555");
+    expect(outcome.output).toContain(`Forwarding from 127.0.0.1:${port} -> 5555`);
     expect(outcome.stdout).toMatch(/OK\s+(.*\n)*testvalue/);
   });
 
