@@ -18,7 +18,14 @@ import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, memoryBytes, threadCpuMicros } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 import { manyKeysSection } from "./kvstore/many-keys.ts";
-import { type System, startBareServer, startKvstore, startValkey, valkeyVersion } from "./kvstore/systems.ts";
+import {
+  type System,
+  startBareGroup,
+  startBareServer,
+  startKvstore,
+  startValkey,
+  valkeyVersion,
+} from "./kvstore/systems.ts";
 import { COMMON, LARGE_VALUES, MORE_DATA, type Workload } from "./kvstore/workloads.ts";
 
 const options = parseOptions({ rounds: 4, keys: [1_000_000, 10_000_000], only: "" });
@@ -72,18 +79,18 @@ function memoryLine(when: string, [valkey, kvstore]: readonly [System, System]):
 
 async function comparison(): Promise<string[]> {
   const pair = [await startValkey(), await startKvstore("sync")] as const;
-  const others = [await startKvstore("async"), await startBareServer()];
+  const others = [await startKvstore("async"), await startBareServer(), await startBareGroup()];
   await sleep(1000);
   const memory = [memoryLine("Idle", pair)];
   const rows: Row[] = [];
   for (const [when, workloads] of STAGES) {
     for (const each of workloads.filter(({ name }) => new RegExp(options.only).test(name)))
-      rows.push(...(await measure([...pair, ...others.filter(({ name }) => name === each.also)], each)));
+      rows.push(...(await measure([...pair, ...others.filter(({ name }) => each.also?.includes(name))], each)));
     memory.push(memoryLine(when, pair));
   }
   return [
     `${valkeyVersion()}: \`appendfsync always\`, two replicas; except with \`WAITAOF\`, it answers before its replicas have the write.`,
-    "kvstore: three processes; sync answers when the disks of all three have it, async when the primary's has. Bare Node.js answers without reading the request: it is the limit. Client and servers share the processors.",
+    "kvstore: three processes; sync answers when the disks of all three have it, async when the primary's has. The limits: bare Node.js answers without reading the request, and the bare group copies it to three disks first. Client and servers share the processors.",
     "Unless a row says otherwise: 50 clients with one command under way each, 100,000 random keys or members, and values of a few bytes.",
     `Medians of ${options.rounds} rounds; the ratio is the median of the rounds' own ratios. CPU time is microseconds per command, with what kvstore writes behind after a round. With a core for each thread, the serving thread's time bounds the rate.`,
     table([...COLUMNS, ...CPU_COLUMNS], rows),

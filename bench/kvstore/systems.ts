@@ -1,6 +1,7 @@
 /** Starts the systems that are compared, and connects to them. This process holds kvstore's Lease. */
 import { execFileSync } from "node:child_process";
 import { connect, type Socket } from "node:net";
+import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import { type MemberProcess, ProcessGroup } from "../../systems/kvstore/dist/testing/process-group.js";
 import { defer, tempDir } from "../harness/cleanup.ts";
@@ -14,7 +15,7 @@ const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
 const HEAP_FLAG = "--max-old-space-size=512";
 
 export interface System {
-  readonly name: "Valkey" | "kvstore sync" | "kvstore async" | "bare Node.js";
+  readonly name: "Valkey" | "kvstore sync" | "kvstore async" | "bare Node.js" | "bare group";
   readonly port: number;
   /** The primary's process comes first. */
   readonly pids: readonly number[];
@@ -60,6 +61,17 @@ export async function startKvstore(
 export async function startBareServer(): Promise<System> {
   const child = forkProcess(new URL("./bare-server.js", import.meta.url));
   return { name: "bare Node.js", port: await nextMessage<number>(child), pids: [child.pid ?? 0] };
+}
+
+export async function startBareGroup(): Promise<System> {
+  const start = async (...ports: number[]) => {
+    const args = [join(tempDir(), "log"), ...ports.map(String)];
+    const child = forkProcess(new URL("./bare-member.js", import.meta.url), args);
+    return { port: await nextMessage<number>(child), pid: child.pid ?? 0 };
+  };
+  const replicas = await inParallel(2, () => start());
+  const { port, pid } = await start(...pluck(replicas, "port"));
+  return { name: "bare group", port, pids: [pid, ...pluck(replicas, "pid")] };
 }
 
 export const open = (port: number): Promise<Socket> =>

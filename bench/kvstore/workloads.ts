@@ -9,8 +9,8 @@ type Result = Pick<Throughput, "perSecond" | "p50Ms" | "p99Ms">;
 export interface Workload {
   readonly name: string;
   readonly operations: number;
-  /** The system that takes part beside Valkey and kvstore in sync mode. */
-  readonly also?: System["name"];
+  /** The systems that take part beside Valkey and kvstore in sync mode. */
+  readonly also?: readonly System["name"][];
   run(system: System): Promise<Result>;
 }
 
@@ -54,13 +54,18 @@ const workload = (name: string, operations: number, flags: string, ...words: str
 
 /** Strings of 3 bytes, a hash and a sorted set, each with up to 100,000 random names. */
 export const COMMON: readonly Workload[] = [
-  { name: "SET on three disks: Valkey with `WAITAOF 1 2`", operations: SAFE_WRITES, run: safeWrites },
-  { ...workload("SET, 50 clients", 30_000, "-t set"), also: "kvstore async" },
-  { ...workload("SET, 16 at once", 150_000, "-t set -P 16"), also: "kvstore async" },
-  workload("SET, 2 clients", 2000, "-t set -c 2"),
-  { ...workload("GET, 50 clients", 80_000, "-t get"), also: "bare Node.js" },
-  { ...workload("GET, 16 at once", 500_000, "-t get -P 16"), also: "bare Node.js" },
-  { ...workload("GET, 2 clients", 25_000, "-t get -c 2"), also: "bare Node.js" },
+  {
+    name: "SET on three disks: Valkey with `WAITAOF 1 2`",
+    operations: SAFE_WRITES,
+    run: safeWrites,
+    also: ["bare group"],
+  },
+  { ...workload("SET, 50 clients", 30_000, "-t set"), also: ["kvstore async", "bare group"] },
+  { ...workload("SET, 16 at once", 150_000, "-t set -P 16"), also: ["kvstore async", "bare group"] },
+  { ...workload("SET, 2 clients", 2000, "-t set -c 2"), also: ["bare group"] },
+  { ...workload("GET, 50 clients", 80_000, "-t get"), also: ["bare Node.js"] },
+  { ...workload("GET, 16 at once", 500_000, "-t get -P 16"), also: ["bare Node.js"] },
+  { ...workload("GET, 2 clients", 25_000, "-t get -c 2"), also: ["bare Node.js"] },
   workload("HSET", 80_000, "hset hash field:__rand_int__ value"),
   workload("ZADD", 60_000, "zadd scores __rand_int__ member:__rand_int__"),
   workload("EVAL of one INCR", 20_000, "eval", "return redis.call('incr', KEYS[1])", "1", "counter:__rand_int__"),
