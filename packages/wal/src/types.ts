@@ -59,7 +59,8 @@ export interface Wal {
   roll(): Promise<void>;
   /**
    * Runs `task` while nothing else writes to the log, so that no append takes the disk space that the task frees. The
-   * task must use its argument: calls on the log itself wait until it has ended. Its error does not fail the log.
+   * task must use its argument: calls on the log itself wait until it has ended. It overtakes appends that wait for
+   * space. An error of the task's own does not fail the log.
    */
   exclusively(task: (log: Compactor) => Promise<void>): Promise<void>;
   /** Drops everything; the next record gets `nextIndex`. */

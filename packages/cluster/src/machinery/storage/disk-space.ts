@@ -15,7 +15,7 @@ const MARGIN_BYTES = 32 << 20;
 /** How much an object may grow while disk space is low. A pod that ends, for example, gains conditions and times. */
 const SLACK_BYTES = 4096;
 /** Growth up to `SLACK_BYTES` must still leave this much free, for log writes until the next disk check. */
-const SMALL_MARGIN_BYTES = 64 << 10;
+export const SMALL_MARGIN_BYTES = 64 << 10;
 
 export class DiskSpaceTracker {
   readonly #dir: string;

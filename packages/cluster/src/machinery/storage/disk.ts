@@ -14,7 +14,7 @@ import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
 import type { StoredObject } from "../types.ts";
 import { decodeRecord, encodeRecord, unreadableStateError } from "./codec.ts";
-import { DiskSpaceTracker } from "./disk-space.ts";
+import { DiskSpaceTracker, SMALL_MARGIN_BYTES } from "./disk-space.ts";
 import type { Journal, JournalRecord } from "./journal.ts";
 import { entryBytes, readSnapshot, type SnapshotEntry, writeSnapshot } from "./snapshot.ts";
 import type { Storage } from "./storage.ts";
@@ -34,8 +34,8 @@ const LOG_RESERVE_BYTES = 1 << 20;
 const LOW_SPACE_LOG_BYTES = 256 << 10;
 /** How much more is reserved than a snapshot takes now, since the state grows. */
 const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
-/** The part of that which is never given to the log. */
-const MIN_SPARE_BYTES = 128 << 10;
+/** The part of that which comes before the log. It is too small to admit growth, which would use up the log's room. */
+const MIN_SPARE_BYTES = SMALL_MARGIN_BYTES / 2;
 /** If the disk is still full after this many polls, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
@@ -57,6 +57,7 @@ export class DiskJournal implements Journal {
   /** The running task that writes a snapshot or reserves room for one. */
   #snapshotTask: Promise<void> | undefined;
   #hasWarned = false;
+  #isClosing = false;
   #pollsWhileFull = 0;
   /**
    * The latest rollback of changes that waited for disk space. An append that sees this promise replaced while it waits
@@ -101,7 +102,7 @@ export class DiskJournal implements Journal {
     // A snapshot that is being written would be counted twice: the space it already takes, and the space it needs.
     if (this.#snapshotTask || !storage) return;
     await this.#space.check().catch(() => {});
-    if (this.#snapshotTask) return;
+    if (this.#snapshotTask || this.#isClosing) return;
     if (this.#space.isLow && this.#wal.sizeBytes > LOW_SPACE_LOG_BYTES) this.#startSnapshot();
     else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2)
       this.#startReserving();
@@ -135,8 +136,19 @@ export class DiskJournal implements Journal {
     const wanted = space.stateBytes + (space.isFull ? MIN_SPARE_BYTES : SPARE_BYTES);
     const possible = reserved + Math.max(0, space.freeBytes - LOW_SPACE_LOG_BYTES);
     const size = Math.min(wanted, possible);
-    await space.trackWrite(Math.max(0, size - reserved), () => reserveRoomFor(this.#path, size)).catch(() => {});
+    await space.trackWrite(Math.max(0, size - reserved), async () => {
+      if (size === wanted) await this.#reserveMinimum();
+      await reserveRoomFor(this.#path, size).catch(() => {});
+    });
     space.reservedBytes = await sizeOfFile(`${this.#path}.new`);
+  }
+
+  /** Reserves in steps, since a step that finds the disk full takes nothing. */
+  async #reserveMinimum(): Promise<void> {
+    const reserved = await sizeOfFile(`${this.#path}.new`);
+    const { stateBytes } = this.#space;
+    for (const size of [stateBytes, stateBytes + MIN_SPARE_BYTES])
+      if (size > reserved) await reserveRoomFor(this.#path, size).catch(() => {});
   }
 
   /** Restores the state of the last run into `storage`, and logs its changes from then on. */
@@ -179,6 +191,7 @@ export class DiskJournal implements Journal {
       throw new StatusError("InternalError", `the change could not be made durable: ${(error as Error).message}`);
     }
     if (rollback !== this.#lastRollback) throw this.#space.refusal();
+    this.#pollsWhileFull = 0;
     this.#loggedBytes += bytes.length;
     if (this.#loggedBytes > this.#snapshotThreshold) this.#startSnapshot();
   }
@@ -189,7 +202,7 @@ export class DiskJournal implements Journal {
   }
 
   #startSnapshot(): void {
-    if (this.#snapshotTask) return;
+    if (this.#snapshotTask || this.#isClosing) return;
     const taken = this.#takeSnapshot().then(
       () => {
         this.#hasWarned = false;
@@ -216,7 +229,7 @@ export class DiskJournal implements Journal {
   /**
    * The state is captured at once, as references to objects that never change. Writing it takes a while. Meanwhile, new
    * changes are checked against the free space from before the snapshot, since the old snapshot and the log are freed
-   * once it is written.
+   * once it is written. While space is low, they also wait for it.
    */
   async #takeSnapshot(): Promise<void> {
     const storage = this.#storage;
@@ -231,18 +244,19 @@ export class DiskJournal implements Journal {
   }
 
   async #replaceLog(log: Compactor, storage: Storage): Promise<void> {
+    if (this.#space.isLow) await this.#reserveMinimum();
     // Begin a new segment: only whole segments can be dropped, and never the newest.
     await log.roll();
     const { version } = storage;
     this.#snapshotSize = await writeSnapshot(this.#path, version, captureEntries(storage));
     await log.dropBefore(version - this.#versionOffset + 1);
     // The next snapshot has the first claim on what was just freed, before changes that wait for the log.
-    const needed = this.#space.stateBytes + MIN_SPARE_BYTES;
-    if (needed > (await sizeOfFile(`${this.#path}.new`))) await reserveRoomFor(this.#path, needed).catch(() => {});
+    await this.#reserveMinimum();
     await this.#reserveRoom();
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     clearInterval(this.#pollTimer);
     await this.#snapshotTask;
     await this.#wal.close();
