@@ -49,7 +49,8 @@ export function statOf(pid: number): ProcessStat | undefined {
     cpuTicks: field(14) + field(15) + field(16) + field(17),
     startTicks: fields[19] ?? "",
     residentBytes: field(24) * pageBytes,
-    mayHaveEnvironment: field(23) > 0 && (field(51) === 0 || field(51) > field(50)),
+    // The kernel sets the start of the code (26) after the bounds of the environment (50, 51).
+    mayHaveEnvironment: field(23) > 0 && (field(26) === 0 || field(51) > field(50)),
   };
 }
 
