@@ -18,7 +18,7 @@ it("a serial queue runs tasks in call order, and continues after one that failed
   expect(done).toEqual(["a", "b", "c"]);
 });
 
-it("a timeout survives a garbage collection, and ends a pause", async () => {
+it("a timeout's signal still fires after a garbage collection, and aborts pause()", async () => {
   setFlagsFromString("--expose-gc");
   const signal = withTimeout(new AbortController().signal, 200);
   expect(await pause(1)).toBe(true);

@@ -99,7 +99,7 @@ describe("a primary", () => {
     node.ack("b", 5, 11);
     node.step({ type: "propose", count: 1 });
     node.step({ type: "durable", index: 12 });
-    node.step({ type: "fed", to: "b", session: 1, through: 12, sizeBytes: 1, isSent: true });
+    node.step({ type: "entries-sent", to: "b", session: 1, through: 12, sizeBytes: 1, isSent: true });
     const begin = node.now;
     let dropped: number | undefined;
     for (; dropped === undefined && node.now < begin + 10_000; node.now += 50) {

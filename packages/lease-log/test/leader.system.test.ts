@@ -240,7 +240,7 @@ describe("a replica", () => {
     const node = opened(["a", "b"]);
     node.step({ type: "peer-up", id: "b" });
     expect(node.state("b", 5, 11, { session: 2 }).feeds).toHaveLength(1);
-    node.step({ type: "fed", to: "b", session: 1, through: 11, sizeBytes: 1, isSent: true });
+    node.step({ type: "entries-sent", to: "b", session: 1, through: 11, sizeBytes: 1, isSent: true });
     expect(node.step({ type: "propose", count: 1 }).feeds.filter(({ to }) => to === "b")).toEqual([]);
   });
 

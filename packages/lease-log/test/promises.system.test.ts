@@ -208,7 +208,7 @@ describe("a primary with fast failover", () => {
     node.lead(5, ["a", "b"]);
     node.step({ type: "durable", index: 11 });
     node.state("b", 5, 10, { keepsPromises });
-    node.step({ type: "fed", to: "b", session: 1, through: 11, sizeBytes: 1, isSent: true });
+    node.step({ type: "entries-sent", to: "b", session: 1, through: 11, sizeBytes: 1, isSent: true });
     node.ack("b", 5, 11, { confirms: node.now + 800 });
     return node;
   }

@@ -25,7 +25,7 @@ it.each([
   expect(long).toHaveBeenCalledOnce();
 });
 
-it("the cost estimate adds up an entry's writes, and rates those to small collections as cheap", () => {
+it("repeated writes are estimated as cheap on a small hash, but not on a large one", () => {
   const areCheap = (...writes: string[][]): boolean => {
     const estimate = new CostEstimate(solo.store.reader(), 2 ** 21);
     return writes.every((words) => estimate.add(operation("edit", ...words)));

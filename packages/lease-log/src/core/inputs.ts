@@ -1,7 +1,7 @@
 /**
  * Dispatch tables of the replication protocol: `INPUTS` has a handler for each input (types.ts), and `MESSAGES` for
  * each peer message (messages.ts). The functions below them handle inputs that involve several modules. The "record" is
- * the in-sync set as stored in the Lease's annotation.
+ * the in-sync set as stored in the Lease's annotation, and a "promise" a leader lease that a replica grants.
  */
 import type { ObservedLease, Position } from "../types.ts";
 import { onBusy } from "./busy.ts";
@@ -26,7 +26,7 @@ import { learnFromReport, observeLease, persistLeaseVersion } from "./lease-roll
 import type { Ack, Message, Refusal } from "./messages.ts";
 import type { LeaderState, Step } from "./node.ts";
 import { isBoundByPromise } from "./promises.ts";
-import { feed, onAck, onFed, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
+import { feed, onAck, onEntriesSent, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
 import { announceStepDown, reportOf, requestReports } from "./reports.ts";
 import type { Input } from "./types.ts";
 
@@ -39,7 +39,7 @@ export const INPUTS: Handlers<Input, []> = {
   propose: (step, { count }) => propose(step, count),
   durable: (step, { index }) => onDurable(step, index),
   message: (step, { from, message }) => MESSAGES[message.type](step, message as never, from),
-  fed: (step, fed) => ifLeading(step, (leading) => onFed(step, leading, fed)),
+  "entries-sent": (step, sent) => ifLeading(step, (leading) => onEntriesSent(step, leading, sent)),
   election: (step, { observed, termEpoch }) => onElection(step, observed, termEpoch),
   lease: (step, { observed, shouldPersist }) => {
     observeLease(step.node, observed, step.at.now);

@@ -129,7 +129,7 @@ export function feed({ node, out }: Step, leading: LeaderState, replica: Replica
   out.feeds.push({ to, session, epoch, after, through: node.log.last, commit: node.commit, echo });
 }
 
-export function onFed(
+export function onEntriesSent(
   step: Step,
   leading: LeaderState,
   input: { to: string; session: number; through: number; sizeBytes: number; isSent: boolean },

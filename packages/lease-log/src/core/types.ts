@@ -74,7 +74,7 @@ export type Input =
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   /** Answers a `FeedRequest`. Entries up to `through` were sent, unless `isSent` is false (no connection). */
   | {
-      readonly type: "fed";
+      readonly type: "entries-sent";
       readonly to: string;
       readonly session: number;
       readonly through: number;

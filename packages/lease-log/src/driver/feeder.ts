@@ -13,7 +13,7 @@ import type { Block } from "./entries.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
-export type FeedResult = Extract<Input, { readonly type: "fed" }>;
+export type FeedResult = Extract<Input, { readonly type: "entries-sent" }>;
 
 export class Feeder {
   readonly #core: Pick<Core, "leadingEpoch" | "counts">;
@@ -23,7 +23,7 @@ export class Feeder {
   readonly #batchBytes: number;
   /** How long feeds are batched; 0 sends each at once. */
   readonly #batchMs: number;
-  readonly #done: (fed: FeedResult) => void;
+  readonly #done: (result: FeedResult) => void;
   /** The batched feeds. At most one per replica, because the core waits for each feed's result. */
   #pending: FeedRequest[] = [];
   #nextSendAt = -Infinity;
@@ -35,7 +35,7 @@ export class Feeder {
     storage: Pick<Storage, "cache" | "read">,
     endpoint: Pick<WireEndpoint, "send">,
     { clock, limits, timing, mode }: Pick<Settings, "clock" | "limits" | "timing" | "mode">,
-    done: (fed: FeedResult) => void,
+    done: (result: FeedResult) => void,
   ) {
     this.#core = core;
     this.#storage = storage;
@@ -102,12 +102,12 @@ export class Feeder {
     });
     const isSent = this.#endpoint.send(to, head, ...blocks.map((block) => block.bytes));
     const sizeBytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0);
-    return { type: "fed", to, session, through, sizeBytes, isSent };
+    return { type: "entries-sent", to, session, through, sizeBytes, isSent };
   }
 }
 
 const notSent = ({ to, session, after }: FeedRequest): FeedResult => ({
-  type: "fed",
+  type: "entries-sent",
   to,
   session,
   through: after.index,

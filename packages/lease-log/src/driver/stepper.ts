@@ -119,7 +119,7 @@ const NO_PAYLOAD: InputPayload = {};
 
 /** Whether a batch may contain anything besides appends, sends and commits. */
 export function isOffFastPath(input: Input, batch: EffectBatch): boolean {
-  if (input.type !== "durable" && input.type !== "fed" && input.type !== "propose" && input.type !== "message")
+  if (input.type !== "durable" && input.type !== "entries-sent" && input.type !== "propose" && input.type !== "message")
     return true;
   if (input.type === "message" && input.message.type !== "ack" && input.message.type !== "append") return true;
   return (

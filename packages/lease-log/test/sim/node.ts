@@ -349,7 +349,7 @@ export class SimNode {
     const records = isHeld ? this.disk.log.slice(prev.index + 1, through) : [];
     const entries = this.core.counts(prev.index, through);
     if (isHeld) this.#send(to, { message: { type: "append", epoch, prev, entries, commit, echo }, records });
-    this.submit({ type: "fed", to, session, through, sizeBytes: records.length, isSent: isHeld });
+    this.submit({ type: "entries-sent", to, session, through, sizeBytes: records.length, isSent: isHeld });
   }
 
   #apply(to: number): void {

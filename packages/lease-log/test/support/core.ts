@@ -109,7 +109,7 @@ export class Stepper {
   /** Connects replica `id`, which holds `matched` entries of this log and is sent the rest. */
   connect(id: string, epoch: number, matched = 10): EffectBatch {
     this.state(id, epoch, matched);
-    return this.step({ type: "fed", to: id, session: 1, through: this.core.last, sizeBytes: 1, isSent: true });
+    return this.step({ type: "entries-sent", to: id, session: 1, through: this.core.last, sizeBytes: 1, isSent: true });
   }
 
   /** A replica reports that it holds `last` entries of epoch 4, and that `applied` of them are in its state. */

@@ -22,7 +22,7 @@ export async function openKeys(
   if (shown.length === 0) return keys;
   logger.info("created random keys for the web API, and saved them in a file that only its owner can read", { path });
   if (podIdentity().inKubernetes)
-    logger.warn("other webservers have other keys: apply the manifests of this version, which bring all to one");
+    logger.warn("other webservers have other keys: apply this version's manifests, so that all share the same");
   if (process.stderr.isTTY)
     process.stderr.write(`\nKeys of this node's web API, shown this once:\n${shown.join("")}\n`);
   return keys;

@@ -1,4 +1,7 @@
-/** The status messages that the shards' primaries exchange, and a member's table of the latest ones. */
+/**
+ * The status messages that the shards' primaries exchange, and a member's table of the latest ones. A shard's "record"
+ * says which slots it owns (record.ts).
+ */
 import type { RecordChange, ShardRecord } from "./record.ts";
 
 /** Why a shard takes no part in moves now, as phrases for the operator. */
@@ -37,7 +40,7 @@ export interface MoveOrder {
 export type Message =
   | { readonly type: "status"; readonly status: ShardStatus }
   | ({ readonly type: "order" } & MoveOrder)
-  /** The target answers with its status. */
+  /** A batch of migrating keys for the target to store. It answers with its status. */
   | (RecordChange & { readonly type: "stage" });
 
 export const STATUS_EVERY_MS = 1000;

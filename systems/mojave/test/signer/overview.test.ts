@@ -27,7 +27,7 @@ it("while coins move to a new vault, the custody overview counts only signers th
   expect(overview).toMatchObject({ available: 1, next: parseCustody(further, "regtest").vaults[1].address });
 });
 
-it("a custody plan appends a new vault to the current one", () => {
+it("planCustody appends the new signers and threshold to the CUSTODY setting", () => {
   const signers = [signer(a), signer(b), signer(d)];
   expect(planCustody(records, [...signers, silent], { threshold: 2, keys: [a, b, d] })).toBe(further);
   const without = { ...records, custody: undefined };

@@ -68,6 +68,7 @@ export function createDiskGuard(
 const noSpace = (dir: string, free: number): WhitewaterError =>
   new WhitewaterError(
     "no-space",
-    `The disk of ${dir} has ${Math.floor(free / 1024 / 1024)} MiB left, so nothing was written. Reads, deletions and compactions go on. Free space or enlarge the volume; ` +
+    `The disk of ${dir} has ${Math.floor(free / 1024 / 1024)} MiB left, so nothing was written. Reads go on, and so do ` +
+      "deletions and compactions while half of the reserve is left. Free space or enlarge the volume; " +
       "writes go on by themselves then.",
   );

@@ -27,16 +27,16 @@ const container: MergeSchema = {
 
 const containers = listBy(["name"], container);
 
-const selectorRef: MergeSchema = { fields: { secretRef: atomic, nodePublishSecretRef: atomic } };
+const withSecretRef: MergeSchema = { fields: { secretRef: atomic, nodePublishSecretRef: atomic } };
 
 const volume: MergeSchema = {
   fields: {
-    csi: selectorRef,
-    flexVolume: selectorRef,
-    iscsi: selectorRef,
-    cephfs: selectorRef,
-    rbd: selectorRef,
-    scaleIO: selectorRef,
+    csi: withSecretRef,
+    flexVolume: withSecretRef,
+    iscsi: withSecretRef,
+    cephfs: withSecretRef,
+    rbd: withSecretRef,
+    scaleIO: withSecretRef,
   },
 };
 
