@@ -44,12 +44,18 @@ export interface WaitOptions {
 export async function waitUntilServing(deployment: SystemDeployment, options: WaitOptions): Promise<void> {
   const { timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
-  const required = deployment.items.filter(({ object }) => optionalNote(object) === undefined);
-  await waitFor({ ...deployment, items: required }, deadline, options, async (reason) => {
+  const required = {
+    ...deployment,
+    items: deployment.items.filter(({ object }) => optionalNote(object) === undefined),
+  };
+  const fail = async (reason: string): Promise<never> => {
     throw new CliError(`${deployment.system.name} is not up: ${reason}\n${await diagnose(deployment)}`);
-  });
+  };
+  await waitFor(required, deadline, options, fail);
   const optionalDeadline = Math.min(deadline, performance.now() + OPTIONAL_TIMEOUT_MS);
   await waitFor(optionalPart(deployment), optionalDeadline, options, async () => undefined);
+  // A required pod may have become unready meanwhile, and its Service would then have no address to show.
+  if (await firstPending(required)) await waitFor(required, deadline, options, fail);
 }
 
 /** Only the objects that the system does not strictly need. */

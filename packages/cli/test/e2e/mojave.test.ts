@@ -2,7 +2,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ScenarioReport } from "@coracle/drill";
-import { program } from "@coracle/testing";
+import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints } from "./hints.ts";
@@ -38,7 +38,10 @@ describe.runIf(kubectl)("coracle up mojave", () => {
   it("brings up two sequencers, a node, a prover, three signers and a Bitcoin chain", async () => {
     // `up` waits only briefly for signers, which first read Bitcoin.
     await coracle.ok("kubectl rollout status -n 1sixtech statefulset/mojave-signer");
-    const { pods }: Summary = JSON.parse(await coracle.ok("coracle status mojave --json"));
+    // While the others start, the node may fall behind. It is then unready, and its address is closed.
+    const status = async (): Promise<Summary> => JSON.parse(await coracle.ok("coracle status mojave --json"));
+    summary = await poll(status, ({ ready, addresses }) => ready === 8 && addresses.length > 0, SOON.timeout);
+    const { pods } = summary;
     expect(pods.map(({ name, ready }) => [name, ready])).toEqual([
       ["bitcoin-0", true],
       ["mojave-node-0", true],
@@ -50,7 +53,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       ["mojave-signer-2", true],
     ]);
     expect(summary.pods.map(({ role }) => role).sort()).toEqual([...Array(6).fill(""), "leader", "standby"]);
-    expect(await ask("eth_chainId")).toBe("0x6c1");
+    await expect.poll(() => ask("eth_chainId"), SOON).toBe("0x6c1");
   });
 
   it("prints commands that work: one pays, and one deletes the leader", async () => {
