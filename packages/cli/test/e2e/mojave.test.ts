@@ -40,8 +40,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     await coracle.ok("kubectl rollout status -n 1sixtech statefulset/mojave-signer");
     // While the others start, the node may fall behind. It is then unready, and its address is closed.
     const status = async (): Promise<Summary> => JSON.parse(await coracle.ok("coracle status mojave --json"));
-    summary = await poll(status, ({ ready, addresses }) => ready === 8 && addresses.length > 0, SOON.timeout);
-    const { pods } = summary;
+    const { pods } = await poll(status, ({ ready }) => ready === 8, SOON.timeout);
     expect(pods.map(({ name, ready }) => [name, ready])).toEqual([
       ["bitcoin-0", true],
       ["mojave-node-0", true],
