@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
+import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
@@ -40,8 +41,15 @@ export interface WaitOptions {
   readonly isEmbedded?: boolean;
 }
 
-/** Rejects with CliError, including the pods' events and last log lines, on a timeout or if a pod can't start. */
-export async function waitUntilServing(deployment: SystemDeployment, options: WaitOptions): Promise<void> {
+/**
+ * Resolves with what `inspect` finds while the system serves; it may be called several times. Rejects with CliError,
+ * including the pods' events and last log lines, on a timeout or if a pod can't start.
+ */
+export async function waitUntilServing<T>(
+  deployment: SystemDeployment,
+  inspect: () => Promise<T>,
+  options: WaitOptions,
+): Promise<T> {
   const { timeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
   const required = {
@@ -54,8 +62,25 @@ export async function waitUntilServing(deployment: SystemDeployment, options: Wa
   await waitFor(required, deadline, options, fail);
   const optionalDeadline = Math.min(deadline, performance.now() + OPTIONAL_TIMEOUT_MS);
   await waitFor(optionalPart(deployment), optionalDeadline, options, async () => undefined);
-  // A required pod may have become unready meanwhile, and its Service would then have no address to show.
-  if (await firstPending(required)) await waitFor(required, deadline, options, fail);
+  // A required pod may become unready at any time, even briefly, and its Service then has no address to show.
+  do {
+    if (await firstPending(required)) await waitFor(required, deadline, options, fail);
+    const before = await servingVersion(required);
+    const found = await inspect();
+    if (before !== undefined && before === (await servingVersion(required))) return found;
+  } while (performance.now() < deadline);
+  return fail("the endpoints of its Services keep changing");
+}
+
+/** A text that changes with the endpoints of any Service. Undefined while a Service waits for one. */
+async function servingVersion(deployment: SystemDeployment): Promise<string | undefined> {
+  const slices: EndpointSlice[] = [];
+  for (const item of ofKind(deployment, "Service")) {
+    const own = await slicesOf(deployment, item);
+    if (servicePending(item.object as Service, own)) return undefined;
+    slices.push(...own);
+  }
+  return slices.map(({ metadata }) => metadata?.resourceVersion).join();
 }
 
 /** Only the objects that the system does not strictly need. */
@@ -126,18 +151,18 @@ async function firstPending(deployment: SystemDeployment): Promise<string | unde
     if (pending) return pending;
   }
   for (const item of ofKind(deployment, "Service")) {
-    const pending = await servicePendingNow(deployment, item);
+    const pending = servicePending(item.object as Service, await slicesOf(deployment, item));
     if (pending) return pending;
   }
   return undefined;
 }
 
-async function servicePendingNow(deployment: SystemDeployment, item: DeployedObject): Promise<string | undefined> {
+async function slicesOf(deployment: SystemDeployment, item: DeployedObject): Promise<readonly EndpointSlice[]> {
   const { items } = await deployment.kube.list(resources.endpointSlices, {
     namespace: item.namespace,
     labelSelector: `kubernetes.io/service-name=${item.object.metadata.name}`,
   });
-  return servicePending(item.object as Service, items);
+  return items;
 }
 
 const firstFatalReason = (pods: readonly Pod[]): string | undefined => pods.map(podFatalReason).find(Boolean);

@@ -1,4 +1,5 @@
-import { expect, it } from "vitest";
+import { resources } from "@coracle/kube";
+import { expect, it, vi } from "vitest";
 import { waitUntilServing } from "../src/wait.ts";
 
 const workload = (name: string, annotations = {}) => ({
@@ -19,7 +20,42 @@ it("up waits for a required workload that became unready while an optional one s
   };
   const reported: string[] = [];
   const deployment = { kube, system: { name: "parts" }, items: objects.map((object) => ({ object })) };
-  await waitUntilServing(deployment as never, { timeoutMs: 60_000, report: (line) => reported.push(line) });
+  await waitUntilServing(deployment as never, async () => {}, {
+    timeoutMs: 60_000,
+    report: (line) => reported.push(line),
+  });
   expect(reported).toEqual(["deployment/needed: 0 of 1 pods ready"]);
   expect(readyReplicas.needed).toEqual([]);
+});
+
+/** A system of one Service, whose endpoint is ready at first. */
+function oneService() {
+  const slice = { metadata: { resourceVersion: "1" }, endpoints: [{ conditions: { ready: true } }] };
+  const setReady = (ready: boolean): void => {
+    slice.metadata.resourceVersion += "0";
+    slice.endpoints = [{ conditions: { ready } }];
+  };
+  const object = { kind: "Service", metadata: { name: "node" }, spec: { selector: { app: "node" } } };
+  const kube = { list: async (resource: unknown) => ({ items: resource === resources.endpointSlices ? [slice] : [] }) };
+  return { setReady, deployment: { kube, system: { name: "one" }, namespaces: [], items: [{ object }] } as never };
+}
+
+it.each([
+  ["becomes unready", [false]],
+  ["becomes unready and ready again", [false, true]],
+])("up discards a summary during which a Service's pod %s", async (_, changes) => {
+  const { deployment, setReady } = oneService();
+  const summarize = vi.fn(async () => "an address");
+  summarize.mockImplementationOnce(async () => {
+    changes.forEach(setReady);
+    return "no address";
+  });
+  const options = { timeoutMs: 60_000, report: () => setReady(true) };
+  expect(await waitUntilServing(deployment, summarize, options)).toBe("an address");
+});
+
+it("up fails at its timeout if endpoints change during every summary", async () => {
+  const { deployment, setReady } = oneService();
+  const waiting = waitUntilServing(deployment, async () => setReady(true), { timeoutMs: 0, report: () => {} });
+  await expect(waiting).rejects.toThrow("one is not up: the endpoints of its Services keep changing");
 });

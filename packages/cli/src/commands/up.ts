@@ -8,7 +8,7 @@ import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { createMissing } from "../generated-manifests.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { timeoutOption } from "../options.ts";
-import { runStep, runSteps } from "../progress.ts";
+import { runStep } from "../progress.ts";
 import { withShards } from "../shards.ts";
 import { summarize, summaryText } from "../summary.ts";
 import { findSystem } from "../systems.ts";
@@ -37,17 +37,13 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const warnings = daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment);
   if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
   await rememberFolder(home, system);
-  await runSteps([
-    {
-      title: `Apply ${system.name}`,
-      run: async (report) => {
-        await createMissing(kube, system, call, report);
-        await applyAll(deployment, report);
-      },
-    },
-    { title: "Wait until it serves", run: (report) => waitUntilServing(deployment, { timeoutMs, report, isEmbedded }) },
-  ]);
-  const summary = await summarize(deployment, call);
+  await runStep(`Apply ${system.name}`, async (report) => {
+    await createMissing(kube, system, call, report);
+    await applyAll(deployment, report);
+  });
+  const summary = await runStep("Wait until it serves", (report) =>
+    waitUntilServing(deployment, () => summarize(deployment, call), { timeoutMs, report, isEmbedded }),
+  );
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   // Pods of manifests without settings are shown by namespace.
   const folderView = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
