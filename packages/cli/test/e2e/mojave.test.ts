@@ -38,8 +38,10 @@ describe.runIf(kubectl)("coracle up mojave", () => {
   it("brings up two sequencers, a node, a prover, three signers and a Bitcoin chain", async () => {
     // `up` waits only briefly for signers, which first read Bitcoin.
     await coracle.ok("kubectl rollout status -n 1sixtech statefulset/mojave-signer");
-    // While the others start, the node may fall behind. It is then unready, and its address is closed.
+    // The node takes no blocks while it first reads Bitcoin. If that lasts, it is unready, and its address is closed.
     const status = async (): Promise<Summary> => JSON.parse(await coracle.ok("coracle status mojave --json"));
+    const checks = async () => (await status()).pods.find(({ name }) => name === "mojave-node-0")?.details?.checks;
+    await expect.poll(checks, SOON).toMatchObject({ state: "checked" });
     const { pods } = await poll(status, ({ ready }) => ready === 8, SOON.timeout);
     expect(pods.map(({ name, ready }) => [name, ready])).toEqual([
       ["bitcoin-0", true],
