@@ -78,7 +78,8 @@ it("a replica redirects by slot, reads after READONLY, is backed up, and can be 
     shards: 2,
     members: 2,
     wanted: 2,
-    argv: ["--max-staleness-ms", "600000"],
+    // Only the switchover may change the roles, even if this process stalls.
+    argv: ["--max-staleness-ms", "600000", "--fast-failover=false"],
   });
   await sharded.balanced();
   const [other, primary] = [await sharded.primary(0), await sharded.primary(1)];

@@ -191,11 +191,13 @@ describe("restore --replace on one server", () => {
 
 describe("restore --replace on three members", () => {
   const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
+  /** A primary that stalls for a second must not be replaced, since that ends its restore. */
+  const flags = ["--fast-failover=false"];
 
   it("changes nothing when its process is killed; a member that joins midway has the same data as the others", {
     timeout: 120_000,
   }, async () => {
-    await using group = await Group.create();
+    await using group = await Group.create(...flags);
     for (const id of IDS.slice(0, 2)) await group.start(id);
     const primary = await group.settled();
     const target = at(portOf(primary));
@@ -232,8 +234,8 @@ describe("restore --replace on three members", () => {
   it("changes nothing if the primary is killed before the final step, and is atomic if killed during it", {
     timeout: 120_000,
   }, async () => {
-    // The Lease outlasts a stall. Fast failover replaces a killed primary before it ends.
-    await using group = new ProcessGroup({ dir, leaseMs: 6000 });
+    // The Lease outlasts a stall. A killed primary is replaced when it ends.
+    await using group = new ProcessGroup({ dir, leaseMs: 6000, flags });
     for (const id of IDS) await group.start(id);
     const inSync = async () => (await group.status())?.inSync.length;
     await expect.poll(inSync, SOON).toBe(IDS.length);

@@ -179,7 +179,8 @@ it("a backup can be saved and restored, and a corrupted one is refused", async (
 }, 60_000);
 
 it("a member that was removed while it was down rejoins with a new id", async () => {
-  const group = groupIn("a");
+  // The removal fails if a stall has made w-3 the leader, or costs the leader its quorum.
+  const group = groupIn("a", { env: { ELECTION_MS: "2500" } });
   await group.startAll(4);
   const old = await idOf(group, "w-3");
   await group.until(({ members }) => members.every(({ role }) => role !== "learner"));

@@ -113,11 +113,7 @@ describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
 
   it("keeps its guarantees while the API server fails for longer than the Lease lasts", async () => {
     const faults = ["api-away", "api-hang", "api-conflict", "api-gone", "api-lost-answer"];
-    const report = await drill(LONG_SECONDS, faults);
-    expectKept(report, faults);
-    const silent = report.faults.filter(({ fault }) => ["api-away", "api-hang"].includes(fault));
-    // No replica is promoted: the primary takes its expired Lease again.
-    expect(silent.map(({ newLeader }) => newLeader)).toEqual(silent.map(({ target }) => target));
+    expectKept(await drill(LONG_SECONDS, faults), faults);
   });
 
   it("keeps its guarantees with dropped watches, a DNS outage, clock jumps, and a full or slow disk", async () => {
@@ -148,6 +144,18 @@ describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
     expect(report.isLinearizable).toBe(false);
     expect(report.badHistory.length).toBe(2);
     expect(report.broken[0]).toMatch(/Acknowledged writes are lost on \d+ keys/);
+  });
+
+  it("promotes no replica after an outage of the API server: the primary takes its expired Lease again", async () => {
+    // Fast failover rightly replaces a primary that stalls for a second. It stays off, since the tests below also
+    // expect the primary to remain.
+    await coracle.ok(`kubectl patch configmap -n kvstore kvstore-config -p '{"data":{"FAST_FAILOVER":"false"}}'`);
+    await coracle.ok("kubectl rollout restart statefulset -n kvstore kvstore");
+    await coracle.ok("kubectl rollout status statefulset -n kvstore kvstore");
+    const faults = ["api-away", "api-hang"];
+    const report = await drill(LONG_SECONDS, faults);
+    expectKept(report, faults);
+    expect(report.faults.map(({ newLeader }) => newLeader)).toEqual(report.faults.map(({ target }) => target));
   });
 
   it("reports invalid options", async () => {

@@ -5,6 +5,7 @@ import { peerAt } from "@coracle/evm/drill";
 import { program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { addPodEnv } from "./pod-env.ts";
 
 const required = program("kubectl") && program("openssl");
 const TIMEOUT_MS = 300_000;
@@ -21,6 +22,9 @@ beforeAll(async () => {
 afterAll(() => coracle?.remove());
 
 describe.runIf(required)("the guide of mojave", () => {
+  // The guide asks once who leads, so a leader that stalls for a second must not be replaced.
+  beforeAll(() => addPodEnv(coracle, "mojave-sequencer", "FAST_FAILOVER", "false"));
+
   it(
     "has commands that install, show status, pay, switch over, pause and upgrade",
     async () => {

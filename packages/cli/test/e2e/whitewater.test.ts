@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints, typeHintsByContext } from "./hints.ts";
 import { type Installation, install } from "./installation.ts";
+import { addPodEnv } from "./pod-env.ts";
 import { startRetryingWriter } from "./retrying-writer.ts";
 import { WhitewaterPods } from "./whitewater-pods.ts";
 
@@ -56,6 +57,9 @@ async function clear(): Promise<void> {
 }
 
 describe.runIf(kubectl)("discovery by DNS", () => {
+  // A member that stalls for an election timeout loses the lead, shows as inactive, or misses a transfer's deadline.
+  beforeAll(() => addPodEnv(coracle, "whitewater", "ELECTION_MS", "2000"));
+
   it("comes up with one leader and four followers; names, log and roles are the guide's", async () => {
     const summary = await up("dns-srv");
     expect(summary.addresses.map(({ service }) => service)).toEqual(["whitewater-service", "whitewater-etcd"]);
@@ -78,6 +82,8 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     "prints commands that reach it unchanged",
     async () => {
       expect(await typeHints(coracle, "whitewater")).toMatch(/ACTIVE\n(whitewater-\d .* yes\n){5}/);
+      // The last command has deleted the leader.
+      await pods.ready(0, 1, 2, 3, 4);
       await pods.voting(0, 1, 2, 3, 4);
       expect(await typeHintsByContext(coracle, "whitewater")).toMatch(/leader/);
       await pods.voting(0, 1, 2, 3, 4);
@@ -149,7 +155,8 @@ describe.runIf(kubectl)("discovery by DNS", () => {
     const to = (await pods.members()).find(({ name, role }) => role === "follower" && /-[012]$/.test(name))?.name;
     const moved = JSON.parse(await coracle.ok(`coracle switchover whitewater --to ${to} --json`));
     expect(moved).toMatchObject({ to });
-    expect(await leader()).toBe(to);
+    // The pod that is asked may be the last to hear of it.
+    await expect.poll(leader, { timeout: 30_000 }).toBe(to);
   });
 
   it("is backed up and restored with coracle backup and restore", async () => {
