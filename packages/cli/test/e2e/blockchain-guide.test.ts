@@ -20,6 +20,8 @@ beforeAll(async () => {
   coracle = await install(forgetfulDns);
   await cp(join(root, "systems", "blockchain", "k8s"), manifests(), { recursive: true });
   await mineLess(manifests());
+  // The commands name two pods of each set. The autoscalers would add some under load, and remove one after a while.
+  for (const file of ["10-hpa-webserver.yaml", "11-hpa-miner.yaml"]) await edit(file, "Replicas: .*", "Replicas: 2");
   await coracle.ok("coracle cluster start", { timeoutMs: 300_000 });
 });
 afterAll(() => coracle?.remove());
