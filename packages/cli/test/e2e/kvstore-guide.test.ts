@@ -118,11 +118,11 @@ describe.runIf(kubectl)("the guide's commands", () => {
   it("port-forward: kubectl port-forward -n kvstore kvstore-0 5555:5555", async () => {
     // Use another local port, because the load balancer has 5555 here.
     const port = await freePort();
-    const line = `kubectl port-forward -n kvstore kvstore-0 ${port}:5555 & forward=$!
-      trap 'kill $forward' EXIT
-      for attempt in $(seq 100); do nc -z 127.0.0.1 ${port} && break; sleep 0.1; done
+    const line = `kubectl port-forward -n kvstore kvstore-0 ${port}:5555 > forward.log 2>&1 & forward=$!
+      trap 'kill $forward; cat forward.log' EXIT
+      until grep -qs 'Forwarding from 127' forward.log; do kill -0 $forward || exit; sleep 0.1; done
       kvstore --port ${port} put testkey testvalue && kvstore --port ${port} read testkey`;
-    const outcome = await coracle.sh(line, { cwd });
+    const outcome = await coracle.sh(line, { cwd: coracle.home });
     expect(outcome.output).toContain(`Forwarding from 127.0.0.1:${port} -> 5555`);
     expect(outcome.stdout).toMatch(/OK\s+(.*\n)*testvalue/);
   });

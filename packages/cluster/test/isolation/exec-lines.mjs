@@ -30,6 +30,8 @@ export const lines = [
 ];
 
 const tiny = { terminationGracePeriodSeconds: 0 };
+/** Without a probe, a pod is ready before its program listens. */
+const listensOn = (port) => ({ tcpSocket: { port }, periodSeconds: 1, timeoutSeconds: 5 });
 const pods = [
   {
     metadata: { name: "client" },
@@ -41,6 +43,7 @@ const pods = [
           name: "main",
           image: "busybox:1.36",
           command: ["sh", "-c", "echo x > /data/kept; exec sleep 3600"],
+          readinessProbe: { exec: { command: ["cat", "/data/kept"] }, periodSeconds: 1, timeoutSeconds: 5 },
           volumeMounts: [{ name: "data", mountPath: "/data" }],
         },
       ],
@@ -52,12 +55,19 @@ const pods = [
       ...tiny,
       hostname: "kvstore-0",
       subdomain: "kvstore-headless",
-      containers: [{ name: "main", image: "busybox", command: ["nc", "-lk", "-p", "5555"] }],
+      containers: [
+        { name: "main", image: "busybox", command: ["nc", "-lk", "-p", "5555"], readinessProbe: listensOn(5555) },
+      ],
     },
   },
   {
     metadata: { name: "web", labels: { app: "web" } },
-    spec: { ...tiny, containers: [{ name: "main", image: "hashicorp/http-echo", args: ["-text=hello from web"] }] },
+    spec: {
+      ...tiny,
+      containers: [
+        { name: "main", image: "hashicorp/http-echo", args: ["-text=hello from web"], readinessProbe: listensOn(5678) },
+      ],
+    },
   },
 ];
 
