@@ -5,7 +5,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, readOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, isDrillError, readOutput, saveFolder, waitUntilNone } from "@coracle/drill";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import { WhitewaterError } from "./errors.ts";
@@ -13,6 +13,7 @@ import { WhitewaterError } from "./errors.ts";
 const CONTAINER = "whitewater";
 /** Name of the file in a backup's folder. */
 const FILE = "store";
+const MEMBER_TIMEOUT_MS = 30_000;
 
 /** Writes a backup. The folder appears only once it is complete, and other users can't read it. */
 export async function save(context: BackupContext, { parent }: { readonly parent: string }) {
@@ -49,9 +50,22 @@ export async function restore(
   return { keys, revision, text: `${keys} keys as of revision ${revision} took the place of all that was there.` };
 }
 
-async function memberOf({ kube, namespace }: BackupContext): Promise<string> {
-  const { items } = await kube.list(resources.pods, { namespace, labelSelector: "app=whitewater" });
-  const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
-  if (pod) return nameOf(pod);
-  throw new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");
+/** A ready member. During an election there is none, so this waits. */
+async function memberOf({ kube, namespace, log }: BackupContext): Promise<string> {
+  let name = "";
+  const missing = async (): Promise<string | undefined> => {
+    const { items } = await kube.list(resources.pods, { namespace, labelSelector: "app=whitewater" });
+    if (items.length === 0) throw noMember();
+    const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
+    if (!pod) return "a ready member";
+    name = nameOf(pod);
+    return undefined;
+  };
+  await waitUntilNone(missing, { timeoutMs: MEMBER_TIMEOUT_MS, pollMs: 250, log }).catch((error: unknown) => {
+    throw isDrillError(error, "not-settled") ? noMember() : error;
+  });
+  return name;
 }
+
+const noMember = (): WhitewaterError =>
+  new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");
