@@ -5,7 +5,8 @@
  *
  * A batch is dry-run first (planning.ts) if it may be costly, may unblock a client, or has a "plan": a command that
  * reads before it writes, such as a script. A plan or write that is too slow for the event loop ("long") runs
- * asynchronously, in a batch of its own. Between batches, the proposer pauses if LMDB falls behind.
+ * asynchronously, in a batch of its own. Between batches, the proposer pauses if LMDB falls behind
+ * (write-throttle.ts).
  */
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
@@ -30,12 +31,11 @@ import type {
   QueuedLongWrite,
   QueuedWrite,
 } from "./proposal.ts";
+import { pauseMsAfter } from "./write-throttle.ts";
 import type { LongWrites, ReplyMode } from "./writes/long-writes.ts";
 
 const MAX_ENTRY_OPERATIONS = 4096;
-/** Batches are throttled once this fraction of the store's write buffer is in use. */
-export const THROTTLE_FILL = 0.5;
-const MAX_PAUSE_MS = 10;
+const THROTTLE_POLL_MS = 10;
 /** With more changes than this waiting to be flushed to LMDB, a write with very many arguments waits for the flush. */
 const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
 const MAX_BATCHES_IN_FLIGHT = 1;
@@ -76,6 +76,7 @@ export class Proposer {
   #batchInFlight: readonly PlannedWrite[] = [];
   #isScheduled = false;
   #batchStartedAt = 0;
+  #fillBeforeBatch = 0;
   readonly #commitDelay = new GroupCommitDelay();
   #commitDelayTimer: NodeJS.Timeout | undefined;
 
@@ -190,6 +191,7 @@ export class Proposer {
 
   #send(): void {
     while ((this.#queue.length > 0 || this.#pendingLong) && this.#batchesInFlight < MAX_BATCHES_IN_FLIGHT) {
+      this.#fillBeforeBatch = this.#store.fill;
       const priority = this.#pendingLong ? undefined : this.takePriorityWrite?.();
       const taken = this.#pendingLong || priority?.needsOwnBatch ? [] : this.#takeBatch();
       const batch = withoutDelayed(priority ? [priority, ...taken] : taken, (item) => this.#enqueue(item));
@@ -366,19 +368,17 @@ export class Proposer {
     this.#store.freezeClock();
     if (this.#hasLongWrite && this.#blockedClients?.hasReadyKeys()) this.#requeue([SERVE_BLOCKED_CLIENTS]);
     this.#hasLongWrite = false;
-    setImmediate(() => setImmediate(() => this.#throttleNextBatch()));
+    const addedFill = this.#store.fill - this.#fillBeforeBatch;
+    setImmediate(() => setImmediate(() => this.#throttleNextBatch(addedFill, performance.now())));
   }
 
-  /** Backpressure from LMDB: the fuller the store's write buffer, the longer the delay. If it is full, wait. */
-  #throttleNextBatch(): void {
-    const { fill } = this.#store;
-    if (fill >= 1) setTimeout(() => this.#throttleNextBatch(), MAX_PAUSE_MS).unref();
-    else if (fill > THROTTLE_FILL)
-      setTimeout(() => this.#allowNextBatch(), (MAX_PAUSE_MS * (fill - THROTTLE_FILL)) / (1 - THROTTLE_FILL)).unref();
-    else this.#allowNextBatch();
-  }
-
-  #allowNextBatch(): void {
+  #throttleNextBatch(addedFill: number, since: number): void {
+    const leftMs = since + pauseMsAfter(addedFill, this.#store.fill) - performance.now();
+    // No timer is shorter than a millisecond.
+    if (leftMs >= 1) {
+      setTimeout(() => this.#throttleNextBatch(addedFill, since), Math.min(leftMs, THROTTLE_POLL_MS)).unref();
+      return;
+    }
     this.#batchesInFlight--;
     this.#sendWhenReady();
   }

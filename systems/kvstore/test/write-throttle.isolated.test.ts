@@ -1,0 +1,51 @@
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { Proposer } from "../src/server/proposer.ts";
+import { NO_LIMITS } from "../src/store/meter.ts";
+import { operation } from "../src/store/operations.ts";
+
+const COMMIT_MS = 5;
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["performance", "setImmediate", "setTimeout", "clearTimeout"] }));
+afterEach(() => void vi.useRealTimers());
+
+/** The times of one client's writes, each of which adds `addedFill`, until a flush of `flushMs` has ended. */
+async function latenciesDuring({ flushMs, fill, addedFill }) {
+  const store = { timeMs: 0, fill, maxOperations: 1000, reader: () => ({ get() {} }), freezeClock() {} };
+  const propose = async () => {
+    await new Promise((resolve) => setTimeout(resolve, COMMIT_MS));
+    store.fill = Math.min(1, store.fill + addedFill);
+    return [];
+  };
+  const proposer = new Proposer({ propose }, store, () => null, NO_LIMITS, {});
+  const latencies: number[] = [];
+  const send = (): void => {
+    const sentAt = performance.now();
+    const acknowledged = () => {
+      latencies.push(performance.now() - sentAt);
+      send();
+    };
+    proposer.propose([operation("append", "key", "x")], { acknowledged, failed: expect.fail });
+  };
+  send();
+  await vi.advanceTimersByTimeAsync(flushMs);
+  store.fill = 0;
+  await vi.advanceTimersByTimeAsync(30);
+  return latencies;
+}
+
+it("spreads the wait for a slow flush over many writes", async () => {
+  const latencies = await latenciesDuring({ flushMs: 8000, fill: 0, addedFill: 0.005 });
+  expect(Math.max(...latencies)).toBeLessThan(1100);
+});
+
+it("does not delay small writes, even when the buffer is nearly full", async () => {
+  const latencies = await latenciesDuring({ flushMs: 1000, fill: 0.9, addedFill: 0.000_005 });
+  expect(latencies.length).toBeGreaterThan(50);
+  expect(Math.max(...latencies)).toBeLessThan(2 * COMMIT_MS);
+});
+
+it("holds writes back while the buffer is full, and resumes as soon as it is flushed", async () => {
+  const [, second] = await latenciesDuring({ flushMs: 5000, fill: 0, addedFill: 1 });
+  expect(second).toBeGreaterThan(4900);
+  expect(second).toBeLessThan(5030);
+});
