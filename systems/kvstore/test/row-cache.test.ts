@@ -1,5 +1,5 @@
 import { Random } from "@coracle/sim";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { hashOf } from "../src/store/key-hash.ts";
 import { openLmdb } from "../src/store/lmdb-file.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
@@ -93,6 +93,19 @@ describe("the row cache", () => {
     get("long", "x".repeat(50_000));
     get("long", "x".repeat(50_000));
     expect(missed.get("long")).toBe(2);
+  });
+
+  it("keeps long rows in use while others pass through a full cache, and admits one that is read often", () => {
+    const random = new Random(1);
+    using _random = vi.spyOn(Math, "random").mockImplementation(() => random.int(1000) / 1000);
+    const cache = new RowCache(100_000);
+    const reused = Buffer.alloc(1000);
+    const get = (key: string) => cache.get(bytes(key), () => reused.fill(key));
+    for (let i = 0; i < 200; i++) get(`early ${i}`);
+    for (let i = 0; i < 200; i++) get("hot");
+    const rows = Array.from({ length: 200 }, (_, i) => get(`late ${i}`));
+    expect(rows.every((row, i) => row.equals(Buffer.alloc(1000, `late ${i}`)))).toBe(true);
+    expect(cache.get(bytes("hot"), undefined)).toEqual(Buffer.alloc(1000, "hot"));
   });
 
   it("holds recently written rows, up to its size limit", () => {

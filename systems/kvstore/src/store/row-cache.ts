@@ -18,6 +18,12 @@ const ROW_BYTES = 24;
 const MIN_ADOPTED_ROWS = 16_384;
 /** The share of the cache that a generation may fill. Rows that fit into it are all found in the first search. */
 const GENERATION_SHARE = 3 / 4;
+/**
+ * Once the data has outgrown the cache, a long row that is read from LMDB is cached only with this probability. Rows in
+ * frequent use still get in soon. The others would push them out, and leave garbage that only a full collection frees.
+ */
+const LONG_ROW_ADMISSION = 1 / 16;
+const LONG_ROW_BYTES = 256;
 
 /** The cache copies the bytes at once, so they may be a reused buffer. */
 type Read = (key: Uint8Array) => Uint8Array | undefined;
@@ -26,6 +32,7 @@ export class RowCache {
   readonly #maxBytes: number;
   #young = new RowLog();
   #old = new RowLog();
+  #hasEvicted = false;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -67,6 +74,7 @@ export class RowCache {
   clear(): void {
     this.#young = new RowLog();
     this.#old = new RowLog();
+    this.#hasEvicted = false;
   }
 
   /** Like `get`, for a row that is not in the young generation. */
@@ -74,11 +82,16 @@ export class RowCache {
     const position = this.#old.positionOf(key, hash);
     if (position < 0 && !read) return undefined;
     const row = position < 0 ? read?.(key) : this.#old.storedAt(position);
+    if (position < 0 && row && skipped === 0 && !this.#admits(row)) return copyOf(row);
     // Parts are read without their tag. One that is missing is mostly about to be written.
     if (row || skipped === 0) this.#add(key, row, hash);
     if (!row) return undefined;
     const cachedAt = this.#young.positionOf(key, hash);
     return cachedAt >= 0 ? this.#young.storedAt(cachedAt, skipped) : copyOf(row.subarray(skipped));
+  }
+
+  #admits({ length }: Uint8Array): boolean {
+    return !this.#hasEvicted || length < LONG_ROW_BYTES || Math.random() < LONG_ROW_ADMISSION;
   }
 
   #add(key: Uint8Array, row: Uint8Array | undefined, hash: number): void {
@@ -93,7 +106,10 @@ export class RowCache {
       this.#young = new RowLog();
     }
     const oldBytes = memoryOf(this.#old);
-    if (oldBytes > 0 && oldBytes + memoryOf(this.#young) + sizeBytes > this.#maxBytes) this.#old = new RowLog();
+    if (oldBytes > 0 && oldBytes + memoryOf(this.#young) + sizeBytes > this.#maxBytes) {
+      this.#old = new RowLog();
+      this.#hasEvicted = true;
+    }
     return this.#young;
   }
 }
