@@ -11,6 +11,7 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { diskFull } from "../src/store/disk-errors.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { LmdbWriter } from "../src/store/lmdb-writer.ts";
+import { metered, NO_LIMITS, WorkMeter } from "../src/store/meter.ts";
 import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue, valueIn } from "../src/store/value.ts";
@@ -29,8 +30,8 @@ beforeEach(() => {
   clock = START;
 });
 
-async function open(name: string): Promise<Store> {
-  const store = await openStore({ dir: join(dir, name), now: () => clock, writeDelayMs: NEVER_MS });
+async function open(name: string, options = {}): Promise<Store> {
+  const store = await openStore({ dir: join(dir, name), now: () => clock, writeDelayMs: NEVER_MS, ...options });
   onTestFinished(() => store.close());
   return store;
 }
@@ -170,6 +171,14 @@ describe("changes in the write-behind buffer", () => {
     expect(store.written.size).toBe(1);
   });
 
+  it("are not reported as flushed after an entry has failed halfway", async () => {
+    const store = await open("halfway", { spillBytes: 1 });
+    const failing = entry(1, operation("put", "a", storedValue(Buffer.from("1"))), { code: 200, args: [] });
+    expect(() => store.apply([failing])).toThrow("operation 200");
+    await expect(store.flush()).rejects.toMatchObject({ code: "failed" });
+    await expect(store.snapshot()).rejects.toMatchObject({ code: "failed" });
+  });
+
   it("are included in snapshots", async () => {
     const store = await open("source");
     store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
@@ -193,6 +202,96 @@ describe("changes in the write-behind buffer", () => {
     store.apply([entry(1, operation("put", "a", storedValue(Buffer.from("1"))))]);
     await store.close();
     expect((await open("stopped")).applied()).toEqual({ epoch: 1, index: 1 });
+  });
+});
+
+describe("generations that wait for their transactions", () => {
+  const put = (store: Store, index: number) =>
+    store.apply([entry(index, operation("put", `key${index}`, storedValue(Buffer.from("v"))))]);
+
+  it.each([1, 2, 3, 4])(
+    "read the same as flushed changes, and leave whole entries in the file (seed %i)",
+    async (seed) => {
+      const [queued, eager] = [await open("queued", { transactionChanges: seed }), await open("eager")];
+      const pick = seededRandom(seed);
+      const steps = [];
+      for (let index = 1; index <= 300; index++) {
+        clock += pick(5);
+        const next = entry(index, anyOperation(pick), anyOperation(pick));
+        const replies = eager.apply([next]);
+        await eager.flush();
+        steps.push({
+          now: clock,
+          next,
+          replies,
+          expected: view(eager, seededRandom(index)),
+          counts: { ...eager.written },
+        });
+      }
+      using write = vi.spyOn(LmdbWriter.prototype, "write");
+      let longestQueue = 0;
+      for (const { now, next, replies, expected } of steps) {
+        clock = now;
+        expect(queued.apply([next])).toEqual(replies);
+        // The event loop does not turn, so a transaction ends only here.
+        while (pick(4) === 0 && write.mock.contexts[0]?.isBusy) {
+          const [{ position }] = write.mock.lastCall;
+          write.mock.contexts[0].finish();
+          expect({ ...queued.written }).toEqual(steps[position.index - 1].counts);
+        }
+        expect(view(queued, seededRandom(next.index))).toEqual(expected);
+        longestQueue = Math.max(longestQueue, queued.baseState().generations.length);
+      }
+      expect(longestQueue).toBeGreaterThan(4);
+      await queued.close();
+      expect(view(await open("queued"), seededRandom(steps.length))).toEqual(steps.at(-1).expected);
+    },
+  );
+
+  it("count towards the work of a scan, which has to sort them", async () => {
+    const store = await open("sorted", { transactionChanges: 1000 });
+    const puts = (index) => Array.from({ length: 1000 }, (_, i) => operation("put", `${i}.${index}`, Buffer.of(0)));
+    for (let index = 1; index <= 5; index++) store.apply([entry(index, ...puts(index))]);
+    const meter = new WorkMeter(NO_LIMITS);
+    metered(meter, () => [...store.reader().range({ limit: 1 })]);
+    expect(meter.steps).toBeGreaterThan(2000);
+  });
+
+  it("stay small while the writing thread is busy", async () => {
+    const store = await open("small", { transactionChanges: 3 });
+    using write = vi.spyOn(LmdbWriter.prototype, "write");
+    for (let index = 1; index <= 10; index++) put(store, index);
+    await store.flush();
+    expect(write.mock.calls.map(([{ position }]) => position.index)).toEqual([3, 6, 9, 10]);
+  });
+
+  it.each([
+    ["are written in order after a full disk", [], [1, 1, 2, 3], 3],
+    ["are skipped on a full disk once everything is removed", [operation("clear")], [1, 4], 0],
+  ])("%s", async (_, later, positions, size) => {
+    const store = await open("full", { transactionChanges: 1 });
+    using write = vi.spyOn(LmdbWriter.prototype, "write");
+    const busy = vi.spyOn(LmdbWriter.prototype, "isBusy", "get");
+    write.mockImplementationOnce(() => void busy.mockReturnValue(true));
+    for (let index = 1; index <= 3; index++) put(store, index);
+    busy.mockRestore();
+    write.mock.lastCall[1](diskFull(dir));
+    for (const each of later) store.apply([entry(4, each)]);
+    await store.flush();
+    expect(write.mock.calls.map(([{ position }]) => position.index)).toEqual(positions);
+    expect(store.written.size).toBe(size);
+  });
+
+  it("are discarded when a snapshot is installed", async () => {
+    const [source, target] = [await open("source"), await open("target", { transactionChanges: 1 })];
+    put(source, 20);
+    const { at, chunks } = await source.snapshot();
+    using write = vi.spyOn(LmdbWriter.prototype, "write");
+    for (let index = 1; index <= 10; index++) put(target, index);
+    await target.restore(at, chunks);
+    await target.flush();
+    expect(write).toHaveBeenCalledTimes(1);
+    expect([...target.reader().range({})].map(({ key }) => String(key))).toEqual(["key20"]);
   });
 });
 

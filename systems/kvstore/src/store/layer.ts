@@ -42,42 +42,43 @@ export interface LowerLayer {
 
 export class Layer implements LowerLayer {
   overlay: Overlay;
-  readonly #lower: LowerLayer;
+  /** May be replaced only by a layer with the same rows, since the overlay caches facts about them. */
+  lower: LowerLayer;
 
   constructor(overlay: Overlay, lower: LowerLayer) {
     this.overlay = overlay;
-    this.#lower = lower;
+    this.lower = lower;
   }
 
   get size(): number {
-    return this.#countKeys().size;
+    return this.#countDelta().size + (this.overlay.hidesLower ? 0 : this.lower.size);
   }
 
   get expiring(): number {
-    return this.#countKeys().expiring;
+    return this.#countDelta().expiring + (this.overlay.hidesLower ? 0 : this.lower.expiring);
   }
 
   get(key: Uint8Array, hash = hashOf(key), skipped = 0): Buffer | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.storedAt(position, skipped);
-    return this.overlay.hidesLower ? undefined : this.#lower.get(key, hash, skipped);
+    return this.overlay.hidesLower ? undefined : this.lower.get(key, hash, skipped);
   }
 
   find(key: Uint8Array, hash: number, skipped: number): Span | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.spanAt(position, skipped);
-    return this.overlay.hidesLower ? undefined : this.#lower.find(key, hash, skipped);
+    return this.overlay.hidesLower ? undefined : this.lower.find(key, hash, skipped);
   }
 
   getHeader(key: Uint8Array, hash: number): Buffer | undefined {
     const position = this.overlay.positionOf(key, hash);
     if (position >= 0) return this.overlay.storedAt(position);
-    return this.overlay.hidesLower ? undefined : this.#lower.getHeader(key, hash);
+    return this.overlay.hidesLower ? undefined : this.lower.getHeader(key, hash);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {
     const position = this.overlay.positionOf(key, hash);
-    if (position < 0) return this.overlay.hidesLower ? undefined : this.#lower.lengthOf(key, hash);
+    if (position < 0) return this.overlay.hidesLower ? undefined : this.lower.lengthOf(key, hash);
     const span = this.overlay.spanAt(position);
     return span && span.end - span.start;
   }
@@ -85,11 +86,11 @@ export class Layer implements LowerLayer {
   peek(key: Uint8Array): Presence {
     const position = this.overlay.positionOf(key, hashOf(key));
     if (position >= 0) return presenceOf(this.overlay.storedAt(position));
-    return this.overlay.hidesLower ? "absent" : this.#lower.peek(key);
+    return this.overlay.hidesLower ? "absent" : this.lower.peek(key);
   }
 
   rows(query: RangeQuery): Iterable<Row> {
-    return this.overlay.isEmpty ? this.#lower.rows(query) : this.#mergeRows(query);
+    return this.overlay.isEmpty ? this.lower.rows(query) : this.#mergeRows(query);
   }
 
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
@@ -97,7 +98,7 @@ export class Layer implements LowerLayer {
     const changes = this.overlay.within(query);
     const direction = query.isReverse ? -1 : 1;
     let change = changes.next().value;
-    for (const row of this.overlay.hidesLower ? [] : this.#lower.rows(query)) {
+    for (const row of this.overlay.hidesLower ? [] : this.lower.rows(query)) {
       for (; change && direction * Buffer.compare(change.key, row.key) < 0; change = changes.next().value)
         if (isRow(change)) yield change;
         else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
@@ -120,7 +121,7 @@ export class Layer implements LowerLayer {
     while (after && next && !isBefore(after, next)) next = changed.next().value;
     const { shadowedUntil } = overlay;
     let isShadowed = !after || (shadowedUntil !== undefined && !isBefore(shadowedUntil, after));
-    for (const row of overlay.hidesLower ? [] : this.#lower.expiringBefore(time, isShadowed ? shadowedUntil : after)) {
+    for (const row of overlay.hidesLower ? [] : this.lower.expiringBefore(time, isShadowed ? shadowedUntil : after)) {
       if (overlay.positionOf(row.key, hashOf(row.key)) >= 0) {
         if (isShadowed) overlay.shadowedUntil = row;
         continue;
@@ -132,10 +133,8 @@ export class Layer implements LowerLayer {
     for (; next; next = changed.next().value) yield next;
   }
 
-  #countKeys(): { readonly size: number; readonly expiring: number } {
-    const { size, expiring } = this.overlay.countDelta((key) => this.#lower.peek(key));
-    if (this.overlay.hidesLower) return { size, expiring };
-    return { size: size + this.#lower.size, expiring: expiring + this.#lower.expiring };
+  #countDelta(): { readonly size: number; readonly expiring: number } {
+    return this.overlay.countDelta((key) => this.lower.peek(key));
   }
 }
 

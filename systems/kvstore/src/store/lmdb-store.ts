@@ -10,17 +10,17 @@ import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import type { DecodedOperation } from "./entry.ts";
+import { featuresOf } from "./format-features.ts";
 import { hasShardsFormat } from "./format-mark.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { type ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
 import { type LmdbFile, type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
-import { layersOver, rowsOver } from "./lmdb-layers.ts";
+import { copyOfChanges, layersOver, type Memtables, rowsOver } from "./lmdb-layers.ts";
 import { snapshotOf } from "./lmdb-snapshot.ts";
 import { type LmdbTables, renew, tablesOf } from "./lmdb-table.ts";
 import { LmdbWriter } from "./lmdb-writer.ts";
 import {
-  type FormatFeatures,
   markRestoring,
   readHasCollections,
   readPosition,
@@ -29,7 +29,6 @@ import {
   readTime,
 } from "./meta-table.ts";
 import { type Query, runOperation } from "./operations.ts";
-import { copyOfOverlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { type BaseState, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
@@ -38,7 +37,7 @@ import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { otherTableSet, StagedRestore } from "./staged-restore.ts";
 import type { ScratchKeyspace, Store, StoreOptions } from "./store.ts";
-import { type AppliedState, type Layers, WriteBehind } from "./write-behind.ts";
+import { type AppliedState, WriteBehind } from "./write-behind.ts";
 
 const ORIGIN: Position = { epoch: 0, index: 0 };
 /** How long an applied change may stay in memory before it is written to LMDB. */
@@ -64,7 +63,7 @@ export class LmdbStore implements Store {
   isListening = (): boolean => true;
   readonly #lmdb: LmdbFile;
   readonly #tables: LmdbTables;
-  readonly #layers: PerTable<Layers>;
+  readonly #layers: PerTable<Memtables>;
   readonly #space: LayeredKeyspace;
   /** The data that a restore is uploading, which clients can't see yet (staged-restore.ts). */
   readonly #stagedSpace: LayeredKeyspace;
@@ -96,6 +95,7 @@ export class LmdbStore implements Store {
       writeDelayMs = WRITE_DELAY_MS,
       spillBytes = SPILL_BYTES,
       disk = UNLIMITED_DISK,
+      transactionChanges,
       warn,
     }: StoreOptions,
   ) {
@@ -122,12 +122,16 @@ export class LmdbStore implements Store {
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
     this.#stagedRestore = new StagedRestore(this.#space, this.#stagedSpace, state);
     this.#writer = new LmdbWriter(dir);
-    this.#writeBehind = new WriteBehind(layers, this.#writer, state, { delayMs: writeDelayMs, disk });
+    this.#writeBehind = new WriteBehind(layers, this.#writer, state, {
+      delayMs: writeDelayMs,
+      disk,
+      transactionChanges,
+    });
     this.#applied = readPosition(lmdb.meta, dir);
     this.#timeMs = readTime(lmdb.meta);
     this.#resumed = readProgress(lmdb.meta);
     this.#applier = new EntryApplier({
-      isFull: () => this.#space.changedBytes >= spillBytes,
+      isFull: () => this.#space.changedBytes + this.#writeBehind.queuedBytes >= spillBytes,
       spill: (progress) => this.#writeBehind.spill({ ...this.#state, progress }),
     });
     this.#space.runner = this.#applier;
@@ -146,8 +150,11 @@ export class LmdbStore implements Store {
   }
 
   count(database?: number): KeyCounts {
-    const { top, middle, lmdb } = this.#layers[this.#stagedRestore.state.live];
-    return this.#space.count(database, top.overlay.count + middle.overlay.count > MANY_CHANGES ? lmdb : undefined);
+    const { overlays, lmdb } = this.#layers[this.#stagedRestore.state.live];
+    return this.#space.count(
+      database,
+      overlays.reduce((sum, { count }) => sum + count, 0) > MANY_CHANGES ? lmdb : undefined,
+    );
   }
 
   countExpiringHashes(database: number): number {
@@ -199,10 +206,7 @@ export class LmdbStore implements Store {
 
   baseState(): BaseState {
     const { live } = this.#stagedRestore.state;
-    const generations = (["middle", "top"] as const).map((layer) => ({
-      rows: copyOfOverlay(this.#layers[live][layer].overlay.image),
-      parts: copyOfOverlay(this.#layers[partsOf(live)][layer].overlay.image),
-    }));
+    const generations = copyOfChanges(this.#layers[live], this.#layers[partsOf(live)]);
     return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
   }
 
@@ -390,10 +394,4 @@ export class LmdbStore implements Store {
       await this.#unlock();
     }
   }
-}
-
-function featuresOf(live: LayeredKeyspace, next: LayeredKeyspace, isStaged: boolean): FormatFeatures {
-  if (hasShardsFormat(live.parts) || (isStaged && hasShardsFormat(next.parts))) return "shards";
-  if (live.hasDatabases || next.hasDatabases) return "databases";
-  return live.hasCollections || next.hasCollections ? "collections" : "none";
 }

@@ -19,7 +19,7 @@ const CHANGE_BYTES = 120;
 const RESORT_RATIO = 8;
 /** The cost (meter.ts) of finding out whether a changed key is new. */
 const PEEK_STEPS = 3;
-/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`. */
+/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`, or in a queue. */
 const SORT_STEPS = 0.5;
 const MAX_FREE_SORT_ROWS = 100_000;
 
@@ -40,6 +40,8 @@ export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
 export class Overlay {
   /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
   shadowedUntil: ExpiringKey | undefined;
+  /** Set if it waits behind other overlays. Each may be quick to sort, but a scan sorts them all. */
+  isQueued = false;
   #rows = new RowLog();
   /** Caches whether each changed key exists beneath, and its expiry there. Indexed by the key as text. */
   #beneath = new Map<string, Presence>();
@@ -240,7 +242,7 @@ export class Overlay {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
     // Charge before sorting, so that the command moves to a worker thread instead of sorting a bulk write here.
-    const isLongSort = (!this.#sorted || areManyNew) && rows.count > MAX_FREE_SORT_ROWS;
+    const isLongSort = (!this.#sorted || areManyNew) && (this.isQueued || rows.count > MAX_FREE_SORT_ROWS);
     if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
     if (!this.#sorted)
       this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.keyTextAt(position)));

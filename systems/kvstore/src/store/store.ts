@@ -106,6 +106,8 @@ export interface StoreOptions {
   readonly writeDelayMs?: number;
   /** With this many bytes of changes in memory, an entry is spilled to disk midway; default 96 MiB. */
   readonly spillBytes?: number;
+  /** A transaction of the data file takes no further entry once it has this many changes. Default: by the file's size. */
+  readonly transactionChanges?: number;
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
   readonly warn?: Warn;

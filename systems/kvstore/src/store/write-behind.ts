@@ -1,13 +1,15 @@
 /**
  * A write-behind buffer: flushes applied changes from memory to LMDB in batches ("generations"). A worker thread writes
- * one generation (the `middle` layer) while the next accumulates (`top`). Large generations are cheaper, since more of
- * their changes share a page. One transaction stores a generation with its log position and time, so LMDB holds the
- * state at exactly one entry, or records how much of the next one it has (applier.ts). After a crash the log replays
- * the rest, since every entry was durable before it was applied.
+ * the oldest sealed generation while the next accumulates in the top memtables (lmdb-layers.ts). One transaction stores
+ * a generation with its log position and time, so LMDB holds the state at exactly one entry, or records how much of the
+ * next one it has (applier.ts). After a crash the log replays the rest, since every entry was durable before it was
+ * applied.
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `FLUSH_COUNT` or `FLUSH_BYTES`,
  *   but only after the one before it is done. While collections keep changing, it may wait `MAX_DELAYS` times as long.
+ * - Over a large file, a generation is sealed once it is as large as a transaction should be (transaction-size.ts), and
+ *   waits in a queue. An entry is never divided for this.
  * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
  *   applies entries waits for the writing thread.
  * - A generation writes new pages before the old ones are free, so generations are small when the disk is short of room
@@ -21,18 +23,20 @@
  * a table set that is no longer live are removed between generations, some at a time.
  */
 import type { Position } from "@coracle/lease-log";
-import type { KvStoreError } from "../errors.ts";
+import { KvStoreError } from "../errors.ts";
 import type { EntryProgress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { reportGarbage } from "./garbage.ts";
-import type { Layer } from "./layer.ts";
 import { type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
-import { type LmdbTable, renew } from "./lmdb-table.ts";
+import type { Memtables } from "./lmdb-layers.ts";
+import { renew } from "./lmdb-table.ts";
 import type { LmdbWriter } from "./lmdb-writer.ts";
 import type { FormatFeatures } from "./meta-table.ts";
 import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
+import { memoryLimitBytes } from "./row-cache-size.ts";
 import { otherTableSet } from "./staged-restore.ts";
+import { maxTransactionChanges } from "./transaction-size.ts";
 
 const FLUSH_COUNT = 65_536;
 const FLUSH_BYTES = 16 * 1024 * 1024;
@@ -48,6 +52,7 @@ const LIMIT_BYTES = 64 * 1024 * 1024;
 const RETRY_MS = 250;
 /** The pause between two batches of deletes ("sweeps") in the table set that a restore has replaced. */
 const SWEEP_MS = 50;
+const MEMORY_LIMIT_BYTES = memoryLimitBytes();
 
 export interface AppliedState {
   readonly position: Position;
@@ -60,47 +65,55 @@ export interface AppliedState {
   readonly sequence: number;
 }
 
-export interface Layers {
-  /** Takes new changes. */
-  readonly top: Layer;
-  /** Holds the changes that are being written, or must be written again after a failure. */
-  readonly middle: Layer;
-  readonly lmdb: LmdbTable;
+/** Sealed changes, with one memtable in each table. */
+interface Generation extends Size {
+  /** The state after these changes. */
+  readonly state: AppliedState;
 }
 
 type GenerationLimits = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
 
+interface WriteBehindOptions {
+  readonly delayMs: number;
+  readonly disk: GenerationLimits;
+  /** Default: by the size of the file (transaction-size.ts). */
+  readonly transactionChanges?: number | undefined;
+}
+
 export class WriteBehind {
-  readonly #layers: PerTable<Layers>;
+  readonly #layers: PerTable<Memtables>;
   readonly #writer: LmdbWriter;
   readonly #delayMs: number;
   readonly #limits: GenerationLimits;
+  readonly #transactionChanges: number | undefined;
   #flushTimer: NodeJS.Timeout | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
   #isFlushOverdue = false;
   /** The state that includes the top layer; undefined when the top layer has no new entries. */
   #topState: AppliedState | undefined;
-  /** The state that includes the middle layer; undefined when the middle layer is in LMDB. */
-  #middleState: AppliedState | undefined;
+  /** The oldest first. That one is being written, or must be written again after a failure. */
+  readonly #sealed: Generation[] = [];
   #writtenRestoreState: StagedRestoreState;
   #appliedSequence = 0;
   #writtenSequence = 0;
   #problem: KvStoreError | undefined;
   #retryAt = 0;
   #isAbandoned = false;
+  #isDiscarding = false;
   #writeWaiters: (() => void)[] = [];
 
   constructor(
-    layers: PerTable<Layers>,
+    layers: PerTable<Memtables>,
     writer: LmdbWriter,
     restoreState: StagedRestoreState,
-    { delayMs, disk }: { readonly delayMs: number; readonly disk: GenerationLimits },
+    { delayMs, disk, transactionChanges }: WriteBehindOptions,
   ) {
     this.#layers = layers;
     this.#writer = writer;
     this.#writtenRestoreState = restoreState;
     this.#delayMs = delayMs;
     this.#limits = disk;
+    this.#transactionChanges = transactionChanges;
     this.#scheduleSweep();
   }
 
@@ -109,28 +122,34 @@ export class WriteBehind {
     return this.#problem;
   }
 
-  /** How full the top layers are while a flush is under way: 0 for empty, 1 for full. */
+  /** How much waits behind the flush that is under way: 0 for nothing, 1 for as much as should. */
   get fill(): number {
-    if (!this.#middleState) return 0;
-    const { count, sizeBytes } = this.#topSize;
+    if (this.#sealed.length === 0) return 0;
+    const { count, sizeBytes } = this.#backlog;
     const { maxChanges, maxChangeBytes } = this.#limits;
     return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
   }
 
+  /** The size of the sealed generations behind the oldest one. */
+  get queuedBytes(): number {
+    return this.#sealed.length > 1 ? sumOf(this.#sealed.slice(1)).sizeBytes : 0;
+  }
+
   get pendingBytes(): number {
-    return this.#topSize.sizeBytes + sizeOf(this.#layers.map(({ middle }) => middle)).sizeBytes;
+    return this.#topSize.sizeBytes + sumOf(this.#sealed).sizeBytes;
   }
 
   /** Call this after each applied entry. Throws the disk's error, unless the disk is only full and memory has room. */
   advance(state: Omit<AppliedState, "sequence">): void {
     this.#topState = { sequence: ++this.#appliedSequence, ...state };
-    if (this.#isOverThreshold) this.#flushIfIdle();
-    while (this.#topSize.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
+    if (!this.#problem && this.#isTransactionFull) this.#seal();
+    if (this.#isFlushDue) this.#flushIfIdle();
+    while (this.#backlog.sizeBytes >= LIMIT_BYTES && this.#writer.isBusy) {
       // This wait blocks the main thread, so not even health probes are answered. Keep it short.
       this.#writer.raisePriority();
       this.#writer.finish();
     }
-    const isFull = this.#topSize.sizeBytes >= LIMIT_BYTES;
+    const isFull = this.#backlog.sizeBytes >= LIMIT_BYTES;
     if (this.#problem && (this.#problem.code !== "disk-full" || isFull)) throw this.#problem;
     this.#scheduleFlush();
   }
@@ -152,23 +171,24 @@ export class WriteBehind {
   async drain(): Promise<void> {
     const sequence = this.#appliedSequence;
     while (this.#writtenSequence < sequence && !this.#isAbandoned) {
-      if (!this.#writer.isBusy) this.#startFlush();
+      if (!this.#writer.isBusy && !this.#isDiscarding) this.#startFlush();
       await this.#nextWriteDone();
       if (this.#problem && !this.#writer.isBusy) throw this.#problem;
     }
+    if (this.#isAbandoned)
+      throw new KvStoreError("failed", "A write failed halfway. It is safe in the log: restart this member.");
   }
 
   /** Drops all unwritten changes, before the content is replaced. Resolves once no write is under way. */
   async discard(): Promise<void> {
     this.#topState = undefined;
+    this.#isDiscarding = true;
     while (this.#writer.isBusy) await this.#nextWriteDone();
+    this.#isDiscarding = false;
     this.#clearTimers();
-    this.#middleState = undefined;
+    this.#drop(this.#sealed.length);
     this.#writtenSequence = this.#appliedSequence;
-    for (const { top, middle } of this.#layers) {
-      top.overlay = new Overlay();
-      middle.overlay = new Overlay();
-    }
+    for (const { top } of this.#layers) top.overlay = new Overlay();
   }
 
   /** Call this after `discard`, once a restore has filled LMDB. */
@@ -185,51 +205,52 @@ export class WriteBehind {
   }
 
   #flushIfIdle(): void {
-    if (this.#writer.isBusy || this.#isAbandoned) return;
+    if (this.#writer.isBusy || this.#isAbandoned || this.#isDiscarding) return;
     if (this.#problem && performance.now() < this.#retryAt) return;
     this.#startFlush();
   }
 
-  /**
-   * Starts the next write: the middle layer again if its write failed, otherwise the top layer. If the top layer
-   * removes everything beneath it, the middle layer is skipped.
-   */
+  /** Starts to write the oldest generation, again if its last write failed. Without one, the top memtables become it. */
   #startFlush(): void {
     this.#clearTimers();
-    if (!this.#middleState || (this.#topState && this.#layers.every(isMiddleObsolete))) this.#rotateLayers();
-    if (!this.#middleState) return;
-    const { position, timeMs, restoreState, features, progress } = this.#middleState;
-    const changes = this.#layers.map(({ middle: { overlay } }) => ({
-      rows: overlay.copy(),
-      clears: overlay.hidesLower,
-    }));
+    this.#skipObsolete();
+    if (this.#sealed.length === 0) this.#seal();
+    if (!this.#sealed[0]) return;
+    const { position, timeMs, restoreState, features, progress } = this.#sealed[0].state;
+    const changes = this.#layers.map(({ oldest }) => ({ rows: oldest.copy(), clears: oldest.hidesLower }));
     this.#writer.write({ changes, position, timeMs, restoreState, features, progress }, (failure) =>
       this.#onFlushed(failure),
     );
   }
 
-  #rotateLayers(): void {
-    this.#middleState = this.#topState;
+  #seal(): void {
+    if (!this.#topState) return;
+    this.#sealed.push({ ...this.#topSize, state: this.#topState });
     this.#topState = undefined;
-    if (!this.#middleState) return;
-    for (const { top, middle } of this.#layers) {
-      middle.overlay = top.overlay;
-      top.overlay = new Overlay();
-    }
+    for (const memtables of this.#layers) memtables.seal();
+  }
+
+  /** Drops the generations before one that removes everything that they have changed. */
+  #skipObsolete(): void {
+    let index = this.#topState ? this.#sealed.length : this.#sealed.length - 1;
+    while (index > 0 && !this.#layers.every((memtables) => memtables.areObsoleteBefore(index))) index--;
+    if (index > 0) this.#drop(index);
+  }
+
+  #drop(count: number): void {
+    this.#sealed.splice(0, count);
+    for (const memtables of this.#layers) memtables.drop(count);
   }
 
   #onFlushed(failure: KvStoreError | undefined): void {
     this.#problem = failure;
-    const { sizeBytes } = sizeOf(this.#layers.map(({ middle }) => middle));
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
-      this.#writtenSequence = this.#middleState?.sequence ?? this.#writtenSequence;
-      this.#writtenRestoreState = this.#middleState?.restoreState ?? this.#writtenRestoreState;
-      this.#middleState = undefined;
-      for (const { middle, lmdb } of this.#layers) {
-        lmdb.adopt(middle.overlay);
-        middle.overlay = new Overlay();
-      }
+      const { state, sizeBytes } = this.#sealed[0] as Generation;
+      this.#writtenSequence = state.sequence;
+      this.#writtenRestoreState = state.restoreState;
+      for (const { oldest, lmdb } of this.#layers) lmdb.adopt(oldest);
+      this.#drop(1);
       this.#renewTables();
       reportGarbage(sizeBytes);
     }
@@ -238,7 +259,7 @@ export class WriteBehind {
 
   #afterWrite(): void {
     for (const resolve of this.#writeWaiters.splice(0)) resolve();
-    if (this.#isOverThreshold || this.#isFlushOverdue) this.#flushIfIdle();
+    if (this.#isFlushDue || this.#isFlushOverdue) this.#flushIfIdle();
     this.#scheduleFlush();
     this.#scheduleSweep();
   }
@@ -249,10 +270,22 @@ export class WriteBehind {
   }
 
   get #topSize(): Size {
-    return sizeOf(this.#layers.map(({ top }) => top));
+    return sumOf(this.#layers.map(({ top }) => top.overlay));
   }
 
-  get #isOverThreshold(): boolean {
+  /** The changes behind the oldest generation. */
+  get #backlog(): Size {
+    return this.#sealed.length > 1 ? sumOf([...this.#sealed.slice(1), this.#topSize]) : this.#topSize;
+  }
+
+  get #isTransactionFull(): boolean {
+    const hasExpiries = this.#layers.some(({ lmdb }) => lmdb.expiring > 0);
+    const maxChanges = maxTransactionChanges(this.#layers[0].lmdb.use, hasExpiries, MEMORY_LIMIT_BYTES);
+    return this.#topSize.count >= (this.#transactionChanges ?? maxChanges);
+  }
+
+  get #isFlushDue(): boolean {
+    if (this.#sealed.length > 0) return true;
     const { count, sizeBytes } = this.#topSize;
     const { maxChanges, maxChangeBytes } = this.#limits;
     return count >= Math.min(FLUSH_COUNT, maxChanges) || sizeBytes >= Math.min(FLUSH_BYTES, maxChangeBytes);
@@ -297,11 +330,11 @@ export class WriteBehind {
     const parts = this.#layers[partsOf(this.#writtenRestoreState.live)].top.overlay;
     const { count } = this.#topSize;
     const isMostlyParts = 2 * parts.count > count && parts.sizeBytes >= MIN_POSTPONED_BYTES;
-    return isMostlyParts && count <= MAX_POSTPONED_COUNT && !this.#middleState && !this.#writer.isBusy;
+    return isMostlyParts && count <= MAX_POSTPONED_COUNT && this.#sealed.length === 0 && !this.#writer.isBusy;
   }
 
   #scheduleFlush(delays = 1): void {
-    if (this.#flushTimer || this.#writer.isBusy || this.#isAbandoned || !(this.#topState || this.#middleState)) return;
+    if (this.#flushTimer || this.#writer.isBusy || this.#isAbandoned || !(this.#topState || this.#sealed[0])) return;
     const sequence = this.#appliedSequence;
     this.#flushTimer = setTimeout(
       () => {
@@ -332,13 +365,11 @@ interface Size {
   readonly sizeBytes: number;
 }
 
-function sizeOf(layers: readonly Layer[]): Size {
+function sumOf(sizes: readonly Size[]): Size {
   let [count, sizeBytes] = [0, 0];
-  for (const { overlay } of layers) {
-    count += overlay.count;
-    sizeBytes += overlay.sizeBytes;
+  for (const size of sizes) {
+    count += size.count;
+    sizeBytes += size.sizeBytes;
   }
   return { count, sizeBytes };
 }
-
-const isMiddleObsolete = ({ top, middle }: Layers): boolean => top.overlay.hidesLower || middle.overlay.isEmpty;

@@ -1,0 +1,27 @@
+/**
+ * How many changes one transaction of LMDB may hold. LMDB copies each page that a transaction changes into memory, and
+ * keeps that memory for later ones. In a large file, each random key has a page of its own: 131,072 changes of a few
+ * bytes take half a gigabyte. Transactions are no smaller than they must be, since the changes of a large one share
+ * more pages.
+ */
+import type { FileUse } from "./pages.ts";
+
+const PAGE_BYTES = 4096;
+/** The share of the memory limit that the pages of a transaction may take. */
+const MEMORY_SHARE = 1 / 4;
+/** As in the manifest. */
+const DEFAULT_LIMIT_BYTES = 2 ** 30;
+/** Reads search every generation that waits for its transaction, so there must not be many. */
+const MIN_CHANGES = 16_384;
+
+export function maxTransactionChanges(
+  { sizeBytes, reusableBytes }: FileUse,
+  hasExpiries: boolean,
+  memoryLimitBytes = DEFAULT_LIMIT_BYTES,
+): number {
+  const maxBytes = memoryLimitBytes * MEMORY_SHARE;
+  if (sizeBytes - reusableBytes <= maxBytes) return Number.POSITIVE_INFINITY;
+  // A key that expires is also in an index.
+  const pagesPerChange = hasExpiries ? 2 : 1;
+  return Math.max(MIN_CHANGES, maxBytes / PAGE_BYTES / pagesPerChange);
+}
