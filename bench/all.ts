@@ -37,7 +37,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   wire: {},
   http2: {},
   up: { needs: ["kubectl", "valkey-server", "redis-benchmark"] },
-  kvstore: { args: ["--keys", ""], needs: ["valkey-server", "redis-benchmark"] },
+  kvstore: { args: ["--keys", "4000000"], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-shards": { needs: ["valkey-server"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
   discovery: { args: ["3"], needs: ["kubectl"] },

@@ -10,9 +10,13 @@ import { linesOf, open, startKvstore } from "./systems.ts";
 
 const VALUE = "x".repeat(100);
 const LOAD_BATCH = 1000;
+/** Several times as many as the write buffer holds. */
+const OVERWRITES = 1_000_000;
 
 const SIZE_ROWS = [
   `loading, 16 clients with ${LOAD_BATCH} SETs at once`,
+  "memory after it",
+  `then ${fixed(OVERWRITES)} SETs of random keys, 50 clients with 16 at once`,
   "memory after it",
   "on disk, the log included",
   "a whole snapshot, streamed to a client",
@@ -36,8 +40,12 @@ function memoryOf(pid: number): string {
  */
 async function measureSize(keys: number): Promise<string[]> {
   const { group, port, pids } = await startKvstore("sync", 1);
-  const loading = await timed(() => load(port, keys));
+  const scattered = (i: number): number => (i * 7_919) % keys;
+  const random = (): number => Math.floor(Math.random() * keys);
+  const loading = await timed(() => write(port, { count: keys, clients: 16, atOnce: LOAD_BATCH }, scattered));
   const memoryAfterLoad = memoryOf(pids[0] as number);
+  const overwriting = await timed(() => write(port, { count: OVERWRITES, clients: 50, atOnce: 16 }, random));
+  const memoryAfterOverwrites = memoryOf(pids[0] as number);
   const snapshot = await timed(() => readSnapshot(port));
   const memoryAfterSnapshot = memoryOf(pids[0] as number);
   const diskMb = Number.parseInt(String(execFileSync("du", ["-sm", group.dirOf("kvstore-0")])), 10);
@@ -48,6 +56,8 @@ async function measureSize(keys: number): Promise<string[]> {
   return [
     `${fixed(loading.seconds, 1)} s (${fixed(keys / loading.seconds)} keys/s)`,
     memoryAfterLoad,
+    `${fixed(OVERWRITES / overwriting.seconds)} keys/s, the slowest in ${fixed(overwriting.result)} ms`,
+    memoryAfterOverwrites,
     `${diskMb} MB`,
     `${fixed(snapshot.seconds, 1)} s`,
     memoryAfterSnapshot,
@@ -64,25 +74,33 @@ export async function manyKeysSection(counts: readonly number[]): Promise<string
   return ["## Many keys of 100 bytes, one member", table(["", ...counts.map((keys) => fixed(keys))], rows)];
 }
 
-async function load(port: number, keys: number): Promise<void> {
+/** Sends SETs, and resolves with the longest time in milliseconds that a client waited for its replies. */
+async function write(
+  port: number,
+  { count, clients, atOnce }: Readonly<Record<"count" | "clients" | "atOnce", number>>,
+  keyNumberOf: (index: number) => number,
+): Promise<number> {
+  let longestMs = 0;
   let next = 0;
   const one = async (): Promise<void> => {
     const socket = await open(port);
-    while (next < keys) {
+    while (next < count) {
       const first = next;
-      next = Math.min(keys, first + LOAD_BATCH);
+      next = Math.min(count, first + atOnce);
       let text = "";
       for (let i = first; i < next; i++) {
-        // Scatter the keys over the whole range, like real ones.
-        const key = `key:${((i * 7_919) % keys).toString().padStart(10, "0")}`;
+        const key = `key:${keyNumberOf(i).toString().padStart(10, "0")}`;
         text += `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$100\r\n${VALUE}\r\n`;
       }
+      const sentAt = performance.now();
       socket.write(text);
       await linesOf(socket, next - first);
+      longestMs = Math.max(longestMs, performance.now() - sentAt);
     }
     socket.destroy();
   };
-  await inParallel(16, one);
+  await inParallel(clients, one);
+  return longestMs;
 }
 
 /** Reads until the empty bulk string that ends the snapshot. */
