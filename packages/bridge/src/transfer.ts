@@ -1,6 +1,6 @@
-/**
- * A deposit goes from the outer chain (L1) to the inner one, which mints coins for it, and a withdrawal the other way.
- */
+/** A transfer over a bridge: its states, and its form in JSON. */
+
+/** A deposit goes from the outer chain (L1) to the inner one (L2), which mints coins for it. A withdrawal goes back. */
 export type Direction = "deposit" | "withdrawal";
 
 export type TransferState =

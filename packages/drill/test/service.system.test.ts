@@ -55,7 +55,7 @@ describe("a service over HTTP", () => {
   });
 });
 
-it("clients wait for a slow service during read-back, and once its latency has been measured", async () => {
+it("clients use a longer timeout when they read back, and after the service was found to be slow", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const read = () => new Promise((resolve) => setTimeout(resolve, 1500, 7));

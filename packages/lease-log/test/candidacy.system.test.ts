@@ -252,7 +252,7 @@ describe("a member that has just started", () => {
     expect(ask(observed, { now: 1000 })).toEqual({ epochAbove: 4 });
   });
 
-  it("also asks its peers after a long process pause, but not when only its primary went silent", () => {
+  it("asks its peers before it campaigns after a process pause, but not after its primary times out", () => {
     const node = new Stepper();
     const candidacy = () => node.core.candidacy(record(["a", "b"]), node.now);
     node.probe("b", 4);

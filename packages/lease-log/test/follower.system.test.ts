@@ -151,7 +151,7 @@ it("a replica's staleMs counts from its last heartbeat, once it has applied that
 });
 
 describe("a lagging replica's disk", () => {
-  it("is marked complete once all commits and the epoch's first entry are durable on it", () => {
+  it("is marked as having all data once the committed entries and the epoch's first one are durable", () => {
     const node = new Stepper({ meta: { isComplete: false } });
     node.probe("b", 6);
     expect(node.heartbeat("b", 6, { commit: 10, openIndex: 11 }).meta).not.toMatchObject({ isComplete: true });

@@ -99,7 +99,7 @@ describe("a server", () => {
     await expect(startProcess(data)).rejects.toThrow(/exited with 1.*is damaged.*restore the last backup/s);
   });
 
-  it("reports damage in the data file that repeatedly crashed it without a message", async () => {
+  it("reports a damaged data file after repeated crashes", async () => {
     const first = await start();
     const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, "v".repeat(200)]).flat();
     await callOnce(target(first.port), "MSET", ...pairs);

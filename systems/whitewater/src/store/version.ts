@@ -1,11 +1,11 @@
 /**
- * One revision of one key. It is linked to the one before, so no search is needed to follow a key's history. Every field
- * takes eight bytes for each revision kept (`footprint.ts`).
+ * One revision of one key. It is linked to the one before, so no search is needed to follow a key's history. Each
+ * property of this class costs eight bytes for each revision that is kept (`footprint.ts`).
  */
 import type { KeyValue } from "../proto/kv.ts";
 
 /**
- * Invariants: once readers can see a revision, only the place of its value, `previous` and `supersededAt` may change;
+ * Invariants: once readers can see a revision, only the location of its value, `previous` and `supersededAt` may change;
  * `previous.modRevision <= modRevision`; `supersededAt` is set once; `previous` is removed once the history up to this
  * revision is freed.
  */
