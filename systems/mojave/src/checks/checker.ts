@@ -329,6 +329,12 @@ export class Checker {
     return this.#activation && this.#failure;
   }
 
+  /** The first read of Bitcoin follows the activation message. No block is admitted until it has ended or failed. */
+  get phase(): "inactive" | "first-read" | "active" {
+    if (!this.#activation) return "inactive";
+    return this.#failure === READING_BITCOIN ? "first-read" : "active";
+  }
+
   /** Why `admit` rejected the last block, if it did. */
   get lastRejection(): BlockRejectedError | undefined {
     return this.#lastRejection;

@@ -26,14 +26,14 @@ export class Follower {
   readonly #options: FollowOptions;
   /** The source from which missed blocks are being fetched. */
   #fetching: Source | undefined;
-  #lastAnswerAt = performance.now();
+  #lastAnswerAt = Number.NEGATIVE_INFINITY;
   #lastRejection: string | undefined;
 
   constructor(options: FollowOptions) {
     this.#options = options;
   }
 
-  /** How long no source has given a valid answer. */
+  /** How long no source has given a valid answer. Infinite before the first. */
   get silentMs(): number {
     return performance.now() - this.#lastAnswerAt;
   }

@@ -59,6 +59,8 @@ export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
 export const chainDirIn = (dir: string): string => join(dir, "chain");
 
 const BITCOIN_POLL_MS = 5_000;
+/** Sequencers switch the checks on within seconds of their first block, unless they lack Bitcoin or are told not to. */
+const ACTIVATION_WAIT_MS = 30_000;
 const RECENT_STATES = 128;
 const READ_ONLY = "this node follows Bitcoin alone, and reaches no sequencer. Send the transaction to another node";
 
@@ -98,6 +100,7 @@ export class MojaveNode {
   readonly #tip = new MinimumTip();
   readonly #fromBitcoin: BitcoinFollower | undefined;
   #running: Promise<unknown> = Promise.resolve();
+  #hasBeenReady = false;
 
   constructor(options: NodeOptions, chain: Chain, records: RecordStore) {
     this.node = new ChainNode(chain);
@@ -143,6 +146,24 @@ export class MojaveNode {
     // A block may wait for a moment, while this node asks Bitcoin.
     const lag = this.#lagBehindSources;
     return lag && (rejection?.message ?? lag);
+  }
+
+  /** Why the node should get no requests. One that serves already goes on until it lags: all would stop at once. */
+  readiness(): string | undefined {
+    const reason = this.lag ?? (this.#hasBeenReady ? undefined : this.#expectedStall);
+    this.#hasBeenReady ||= reason === undefined;
+    return reason;
+  }
+
+  /** The checker holds all blocks during its first read of Bitcoin. A node that was ready before would turn unready. */
+  get #expectedStall(): string | undefined {
+    const phase = this.#blocks.checker?.phase;
+    if (phase === "first-read") return "it is reading Bitcoin's blocks";
+    const { reader } = this.node.chain;
+    const hash = reader.hashAt(1n);
+    const first = hash && reader.header(hash);
+    const isNew = first && Math.abs(Date.now() - Number(first.timestamp) * 1000) < ACTIVATION_WAIT_MS;
+    return phase === "inactive" && isNew ? "the rollup is new, and has not switched the checks on yet" : undefined;
   }
 
   /** What the node has checked against Bitcoin. */

@@ -110,7 +110,7 @@ async function checkerOf(settings: NodeSettings, checks: CheckSettings): Promise
 }
 
 function reportStatus(node: MojaveNode, health: HealthServer): void {
-  health.ready("chain", () => node.lag);
+  health.ready("chain", () => node.readiness());
   registerMetrics(health.metrics, node);
   health.serveJson("/status", () => {
     const { number, timestamp } = node.node.chain.head;

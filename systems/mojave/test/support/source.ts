@@ -1,5 +1,5 @@
 /** A single sequencer, for testing programs that follow one. The blocks that it mines are final at once. */
-import { ChainNode, developmentGenesis, type Genesis, keccak256, openChain } from "@coracle/evm";
+import { type BlockTemplate, ChainNode, developmentGenesis, type Genesis, keccak256, openChain } from "@coracle/evm";
 import { messageOf } from "../../src/errors.ts";
 import type { FeedSource, SubmitResult } from "../../src/feed/source.ts";
 import { epochData } from "../../src/leader/epoch.ts";
@@ -25,7 +25,7 @@ export interface TestSource extends FeedSource {
   readonly node: ChainNode;
   readonly records: RecordStore;
   /** Mines blocks with the waiting transactions. */
-  mine(count?: number): void;
+  mine(count?: number, template?: Partial<BlockTemplate>): void;
   /** Sets the epoch of the following blocks. */
   lead(epoch: number): void;
   close(): Promise<void>;
@@ -47,8 +47,8 @@ export async function testSource({ dir, key, now = Date.now }: TestSourceOptions
   const records = memoryRecords();
   const listeners = new Set<() => void>();
   let epoch = 1;
-  const mineOne = () => {
-    const { block } = node.mine({ extraData: epochData(epoch) });
+  const mineOne = (template) => {
+    const { block } = node.mine({ extraData: epochData(epoch), ...template });
     const seal = sealBlock(chain.headHash, chain.reader.chainId, key);
     records.write([[recordNames.seal(block.header.number), seal]]);
     for (const listener of listeners) listener();
@@ -64,8 +64,8 @@ export async function testSource({ dir, key, now = Date.now }: TestSourceOptions
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    mine: (count = 1) => {
-      for (let left = count; left > 0; left--) mineOne();
+    mine: (count = 1, template = {}) => {
+      for (let left = count; left > 0; left--) mineOne(template);
     },
     lead: (next) => {
       epoch = next;
