@@ -12,6 +12,7 @@ export interface BridgeChainState {
   readonly minted: bigint;
   readonly withdrawn: bigint;
   readonly areDepositsPaused: boolean;
+  readonly areWithdrawalsPaused: boolean;
   /** The number of validators with the bridge privilege, and without it. */
   readonly privileged: number;
   readonly others: number;
@@ -35,6 +36,8 @@ export interface OverviewOptions {
 
 const NO_REPORTS =
   "The sidecar is of an older version. Until it is upgraded, its Ethereum and its coins are not checked.";
+const NO_PRIVILEGE = "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR";
+const HOW_TO_RESUME = "The pool's owner ends that with setBridgeLockdown.";
 
 export class BridgeOverview {
   readonly #options: OverviewOptions;
@@ -76,7 +79,9 @@ export class BridgeOverview {
     const shortfall = this.#shortfall.amount;
     const problems = [
       failure ?? (report ? report.problem : NO_REPORTS),
-      next && depositProblem(chainState),
+      chainState.areDepositsPaused ? `Deposits are paused. ${HOW_TO_RESUME}` : undefined,
+      chainState.areWithdrawalsPaused ? `Withdrawals are paused. ${HOW_TO_RESUME}` : undefined,
+      next && chainState.privileged === 0 ? NO_PRIVILEGE : undefined,
       ...withdrawals.problems,
     ];
     return {
@@ -105,9 +110,4 @@ function depositWaitsFor({ areDepositsPaused, privileged, others }: BridgeChainS
   if (privileged === 0) return "a validator with the bridge privilege";
   if (others === 0) return `the votes of ${quorumOf(privileged)} validators`;
   return `the votes of ${quorumOf(privileged)} validators with the bridge privilege, and of ${quorumOf(others)} without it`;
-}
-
-function depositProblem({ areDepositsPaused, privileged }: BridgeChainState): string | undefined {
-  if (areDepositsPaused) return "Deposits are paused. The pool's owner ends that with setBridgeLockdown.";
-  return privileged === 0 ? "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR" : undefined;
 }

@@ -43,7 +43,7 @@ export function bridgeValidators(state: StateReader) {
 export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
 
 export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
-  const { lastDeposit, minted, withdrawn, depositsPaused } = bridgeAfter(state);
+  const { lastDeposit, minted, withdrawn, depositsPaused, withdrawalsPaused } = bridgeAfter(state);
   const validatorPool = validatorPoolAfter(state);
   const privileged = validatorPool.privileged(BRIDGE_PRIVILEGE).size;
   return {
@@ -51,6 +51,7 @@ export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
     minted: minted.number,
     withdrawn: withdrawn.number,
     areDepositsPaused: depositsPaused.number === 1n,
+    areWithdrawalsPaused: withdrawalsPaused.number === 1n,
     privileged,
     others: validatorPool.validators.size - privileged,
   };

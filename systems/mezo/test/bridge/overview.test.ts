@@ -47,6 +47,12 @@ it("bridge health names the oldest pending transfer, and what it waits for", () 
   expect(states).toEqual(["credited", "waiting", "confirming"]);
 });
 
+it.each(["Deposits", "Withdrawals"])("bridge health says '%s are paused' although no transfer waits", (kind) => {
+  const { chain, after } = bridge();
+  chain[`are${kind}Paused`] = true;
+  expect(after(1).problems).toEqual([`${kind} are paused. The pool's owner ends that with setBridgeLockdown.`]);
+});
+
 it("bridge health reports a shortfall at once, and clears it when it is covered", () => {
   const { report, withdrawals, after } = bridge();
   report.held = "21";

@@ -124,6 +124,7 @@ export function startValidator(
       minted: sumOf(credits),
       withdrawn: sumOf(withdrawals),
       areDepositsPaused: false,
+      areWithdrawalsPaused: false,
       ...groups,
     };
   };
