@@ -1,9 +1,10 @@
 /** Checks the blockchain's guarantees after a drill (a fault-injection test) has ended its fault. */
 
-import type { ScenarioContext, ScenarioVerdict } from "@coracle/drill";
+import { mergeVerdicts, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import { checkedNodesOf, type DrillNode, isAnswer, nodesOf } from "./nodes.ts";
 import type { Payments } from "./payments.ts";
+import { checkWallets } from "./wallets.ts";
 
 /** A block that all nodes had before the fault. */
 export interface CommonBlock {
@@ -42,12 +43,12 @@ export async function checkGuarantees(
   const agreedMs = Math.round(performance.now() - startMs);
   const nodes = await checkedNodesOf(context);
   context.log(`${nodes.length} nodes agree on block ${after.height}`);
-  const broken = [
-    ...(await checkBlockKept(nodes, before)),
-    ...(await checkTipTimes(nodes)),
-    ...(await checkUtxoSets(context)),
-    ...(await checkWalletRescans(context, nodes)),
-    ...(await checkPaymentsKept(nodes, payments)),
+  const findings = [
+    { broken: await checkBlockKept(nodes, before) },
+    ...(await Promise.all(nodes.map(checkTipTime))),
+    { broken: await checkUtxoSets(context) },
+    await checkWallets(context, nodes),
+    { broken: await checkPaymentsKept(nodes, payments) },
   ];
   const facts = {
     nodes: nodes.length,
@@ -55,7 +56,7 @@ export async function checkGuarantees(
     "agreed after": `block ${after.height}, ${agreedMs} ms after the fault ended`,
     payments: payments.missing ? `none: ${payments.missing}` : payments.txids.length,
   };
-  return { facts, broken, ...(payments.txids.length === 0 && { unchecked: ["payments"] }) };
+  return mergeVerdicts({ facts, unchecked: payments.txids.length === 0 ? ["payments"] : [] }, ...findings);
 }
 
 async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: CommonBlock): Promise<string[]> {
@@ -67,14 +68,12 @@ async function checkBlockKept(nodes: readonly DrillNode[], { height, hash }: Com
 const MAX_AHEAD_SECONDS = 240;
 
 /** However wrong a clock was, no tip may have a time so far ahead that other nodes would refuse it. */
-async function checkTipTimes(nodes: readonly DrillNode[]): Promise<string[]> {
-  const infos = await Promise.all(nodes.map((node) => node.call<{ readonly time: number }>("getblockchaininfo")));
-  const now = Date.now() / 1000;
-  return nodes.flatMap(({ name }, i) => {
-    const info = infos[i];
-    const aheadSeconds = info && isAnswer(info) ? Math.round(info.time - now) : 0;
-    return aheadSeconds > MAX_AHEAD_SECONDS ? [`the tip of ${name} is ${aheadSeconds} s ahead of time`] : [];
-  });
+async function checkTipTime({ name, call }: DrillNode): Promise<Partial<ScenarioVerdict>> {
+  const info = await call<{ readonly time: number }>("getblockchaininfo");
+  const subject = `the tip's time of ${name}`;
+  if (!isAnswer(info)) return { facts: { [subject]: info.message }, unchecked: [subject] };
+  const aheadSeconds = Math.round(info.time - Date.now() / 1000);
+  return { broken: aheadSeconds > MAX_AHEAD_SECONDS ? [`the tip of ${name} is ${aheadSeconds} s ahead of time`] : [] };
 }
 
 interface CoinSet {
@@ -95,34 +94,6 @@ async function checkUtxoSets(context: ScenarioContext): Promise<string[]> {
   });
   const isEqual = new Set(sets.map(({ hash_serialized_3: hash }) => hash)).size === 1;
   return isEqual ? [] : ["nodes with the same block have different coins"];
-}
-
-interface WalletBalances {
-  readonly mine: Readonly<Record<string, number>>;
-  readonly lastprocessedblock: { readonly height: number };
-}
-
-/** A wallet must show the same balances after it has read the whole chain again. */
-async function checkWalletRescans(context: ScenarioContext, nodes: readonly DrillNode[]): Promise<string[]> {
-  const broken: string[] = [];
-  for (const node of nodes) {
-    const wallets = await node.call<readonly string[]>("listwallets");
-    // Webservers create their wallet only when it is needed.
-    if (isAnswer(wallets) && wallets.length === 0) continue;
-    let balances: readonly WalletBalances[] = [];
-    await context.waitFor(`the wallet of ${node.name} between two blocks`, async () => {
-      const before = await node.call<WalletBalances>("getbalances");
-      const scanned = await node.call<object>("rescanblockchain");
-      const after = await node.call<WalletBalances>("getbalances");
-      balances = [before, after].filter(isAnswer);
-      const [height, heightAfter] = balances.map(({ lastprocessedblock }) => lastprocessedblock.height);
-      return isAnswer(scanned) && balances.length === 2 && height === heightAfter;
-    });
-    const [beforeRescan, afterRescan] = balances.map(({ mine }) => JSON.stringify(mine));
-    if (beforeRescan !== afterRescan)
-      broken.push(`the wallet of ${node.name} shows ${beforeRescan}, a replay gives ${afterRescan}`);
-  }
-  return broken;
 }
 
 /** Every payment must be in a block or in the mempool of some node. */
