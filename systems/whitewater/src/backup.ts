@@ -5,9 +5,12 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { PassThrough, type Readable } from "node:stream";
 import { type BackupContext, copyOutput, isDrillError, readOutput, saveFolder, waitUntilNone } from "@coracle/drill";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { checkFile, summaryOf } from "./cli/backup-file.ts";
+import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
 
 const CONTAINER = "whitewater";
@@ -41,13 +44,37 @@ export async function restore(
   await checkFile(file);
   const name = await memberOf(context);
   context.log(`restoring through ${name}`);
-  const size = String((await stat(file)).size);
-  const command = ["whitewater", "--json", "snapshot", "restore", "-", "--replace", "--size", size];
-  const input = createReadStream(file);
-  const { code, stdout, stderr } = await readOutput(context, { name, container: CONTAINER }, command, input);
-  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || stdout.trim());
-  const { keys, revision } = JSON.parse(stdout) as { readonly keys: number; readonly revision: number };
+  const { keys, revision } = await restoreThrough(context, name, file);
   return { keys, revision, text: `${keys} keys as of revision ${revision} took the place of all that was there.` };
+}
+
+async function restoreThrough(context: BackupContext, name: string, file: string): Promise<RestoreResult> {
+  const pod = { name, container: CONTAINER };
+  const command = ["whitewater", "--json", "snapshot", "restore"];
+  const flags = ["--replace", "--size", String((await stat(file)).size)];
+  // An earlier version would refuse the flag.
+  const help = await readOutput(context, pod, [...command, "--help"]);
+  if (help.stdout.includes("--progress")) flags.push("--progress");
+  const output = new PassThrough();
+  const [{ code, stderr }, result] = await Promise.all([
+    context
+      .pipe(pod, [...command, "-", ...flags], { input: createReadStream(file), output })
+      .finally(() => output.end()),
+    logProgress(context, output),
+  ]);
+  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || result.trim());
+  return JSON.parse(result) as RestoreResult;
+}
+
+/** Logs the lines of `--progress` as they come, and resolves with the other lines. */
+async function logProgress({ log }: BackupContext, input: Readable): Promise<string> {
+  const others: string[] = [];
+  for await (const line of createInterface({ input })) {
+    const [, progress] = /^\{"progress":"(.*)"\}$/.exec(line) ?? [];
+    if (progress === undefined) others.push(line);
+    else log(progress);
+  }
+  return others.join("\n");
 }
 
 /** A ready member. During an election there is none, so this waits. */

@@ -167,7 +167,10 @@ it("a backup can be saved and restored, and a corrupted one is refused", async (
   await put(group, "a", "changed");
   await put(group, "later", "gone");
   await expect(restore(target(group), file, false)).rejects.toMatchObject({ code: "conflict" });
-  expect(await restore(target(group), file, true)).toEqual({ keys: 3, revision: 4 });
+  const lines = [];
+  const log = (line) => lines.push(line);
+  expect(await restore(target(group), file, true, { log })).toEqual({ keys: 3, revision: 4 });
+  expect(lines).toEqual(["checking the file", "sending it to the members", "replacing all keys"]);
   expect(await get(group, "a")).toBe("value of a");
   await expect(get(group, "later")).rejects.toMatchObject({ code: "not-found" });
   const bytes = await readFile(file);

@@ -128,7 +128,7 @@ it("a restore reports an unknown outcome if the response to its last step is los
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   const mute = { endpoints: [`127.0.0.1:${server.address().port}`], timeoutMs: 30_000 };
-  await expect(restore(mute, file, true, 1)).rejects.toMatchObject({
+  await expect(restore(mute, file, true, { timeoutMs: 1 })).rejects.toMatchObject({
     code: "unknown",
     message: expect.stringMatching(/Either all of it is there or nothing has changed\./),
   });

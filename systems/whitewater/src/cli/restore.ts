@@ -19,6 +19,7 @@ export interface RestoreResult {
 
 /** Larger parts would hold up heartbeats. Only a single larger value makes a larger part. */
 const PART_BYTES = 1 << 20;
+const LOG_EVERY_BYTES = 16 << 20;
 const PAUSE_MS = 200;
 /** Errors on which a request is retried until its timeout, such as during an election or a restart. */
 const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | undefined>([
@@ -37,17 +38,25 @@ const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterError
 /** For live migration: passes the file's content through, and appends the changes made at the source since. */
 export type ChangeFollower = (file: AsyncIterable<Draft<BackupPart>>) => AsyncIterable<Draft<BackupPart>>;
 
-/** Rejects if nothing changed, or with `unknown` if in doubt. `timeoutMs`: how long members may be unreachable. */
+export interface RestoreSettings {
+  /** How long members may be unreachable. Default: a minute. */
+  readonly timeoutMs?: number;
+  readonly follower?: ChangeFollower | undefined;
+  /** Gets a line for each step, and for each 16 MiB that the members have taken. */
+  readonly log?: ((line: string) => void) | undefined;
+}
+
+/** Rejects if nothing changed, or with `unknown` if in doubt. */
 export async function restore(
   target: Target,
   file: string,
   isReplacing: boolean,
-  timeoutMs = 60_000,
-  follower: ChangeFollower = (content) => content,
+  { timeoutMs = 60_000, follower = (content) => content, log }: RestoreSettings = {},
 ): Promise<RestoreResult> {
   const client = new RetryingClient(target, timeoutMs);
   let id: string | undefined;
   try {
+    log?.("checking the file");
     await checkFile(file);
     if (!isReplacing) await checkEmpty(client);
     const session = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
@@ -57,7 +66,9 @@ export async function restore(
         "conflict",
         "The members run an older version. Upgrade them, or use that version's command.",
       );
-    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes);
+    log?.("sending it to the members");
+    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes, log);
+    log?.("replacing all keys");
     const { keys } = await finish(client, id, { ...sent, isFirst: !isReplacing });
     return { keys, revision };
   } catch (error) {
@@ -91,9 +102,11 @@ async function send(
   id: string,
   all: AsyncIterable<Draft<BackupPart>>,
   maxBytes: number,
+  log: RestoreSettings["log"],
 ): Promise<SentParts & { readonly revision: number }> {
   let parts = 0;
   let sum = 0;
+  let sentBytes = 0;
   let revision = 0;
   const content = async function* () {
     for await (const piece of all) {
@@ -110,6 +123,8 @@ async function send(
     await client.json({ method: "PUT", path: `/v1/restore/${id}/${parts}`, body });
     sum = crc32(body, sum);
     parts++;
+    sentBytes += body.length;
+    if (sentBytes % LOG_EVERY_BYTES < body.length) log?.(`${Math.floor(sentBytes / 2 ** 20)} MiB sent`);
   }
   return { parts, sum, revision };
 }

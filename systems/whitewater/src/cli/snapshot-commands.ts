@@ -25,6 +25,7 @@ Examples:
 
 interface RestoreOptions {
   readonly replace?: boolean;
+  readonly progress?: boolean;
   readonly size?: string;
   readonly from?: string;
   readonly fromCacert?: string;
@@ -59,6 +60,7 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
     .command("restore [file]")
     .description("load a copy into a running cluster, in one step or not at all; - means standard input")
     .option("--replace", "replace all present keys")
+    .option("--progress", "print how far it is (default: on a terminal, without --json)")
     .option("--size <bytes>", "how much to read from standard input (default: to its end)")
     .option("--from <url>", "copy from a running etcd instead of a file")
     .option("--from-cacert <file>", "CA of that etcd's certificate")
@@ -83,22 +85,23 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
 }
 
 async function runRestore(
-  { target }: GlobalOptions,
+  { target, json }: GlobalOptions,
   file: string | undefined,
   options: RestoreOptions,
 ): Promise<RestoreResult> {
-  const { replace = false, size, from: url } = options;
+  const { replace = false, size, from: url, progress = process.stdout.isTTY && !json } = options;
+  const log = progress ? (line: string) => print(json ? JSON.stringify({ progress: line }) : line) : undefined;
   if ((file === undefined) === (url === undefined))
     throw new WhitewaterError("usage", "Name either a file or --from with an address.");
-  if (file !== undefined && file !== "-") return (await import("./restore.ts")).restore(target, file, replace);
+  if (file !== undefined && file !== "-") return (await import("./restore.ts")).restore(target, file, replace, { log });
   const { restoreFrom } = await import("./stdio-backup.ts");
   if (url === undefined)
-    return restoreFrom(target, process.stdin, replace, size === undefined ? undefined : Number(size));
+    return restoreFrom(target, process.stdin, replace, size === undefined ? undefined : Number(size), { log });
   const { snapshotOf } = await import("./etcd-source.ts");
   const { fromCacert: caFile, fromCert: certFile, fromKey: keyFile, follow = false } = options;
   const source = { url, timeoutMs: target.timeoutMs, caFile, certFile, keyFile, user: await userOf(options) };
-  const following = follow ? (await import("./live-migration.ts")).followUntilEnter(source, process.stdin) : undefined;
-  return restoreFrom(target, snapshotOf(source), replace, undefined, following);
+  const follower = follow ? (await import("./live-migration.ts")).followUntilEnter(source, process.stdin) : undefined;
+  return restoreFrom(target, snapshotOf(source), replace, undefined, { follower, log });
 }
 
 async function userOf({ fromUser: name, fromPasswordFile: file }: RestoreOptions): Promise<EtcdSource["user"]> {

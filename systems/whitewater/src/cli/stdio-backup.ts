@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import type { BackupFormat } from "../kv/backup.ts";
 import { open, readResponse, type Target } from "./client.ts";
 import { responseError } from "./http-response.ts";
-import { type ChangeFollower, type RestoreResult, restore } from "./restore.ts";
+import { type RestoreResult, type RestoreSettings, restore } from "./restore.ts";
 import { snapshotPath } from "./snapshot.ts";
 
 /**
@@ -36,13 +36,13 @@ export async function restoreFrom(
   input: AsyncIterable<Buffer>,
   isReplacing: boolean,
   sizeBytes = Number.POSITIVE_INFINITY,
-  follower?: ChangeFollower,
+  settings?: RestoreSettings,
 ): Promise<RestoreResult> {
   const dir = await mkdtemp(join(tmpdir(), "whitewater-"));
   try {
     const file = join(dir, "store");
     await pipeline(takeBytes(input, sizeBytes), createWriteStream(file, { mode: 0o600 }));
-    return await restore(target, file, isReplacing, undefined, follower);
+    return await restore(target, file, isReplacing, settings);
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
