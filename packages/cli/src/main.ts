@@ -1,4 +1,6 @@
 /** The entry point of the `coracle` command: runs the command line, and turns errors into messages and exit codes. */
+import { closeSync } from "node:fs";
+import { isatty } from "node:tty";
 import { createProgram } from "./program.ts";
 
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -9,6 +11,12 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 // Progress that nobody reads is no reason to stop halfway.
 process.stderr.on("error", () => {});
+
+// Node.js 20 restores each terminal's settings at the end, and aborts if one has hung up. It skips closed descriptors.
+const terminals = [0, 1, 2].filter(isatty);
+process.on("exit", () => {
+  for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
+});
 
 /**
  * For errors that the user can solve, only the message is printed. Any other error is a bug, so its stack trace is
