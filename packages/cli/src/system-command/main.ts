@@ -8,19 +8,15 @@ import { pathToFileURL } from "node:url";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
-import { type ByAddress, ruleApplies, type ShellRule } from "../shell-rule.ts";
+import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
-import { blockAddresses } from "./no-server.ts";
-import { variablesOf } from "./variables.ts";
+import { fillAddresses, variablesOf } from "./variables.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;
 
 const [name = "", ...words] = process.argv.slice(2);
-const home = coracleHome();
-const noPodServes = (owner: string): string =>
-  `No pod of ${owner} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
 try {
   const system = await findSystem(name);
   if (system.shell === undefined || !ruleApplies(system.shell, words, process.env)) await runHere(system);
@@ -37,29 +33,56 @@ async function runHere({ bin }: System): Promise<void> {
   await import(pathToFileURL(bin).href);
 }
 
-async function runFor(system: System, { namespace, ...rule }: ShellRule): Promise<void> {
-  if ("selector" in rule) {
-    using kube = await connectEmbedded(home).catch((cause: Error) => {
-      throw new CliError(cause.message, { cause });
-    });
-    const code = await runInPod(home, kube, namespace, rule, [basename(system.bin ?? name, ".js"), ...words]);
-    if (code === undefined) throw new CliError(noPodServes(name));
-    process.exitCode = code;
-  } else {
-    await setVariables(namespace, [rule, ...(rule.also ?? [])]);
-    await runHere(system);
+async function runFor(system: System, rule: ShellRule): Promise<void> {
+  const problem = await prepareCommand(rule, basename(system.bin ?? name, ".js"));
+  if (problem === "done") return;
+  await runHere(system);
+  // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
+  if (problem !== undefined && process.exitCode === NO_SERVER) process.stderr.write(`${problem}\n`);
+}
+
+/**
+ * Sets the variables for the command, or runs the command in a pod and returns "done". Otherwise returns the problem,
+ * or undefined if there is none.
+ */
+async function prepareCommand({ namespace, ...rule }: ShellRule, command: string): Promise<string | undefined> {
+  const home = coracleHome();
+  const kube = await connectEmbedded(home).catch((error: Error) => error);
+  if (kube instanceof Error) return blockDefaultAddresses(rule, kube.message);
+  const absent = `No pod of ${name} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
+  try {
+    if ("selector" in rule) {
+      const code = await runInPod(home, kube, namespace, rule, [command, ...words]);
+      if (code === undefined) throw new CliError(absent);
+      process.exitCode = code;
+      return "done";
+    }
+    for (const other of rule.also ?? [])
+      Object.assign(process.env, {
+        ...((await variablesOf(kube, namespace, other)) ?? unreachableAddresses(other.variables)),
+        ...process.env,
+      });
+    const variables = await variablesOf(kube, namespace, rule);
+    if (variables === undefined) return blockDefaultAddresses(rule, absent);
+    Object.assign(process.env, { ...variables, ...process.env });
+    return undefined;
+  } finally {
+    kube.close();
   }
 }
 
-async function setVariables(namespace: string, rules: readonly ByAddress[]): Promise<void> {
-  const connection = await connectEmbedded(home).catch((error: Error) => error);
-  if (connection instanceof Error) return blockAddresses(rules, connection.message);
-  using kube = connection;
-  const missing: ByAddress[] = [];
-  for (const rule of rules) {
-    const variables = await variablesOf(kube, namespace, rule);
-    if (variables === undefined) missing.push(rule);
-    else Object.assign(process.env, { ...variables, ...process.env });
-  }
-  if (missing.length > 0) blockAddresses(missing, noPodServes(missing.map(({ service }) => service).join(" or ")));
+function blockDefaultAddresses(rule: ByAddress | InPod, problem: string): string {
+  if (!("variables" in rule)) throw new CliError(problem);
+  const { also = [] } = rule;
+  for (const each of [rule.variables, ...also.map((other) => other.variables)])
+    Object.assign(process.env, { ...unreachableAddresses(each), ...process.env });
+  return problem;
+}
+
+/**
+ * A server that can't exist (RFC 6761). This prevents the command from connecting to its default address, where another
+ * program may be listening.
+ */
+function unreachableAddresses(variables: ByAddress["variables"]): Record<string, string> {
+  return fillAddresses(variables, [{ host: `${name}.invalid`, port: 1 }]);
 }
