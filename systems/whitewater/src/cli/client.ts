@@ -112,8 +112,9 @@ function send(
       ...(body !== undefined && { "content-length": Buffer.byteLength(body) }),
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
-    const options = { method, timeout: target.timeoutMs, headers };
-    const request = startRequest(new URL(path, url), { ...options, ...tls }, resolve);
+    // The path is no part of the URL, whose parser would drop the keys "." and "..".
+    const options = { method, path, timeout: target.timeoutMs, headers };
+    const request = startRequest(url, { ...options, ...tls }, resolve);
     request.on("socket", (socket) => {
       if (!socket.connecting) isSent = true;
       else

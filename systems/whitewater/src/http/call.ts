@@ -83,10 +83,20 @@ export function refuseUnknownParameters(query: URLSearchParams, known: readonly 
 
 /** Decodes a key from the path, with one character per byte, because keys need not be text. */
 export function keyInPath(rest: string, isBase64: boolean): string {
-  const latin1 = rest.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  const latin1 = percentDecoded(rest);
   if (/%(?![0-9a-f]{2})/i.test(rest)) throw badRequest("The key in the path is not percent-encoded as it should be.");
   return isBase64 ? decodeBase64(latin1, "The key in the path").toString("latin1") : latin1;
 }
+
+/** The same for a key in the query. `query` won't do: it has replaced the bytes that are not UTF-8. */
+export function keyInQuery({ path }: RouteRequest, name: string): string {
+  const { search } = new URL(path, "http://localhost");
+  const escaped = [...new URLSearchParams(search.replaceAll("%", "%25"))];
+  return percentDecoded(escaped.find(([each]) => percentDecoded(each) === name)?.[1] ?? "");
+}
+
+const percentDecoded = (text: string): string =>
+  text.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 
 /** Throws `bad-request` for characters that Node.js would skip, except for the line breaks that `base64` writes. */
 export function decodeBase64(text: string, subject: string): Buffer {

@@ -13,6 +13,7 @@ import {
   decodeBase64,
   flag,
   keyInPath,
+  keyInQuery,
   type RouteRequest,
   refuseUnknownParameters,
   wholeNumber,
@@ -53,7 +54,7 @@ function rangeOf(call: RouteRequest): Range & { readonly isMany: boolean } {
       ? ""
       : isBase64
         ? keyOf(decodeBase64(end, "?end"))
-        : keyOf(end);
+        : keyInQuery(call, "end");
   // No key is empty, so the whole range begins at the zero byte.
   return { key: key === "" ? "\0" : key, rangeEnd, isMany: isPrefix || end !== null };
 }

@@ -36,6 +36,9 @@ const withMember =
     return run(member, call);
   };
 
+/** Dot segments and backslashes. A client that follows a redirect would resolve them, and so reach other keys. */
+const CHANGED_BY_URL_PARSERS = /(^|\/)(\.|%2e){1,2}(\/|$)|\\/i;
+
 /** With `?redirect`, a client of a follower is sent to the leader. Without it, any member handles the request. */
 const withRedirect =
   (run: MemberHandler): Route["run"] =>
@@ -43,7 +46,9 @@ const withRedirect =
     const redirectParameter = call.query.get("redirect");
     const address = redirectParameter === null || redirectParameter === "false" ? undefined : context.leaderAddress();
     const isLeaderElsewhere = address !== undefined && context.member()?.raft.status().role !== "leader";
-    return isLeaderElsewhere ? redirect(address, call) : withMember(run)(context, call);
+    return isLeaderElsewhere && !CHANGED_BY_URL_PARSERS.test(call.rest)
+      ? redirect(address, call)
+      : withMember(run)(context, call);
   };
 
 const redirect = (address: string, { path, scheme }: RouteRequest): RouteResponse =>

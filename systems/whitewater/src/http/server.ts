@@ -157,7 +157,7 @@ class Listener implements HttpServer {
     const url = new URL(request.url ?? "/", "http://localhost");
     const call: RouteRequest = {
       method: request.method ?? "",
-      path: url.pathname + url.search,
+      path: request.url ?? "/",
       rest,
       query: url.searchParams,
       headers: request.headers,
