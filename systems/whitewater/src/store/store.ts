@@ -250,7 +250,7 @@ class ReplicatedStore implements Store {
       changed = [];
       if (reported.length > 0) this.#notify((listener) => listener.changed(reported));
     };
-    const { keys } = this.#state;
+    let { keys } = this.#state;
     const oldCompactRevision = keys.compactRevision;
     const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
@@ -259,6 +259,12 @@ class ReplicatedStore implements Store {
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) notifyChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
+      // Report a restore before any later change, which would move its watches past the restore.
+      if (this.#state.keys !== keys) {
+        this.#retire(keys);
+        keys = this.#state.keys;
+        this.#notify((listener) => listener.restored());
+      }
       const committed = this.#state.keys.commit();
       if (committed.length <= STEP_KEYS) for (const version of committed) changed.push(version);
       else {
@@ -268,11 +274,6 @@ class ReplicatedStore implements Store {
       this.#applied = index;
     }
     notifyChanged();
-    // A restore among the entries has replaced the whole keyspace.
-    if (this.#state.keys !== keys) {
-      this.#retire(keys);
-      this.#notify((listener) => listener.restored());
-    }
     if (this.#state.keys.compactRevision !== oldCompactRevision) this.#reclaimer.start();
     this.#options.onApplied?.(this.#applied);
     return results;

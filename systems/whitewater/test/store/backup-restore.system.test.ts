@@ -53,6 +53,17 @@ describe("a restored backup", () => {
     expect(await firstOf(kv, { key: "b", startRevision: 50 })).toEqual(["b@60"]);
   });
 
+  it("ends a watch as compacted even if its key is written in the same batch of entries", async () => {
+    const leader = localKv();
+    await leader.kv.put({ key: "old" });
+    await restore(leader.kv, { versions: [rowOf("b", 2)], totals: totalsOf(2) });
+    await leader.kv.put({ key: "a" });
+    const { kv, store } = localKv();
+    const first = firstOf(kv, { key: "a", rangeEnd: "c" });
+    await store.apply(leader.proposed.map((command, at) => ({ index: at + 1, term: 1, command })));
+    expect(await first).toBe(4);
+  });
+
   it("never lets the revision go back", async () => {
     const { kv, store } = localKv();
     for (let count = 0; count < 10; count++) await kv.put({ key: "old" });
