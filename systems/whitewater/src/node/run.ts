@@ -296,7 +296,10 @@ class Server {
     return leader && (locations.publicAddressOf(leader.name) ?? leader.address);
   }
 
-  /** Resolves once this member is removed. One that was removed while away has no leader, and must ask its peers. */
+  /**
+   * Resolves once this member is removed. One that was removed while away has no leader, and must ask its peers.
+   * Rejects if Raft has failed, as after a write error: only a restart lets the member take part again.
+   */
   async #untilRemoved(
     member: WhitewaterMember,
     bootstrapOptions: BootstrapOptions,
@@ -304,6 +307,8 @@ class Server {
   ): Promise<void> {
     while (!signal.aborted) {
       await delay(REMOVAL_POLL_MS, undefined, { signal }).catch(() => undefined);
+      const refusal = member.raft.refusal();
+      if (refusal && refusal.code !== "disk-full" && refusal.code !== "removed") throw refusal;
       const { role } = member.raft.status();
       const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(bootstrapOptions, signal)));
       if (isGone && !this.#isScaledDown()) return;
