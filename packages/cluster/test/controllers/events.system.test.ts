@@ -94,6 +94,9 @@ describe("Events", () => {
     const { world, record, created, drain } = await openRecorder();
     record(created, "Normal", "Started", "started", "kubelet");
     await drain();
+    await world.advance(1_800_000);
+    record(created, "Normal", "Started", "started", "kubelet");
+    await drain();
     await world.advance(3_599_000);
     expect(about(world)).toHaveLength(1);
     await world.advance(1_000);

@@ -89,17 +89,18 @@ export const isSameOwner = (a: FieldOwner, b: FieldOwner): boolean =>
 export const fieldsOwnedBy = (entries: readonly ManagerEntry[], owner: FieldOwner): FieldSet =>
   entries.find((entry) => isSameOwner(entry, owner))?.fields ?? noFields;
 
-/** Gives the owner exactly these fields. The entry's time changes only if the fields do. */
+/** Gives the owner exactly these fields. The entry's time changes only if the fields do, or their values. */
 export function withFields(
   entries: readonly ManagerEntry[],
   owner: FieldOwner,
   fields: FieldSet,
   time: string,
+  hasNewValues = false,
 ): readonly ManagerEntry[] {
   const old = entries.find((entry) => isSameOwner(entry, owner));
   const others = entries.filter((entry) => entry !== old);
   if (isEmptySet(fields)) return others;
-  if (old && jsonEqual(old.fields, fields)) return entries;
+  if (old && !hasNewValues && jsonEqual(old.fields, fields)) return entries;
   return mergeOldestUpdaters([...others, { ...owner, time, fields }]);
 }
 

@@ -3,7 +3,7 @@ import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { differenceOf } from "./compare.ts";
-import { subtract, union } from "./fields.ts";
+import { isEmptySet, subtract, union } from "./fields.ts";
 import {
   encode,
   entriesOf,
@@ -44,7 +44,7 @@ export function trackUpdate(
   const written = union(added, modified);
   const ownedFields = subtract(union(fieldsOwnedBy(before, owner), written), removed);
   const others = takeFromOthers(before, owner, union(modified, removed));
-  setEntries(draft, withFields(others, owner, ownedFields, timestamp(now)));
+  setEntries(draft, withFields(others, owner, ownedFields, timestamp(now), !isEmptySet(written)));
 }
 
 /** A writer may send managedFields itself, as kubectl does to hand fields over. `[{}]` clears them. */
