@@ -192,3 +192,12 @@ describe("the log's size after an index", () => {
     await storage.close();
   });
 });
+
+it("entries that were applied before a restart count towards the retained bytes, so that they can be dropped", async () => {
+  await writeMeta(metaPath(), META);
+  await writeLog(1, Array.from({ length: 6 }, () => entry(1, 1 << 20)).flat());
+  const storage = await Storage.open(dir, { maxCommandBytes: 8 << 20, cacheBytes: 64 << 20 }, () => {});
+  await storage.recover({ epoch: 1, index: 6 }, "unused");
+  await storage.close();
+  expect([storage.indexOfLast(2 << 20), storage.bytesAfter(6)]).toEqual([4, 0]);
+});

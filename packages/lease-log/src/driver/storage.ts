@@ -99,6 +99,8 @@ export class Storage {
     for (let index = first; index <= this.#wal.lastIndex; ) {
       const records = await this.#wal.read(index, READ_BYTES);
       for (const [i, record] of records.entries()) {
+        // Applied entries are not cached, but compaction must know their size.
+        if (index + i <= applied.index) this.#countBytes(index + i, record.length);
         const epoch = epochOf(record);
         const isBaseRecord = index + i === first && (!hasNoBase || isBase(record));
         if (isBaseRecord) base = { epoch, index: first };
@@ -122,9 +124,13 @@ export class Storage {
 
   #cacheAndIndex(block: Block): void {
     this.cache.push(block);
-    this.#totalBytes += block.bytes.length;
+    this.#countBytes(block.first + block.count - 1, block.bytes.length);
+  }
+
+  #countBytes(lastIndex: number, sizeBytes: number): void {
+    this.#totalBytes += sizeBytes;
     if (this.#totalBytes - (this.#sparseIndex.at(-1)?.bytes ?? -Infinity) < INDEX_INTERVAL_BYTES) return;
-    this.#sparseIndex.push({ index: block.first + block.count - 1, bytes: this.#totalBytes });
+    this.#sparseIndex.push({ index: lastIndex, bytes: this.#totalBytes });
   }
 
   async truncateAfter(index: number): Promise<void> {
