@@ -23,6 +23,8 @@ export class ReadBarriers {
   readonly #timeoutMs: number;
   readonly #maxWaiting: number;
   #waiting: PendingRead[] = [];
+  /** Reads that have their index, and wait until it is applied. */
+  readonly #confirmed = new Set<PendingRead>();
   #isRunning = false;
   #ended: RaftError | undefined;
 
@@ -34,7 +36,7 @@ export class ReadBarriers {
 
   barrier(signal: AbortSignal | undefined): Promise<void> {
     if (this.#ended) return Promise.reject(this.#ended);
-    if (this.#waiting.length >= this.#maxWaiting)
+    if (this.#waiting.length + this.#confirmed.size >= this.#maxWaiting)
       return Promise.reject(new RaftError("overloaded", "too many reads wait; retry later"));
     let giveUp: (error: RaftError) => void = () => {};
     const barrier = new Promise<void>((resolve, reject) => {
@@ -47,7 +49,7 @@ export class ReadBarriers {
 
   end(error: RaftError): void {
     this.#ended = error;
-    for (const { reject } of this.#waiting.splice(0)) reject(error);
+    for (const { reject } of [...this.#waiting.splice(0), ...this.#confirmed]) reject(error);
   }
 
   /** Yields first, so that callers in the same turn of the event loop share a round. */
@@ -65,11 +67,14 @@ export class ReadBarriers {
   async #round(callers: readonly PendingRead[]): Promise<RaftError | undefined> {
     try {
       const index = await this.#source.readIndex();
+      if (this.#ended) return this.#ended;
+      for (const caller of callers) this.#confirmed.add(caller);
       void this.#source.waitFor(index).then(() => {
         let oldestAt = Infinity;
-        for (const { at, resolve } of callers) {
-          oldestAt = Math.min(oldestAt, at);
-          resolve();
+        for (const caller of callers) {
+          this.#confirmed.delete(caller);
+          oldestAt = Math.min(oldestAt, caller.at);
+          caller.resolve();
         }
         this.#source.served(this.#source.now() - oldestAt);
       });
