@@ -6,7 +6,7 @@ import { connect, officialConfig } from "../connect.ts";
 import { ofKind } from "../deployment.ts";
 import { usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { quoted, sameCluster } from "../hints.ts";
+import { coracleCommand, quoted } from "../hints.ts";
 import { pipeInPod } from "../pod-streams.ts";
 import { runStep } from "../progress.ts";
 import { findSystem } from "../systems.ts";
@@ -31,9 +31,14 @@ export const backup = (call: CommandContext, [name = ""]: readonly string[]): Pr
 
 /** Replaces all data. Asks for confirmation, unless `--yes` is given. */
 export async function restore(call: CommandContext, [name = ""]: readonly string[]) {
-  const { context, options } = call;
-  const command = `coracle restore ${quoted(name)}${sameCluster(context)} --yes`;
-  const refusal = usageError(`Nothing was changed. To replace all data of ${name} without a question: ${command}`);
+  const { home, options } = call;
+  const flags = Object.entries(options).map(([flag, value]) =>
+    typeof value === "string" ? `--${flag} ${quoted(value)}` : `--${flag}`,
+  );
+  const command = [coracleCommand(home), "restore", quoted(name), ...flags, "--yes"].join(" ");
+  const refusal = usageError(
+    `Nothing was changed. To replace all data of ${options.only ?? name} without a question: ${command}`,
+  );
   if (options.yes !== true && !process.stdin.isTTY) throw refusal;
   await runBackupTask(call, name, async (backups, where) => {
     const found = await backups.find((options.from as string | undefined) ?? "latest");

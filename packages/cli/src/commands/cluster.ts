@@ -94,7 +94,7 @@ async function memoryOf(pid: number): Promise<number | undefined> {
 export async function remove({ home, output, options }: CommandContext): Promise<void> {
   if (options.yes !== true && !(await isConfirmed(`Delete the cluster in ${home.dir} with all objects and volumes?`)))
     throw usageError(
-      "Nothing was deleted. To delete the cluster with all its volumes without a question: coracle cluster delete --yes",
+      `Nothing was deleted. To delete the cluster with all its volumes without a question: ${coracleCommand(home)} cluster delete --yes`,
     );
   await deleteCluster(home);
   output.result({ deleted: true }, () => "The cluster, its objects and its volumes are gone.");

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { deleteCluster, ensureDaemon } from "../daemon-control.ts";
 import type { DaemonRecord } from "../daemon-record.ts";
+import { coracleCommand } from "../hints.ts";
 import { numberOption } from "../options.ts";
 import { addContextName, keepContextNames, namesOf } from "./context.ts";
 import type { Invocation, Values } from "./types.ts";
@@ -24,8 +25,6 @@ export async function startWithContext(
   return record;
 }
 
-const ADVICE = "To delete the embedded cluster: coracle cluster delete --yes";
-
 /**
  * Deletes the cluster if `context` is its only kubectl context name. Otherwise removes just the name, because the
  * cluster is also in use as another tool's, or as Coracle's own. Returns what was done.
@@ -35,12 +34,13 @@ export async function deleteWithContext(
   context: string,
   isMeant = (name: string): boolean => name === context,
 ): Promise<string> {
+  const advice = `To delete the embedded cluster: ${coracleCommand(home)} cluster delete --yes`;
   const names = await namesOf(home);
   const others = names.filter((name) => !isMeant(name));
-  if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${ADVICE}`;
+  if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${advice}`;
   if (others.length > 0) {
     await keepContextNames(home, others);
-    return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${ADVICE}`;
+    return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${advice}`;
   }
   await deleteCluster(home);
   return `Deleted the cluster ${context} with all its objects and volumes.`;
