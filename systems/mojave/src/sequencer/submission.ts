@@ -25,6 +25,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requiredTip, requireTip } from "../settlement/fees.ts";
 import { encodeCommand } from "./command.ts";
+import { PoolUndo } from "./pool-undo.ts";
 
 /** The sender of each transaction, if it is already known. */
 type Senders = readonly (Address | undefined)[];
@@ -61,10 +62,12 @@ export class Submission {
   readonly #uncommitted = new Set<Promise<unknown>>();
   /** The transactions from `submitOne`, which the next microtask submits together. */
   readonly #queued: QueuedTransaction[] = [];
+  readonly #poolUndo: PoolUndo;
   #waitingCount = 0;
 
   constructor(options: SubmissionOptions) {
     this.#options = options;
+    this.#poolUndo = new PoolUndo(options.node);
   }
 
   /**
@@ -172,7 +175,7 @@ export class Submission {
     try {
       // Refuse blobs: this chain has no beacon chain that could store them.
       if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
-      added.push(node.pool.get(node.submit(raw, sender, admit)) as Transaction);
+      added.push(this.#poolUndo.track(() => node.submit(raw, sender, admit)));
       return { hash };
     } catch (error) {
       if (error instanceof PoolError || error instanceof EvmError)
@@ -183,14 +186,17 @@ export class Submission {
 
   /** Proposes transactions of the pool as one entry. Rejects with `not-leader`. */
   #replicate(transactions: readonly Transaction[]): Promise<unknown> {
-    const { node, log } = this.#options;
+    const { log } = this.#options;
     const raw = transactions.map(({ encoded }) => encoded);
     const senders = transactions.map(({ sender }) => sender);
-    const commit = log.propose(encodeCommand({ kind: "transactions", raw, senders })).catch((error: unknown) => {
-      // They will be sent to another leader, and if that one refuses them, they must not get into a block here later.
-      for (const transaction of transactions) node.pool.remove(transaction);
-      throw new MojaveError("not-leader", messageOf(error), { cause: error });
-    });
+    const commit = log.propose(encodeCommand({ kind: "transactions", raw, senders })).then(
+      () => this.#poolUndo.commit(transactions),
+      (error: unknown) => {
+        // They will be sent to another leader, and if that one refuses them, they must not get into a block here later.
+        this.#poolUndo.undo(transactions);
+        throw new MojaveError("not-leader", messageOf(error), { cause: error });
+      },
+    );
     const forget = () => this.#uncommitted.delete(commit);
     this.#uncommitted.add(commit);
     commit.then(forget, forget);

@@ -3,7 +3,7 @@ import { ChainNode, decodeRlp, encodeRlp, keccak256 } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
 import { decodeCommand } from "../../src/sequencer/command.ts";
 import { Submission } from "../../src/sequencer/submission.ts";
-import { payer, payment } from "../support/payments.ts";
+import { payer, payment, signedBy } from "../support/payments.ts";
 import { tempChain } from "../support/temporary.ts";
 
 const payments = Array.from({ length: 200 }, (_, nonce) => payment(nonce));
@@ -98,4 +98,19 @@ it("an error rejects every submission in the same group of transactions", async 
   };
   const outcomes = await Promise.allSettled(payments.slice(0, 2).map((raw) => submission.submitOne(raw, undefined)));
   expect(outcomes.map(({ reason }) => reason?.message)).toEqual(Array(2).fill("the disk has failed"));
+});
+
+it.each([
+  [[1, 2], 0],
+  [[2, 1], 0],
+  [[2], 1],
+  [[1], 2],
+])("if the log refuses the replacements %j of a transaction, the pool has version %i", async (refused, kept) => {
+  const { node, submission, entries } = await sequencer();
+  const versions = [1n, 2n, 3n].map((times) => signedBy(payer.privateKey, { maxFeePerGas: times * 10n ** 10n }));
+  const calls = versions.map((raw) => submission.take([raw]));
+  for (const index of refused) entries[index].refuse(new Error("the term is over"));
+  for (const { commit } of entries) commit();
+  await Promise.allSettled(calls);
+  expect(node.pool.content().pending.map(({ encoded }) => encoded)).toEqual([versions[kept]]);
 });
