@@ -5,13 +5,13 @@
  */
 
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
-import type { Bytes, ChainView } from "@coracle/evm";
+import { type Bytes, type ChainView, toHex } from "@coracle/evm";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
-import { activeScript } from "../bridge/vaults.ts";
+import { rotatedScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
@@ -56,9 +56,8 @@ export async function auditBridge({
   const read = async () => ({ ...bridgeStartIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
   const { key, start, tip, rollup } = await read().finally(() => view.close());
   const custody = custodyIn(records);
-  const { script } = custody
-    ? parseCustody(custody, tip.chain).vaults[0]
-    : taprootOf(bitcoinKey(key, "deposits"), tip.chain);
+  const vaults = custody ? parseCustody(custody, tip.chain).vaults : [];
+  const { script } = vaults[0] ?? taprootOf(bitcoinKey(key, "deposits"), tip.chain);
   try {
     const report = audit(snapshotOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
     const beforeStart = await depositsUpTo(start, () => unspent(script));
@@ -68,8 +67,18 @@ export async function auditBridge({
     return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
   } catch (error) {
     if (!isPruned(error)) throw error;
-    return balanceOnlyReport(rollup, sumOf(await unspent(activeScript(records, script))), start);
+    // Coins move to the next vault in several transactions, and the records learn of each only once it is confirmed.
+    const scripts = [script, ...rotatedScripts(records), ...vaults.map((vault) => vault.script)];
+    return balanceOnlyReport(rollup, await balanceOf(scripts, unspent), start);
   }
+}
+
+/** One script after the other, since a Bitcoin node runs only one scan at a time. */
+async function balanceOf(scripts: readonly Bytes[], unspent: AuditSources["unspent"]): Promise<bigint> {
+  const distinct = new Map(scripts.map((script) => [toHex(script), script]));
+  let satoshis = 0n;
+  for (const script of distinct.values()) satoshis += sumOf(await unspent(script));
+  return satoshis;
 }
 
 /** Finds deposits from before the bridge's start height. The bridge has never seen them, so they are still unspent. */

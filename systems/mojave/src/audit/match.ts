@@ -2,8 +2,10 @@
 import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
+import { COVER_ACCOUNT } from "../bridge/deposits.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { origins, WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { MintEntry, RollupSide } from "./rollup.ts";
@@ -25,18 +27,28 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   const returned = new Set(returns.map(({ id }) => id));
   const unreturned = withdrawals.filter(({ id }) => !returned.has(id));
   return {
-    deposits: bitcoin.deposits.map(({ id, to, satoshis }) => ({ id, to, amount: satoshis * WEI_PER_SATOSHI })),
+    deposits: bitcoin.deposits.map(({ id, to, satoshis }) => ({
+      id,
+      to: recipientOf(to),
+      amount: satoshis * WEI_PER_SATOSHI,
+    })),
     credits: rollup.mints
       .filter(({ origin, wei }) => wei > 0n && origin !== origins.testCoins && origin !== origins.returned)
       .map((mint) => entryOf(mint, mint.source)),
     withdrawals,
-    payouts: payoutsOf(bitcoin.payments, unreturned, withdrawals, rollup.prunedWithdrawals - prunedReturns),
+    payouts: payoutsOf(bitcoin.payments, unreturned, withdrawals, {
+      end: rollup.prunedWithdrawals,
+      returned: prunedReturns,
+    }),
     returns,
     held: bitcoin.held * WEI_PER_SATOSHI,
     circulating: rollup.circulating,
     unbacked: rollup.unbacked,
   };
 }
+
+/** A donation that covers a shortfall is minted to the withdrawal contract, which no coin ever leaves. */
+const recipientOf = (named: string): string => (named === toHex(COVER_ACCOUNT) ? toHex(WITHDRAWALS_ADDRESS) : named);
 
 /** A mint that belongs to no transfer gets a placeholder id. */
 const entryOf = ({ index, to, wei }: MintEntry, id = `(credit ${index} for ${to})`): Entry => ({
@@ -66,13 +78,13 @@ const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: En
 
 /**
  * A payment belongs to a withdrawal of the same amount to the same script, among the numbers that its payout names.
- * `prunedCount` payments are left out, for withdrawals that can't be read any more.
+ * Withdrawals below `pruned.end` can't be read any more. Up to one payment is left out for each that was not returned.
  */
 function payoutsOf(
   payments: readonly Payment[],
   unreturned: readonly Entry[],
   all: readonly Entry[],
-  prunedCount: number,
+  pruned: { readonly end: number; readonly returned: number },
 ) {
   const [unpaid, allByRecipient] = [byRecipient(unreturned), byRecipient(all)];
   const paid = new Map<Payment, Entry>();
@@ -84,9 +96,14 @@ function payoutsOf(
     if (index >= 0) paid.set(payment, candidates.splice(index, 1)[0] as Entry);
   }
   // Unmatched payments sort first, so those are the ones left out.
+  const leftOut = new Set(
+    payments
+      .filter(({ numbers }) => !numbers || numbers[0] < pruned.end)
+      .toSorted((a, b) => Number(paid.has(a)) - Number(paid.has(b)))
+      .slice(0, pruned.end - pruned.returned),
+  );
   return payments
-    .toSorted((a, b) => Number(paid.has(a)) - Number(paid.has(b)))
-    .slice(prunedCount)
+    .filter((payment) => !leftOut.has(payment))
     .map((payment): Payout => {
       const { outpoint, script: to, satoshis } = payment;
       const amount = satoshis * WEI_PER_SATOSHI;

@@ -7,8 +7,9 @@ import { readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { encodeLocator, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
+import { accountScript, COVER_ACCOUNT } from "../../src/bridge/deposits.ts";
 import { tagFields } from "../../src/bridge/payout-tag.ts";
-import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../../src/bridge/withdrawals.ts";
 import { changesAfterMints, encodeMint, mintsDue, nextMintNumber, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
@@ -48,6 +49,7 @@ async function bridge(balance = 0n) {
   const named = { satoshis: 0n, script: Buffer.concat([Buffer.of(0x6a, 20), user.address]) };
   const deposit = bitcoin.pay([{ satoshis: DEPOSIT, script: own }, named]);
   let coin = { txid: deposit, index: 0, satoshis: DEPOSIT, height: 1 };
+  const unspent = async (script) => (Buffer.compare(script, own) === 0 ? [coin] : []);
   const world = {
     dir,
     deposit,
@@ -85,7 +87,7 @@ async function bridge(balance = 0n) {
     async audit() {
       bitcoin.mine();
       await chain.flush();
-      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent: async () => [coin] });
+      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent });
     },
   };
   world.mint(origins.bitcoin, DEPOSIT, deposit);
@@ -172,4 +174,31 @@ it("the audit compares only totals if the Bitcoin node is pruned, and says so", 
   expect(await world.audit()).toMatchObject({ isClean: true, unchecked: [expect.stringContaining("any transfer")] });
   await world.pay();
   expect(await world.audit()).toMatchObject({ isClean: false, differences: [] });
+});
+
+it("the audit accepts a donation that covers a shortfall", async () => {
+  const world = await bridge();
+  const named = { satoshis: 0n, script: accountScript(COVER_ACCOUNT) };
+  const id = world.bitcoin.pay([{ satoshis: AMOUNT, script: own }, named]);
+  world.mint(origins.bitcoin, AMOUNT, id, WITHDRAWALS_ADDRESS);
+  expect(await world.audit()).toMatchObject({ isClean: true, differences: [] });
+});
+
+it("the audit takes no payout of a later withdrawal for that of a pruned one which still waits", async () => {
+  const world = await bridge();
+  world.withdraw(20_000n);
+  world.prune();
+  world.withdraw(2n * AMOUNT);
+  const pay = () => world.pay(2n * AMOUNT, home.script, tagFields({ first: 2n, detail: 0 }));
+  await pay();
+  expect(await world.audit()).toMatchObject({ isClean: true, shortfall: "0" });
+  await pay();
+  expect(await world.audit()).toMatchObject({ differences: [{ id: "2", problem: TWICE }] });
+});
+
+it("the audit with a pruned Bitcoin node counts coins that have not moved to the next vault yet", async () => {
+  const world = await bridge();
+  world.bitcoin.block = () => Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
+  world.records.write([[recordNames.vault(1n), taprootOf(other.privateKey, "regtest").script]]);
+  expect(await world.audit()).toMatchObject({ isClean: true, held: wei(DEPOSIT - AMOUNT) });
 });
