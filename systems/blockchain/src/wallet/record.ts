@@ -6,7 +6,7 @@ import { nextIndexes, storedBranches } from "./keys/branches.ts";
 import type { KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
 import { outpointText, storedNote, toStoredTransaction } from "./stored.ts";
-import { notesOf, type TxStoreSync, unconfirmedRecordsOf } from "./tx-store-sync.ts";
+import { type TxStoreSync, unconfirmedRecordsOf } from "./tx-store-sync.ts";
 
 export interface RecordSources {
   /** As it was loaded. */
@@ -42,6 +42,6 @@ export function recordOf({
     lockedCoins: [...locks.lasting].map(outpointText),
     // The transaction store is empty until the first scan is complete. Until then, keep what the file remembers.
     unconfirmed: ready ? unconfirmedRecordsOf(txStore).map(toStoredTransaction) : record.unconfirmed,
-    notes: ready ? [...notesOf(txStore)].map(storedNote) : record.notes,
+    notes: ready ? [...txStoreSync.notes()].map(storedNote) : record.notes,
   };
 }

@@ -9,8 +9,7 @@
  * one, and there is an event for every block that changed after the scan began. The old transaction store gets the
  * events at once, since it stays in use if a rescan fails.
  */
-import { hashKey } from "../primitives/hash.ts";
-import { type Transaction, txid } from "../primitives/transaction.ts";
+import type { Transaction } from "../primitives/transaction.ts";
 import { inSlices, type Steps, sortSteps, TimeSlicer } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { conflictsOf } from "./conflicts.ts";
@@ -59,8 +58,8 @@ export class TxStoreSync {
   #stopped = false;
   #ready = false;
   #scan: Scan | undefined;
-  /** Payments that `discardUnsent` removed during the scan. The scan must not restore them. */
-  readonly #discardedKeys = new Set<string>();
+  /** The notes in the wallet file at the start. Their transactions may be in blocks that this node has yet to fetch. */
+  #storedNotes: ReadonlyMap<string, TxNote> = new Map();
   #aborted = false;
 
   constructor(options: TxStoreSyncOptions) {
@@ -91,9 +90,15 @@ export class TxStoreSync {
     return this.#ready;
   }
 
+  /** By the `hashKey` of the transaction's id. */
+  notes(): ReadonlyMap<string, TxNote> {
+    return new Map([...this.#storedNotes, ...notesOf(this.#txStore)]);
+  }
+
   /** Starts to follow the chain. Resolves once the history has been read, for each script from its birthday on. */
   async start(unconfirmedRecords: readonly UnconfirmedRecord[], notes: ReadonlyMap<string, TxNote>): Promise<void> {
     this.#queued = [];
+    this.#storedNotes = notes;
     this.#unsubscribers.push(
       this.#options.chain.subscribe((event) => this.#onEvent({ of: "chain", event: essentialFields(event) })),
       this.#options.pool.subscribe((event) => this.#onEvent({ of: "pool", event })),
@@ -102,7 +107,7 @@ export class TxStoreSync {
     const stop = chain.beforeBlock?.((block) => this.#txStore.screen(block, () => keyPool.version));
     if (stop) this.#unsubscribers.push(stop);
     // The scan starts at the lower of `first` and each birthday, so Infinity means the birthdays.
-    await this.#scanAll({ first: Number.POSITIVE_INFINITY }, unconfirmedRecords, notes);
+    await this.#scanAll({ first: Number.POSITIVE_INFINITY }, () => unconfirmedRecords);
   }
 
   /**
@@ -113,13 +118,7 @@ export class TxStoreSync {
   async rescan({ first, last }: HeightRange = { first: Number.POSITIVE_INFINITY }): Promise<void> {
     this.requireIdle();
     this.#queued = [];
-    await this.#scanAll({ first, last }, unconfirmedRecordsOf(this.#txStore), notesOf(this.#txStore));
-  }
-
-  /** Removes a payment that was never sent, so that a scan doesn't restore it and have it sent after all. */
-  discardUnsent(wtx: WalletTx): void {
-    this.#txStore.discard(wtx);
-    if (this.scanning) this.#discardedKeys.add(wtx.key);
+    await this.#scanAll({ first, last }, () => unconfirmedRecordsOf(this.#txStore));
   }
 
   /** Throws `scanning` while the history is read. */
@@ -140,15 +139,10 @@ export class TxStoreSync {
     for (const stop of this.#unsubscribers.splice(0)) stop();
   }
 
-  async #scanAll(
-    range: HeightRange,
-    unconfirmedRecords: readonly UnconfirmedRecord[],
-    notes: ReadonlyMap<string, TxNote>,
-  ): Promise<void> {
+  async #scanAll(range: HeightRange, unconfirmedRecords: () => readonly UnconfirmedRecord[]): Promise<void> {
     this.#aborted = false;
-    this.#discardedKeys.clear();
     try {
-      for (let attempt = 1; !(await this.#scanOnce(range, unconfirmedRecords, notes)); attempt++)
+      for (let attempt = 1; !(await this.#scanOnce(range, unconfirmedRecords)); attempt++)
         if (attempt === MAX_SCANS)
           throw new WalletError("scanning", "The chain changes faster than it can be looked through; try again later.");
     } finally {
@@ -158,29 +152,22 @@ export class TxStoreSync {
   }
 
   /** Returns false if too many events came meanwhile. */
-  async #scanOnce(
-    range: HeightRange,
-    unconfirmedRecords: readonly UnconfirmedRecord[],
-    notes: ReadonlyMap<string, TxNote>,
-  ): Promise<boolean> {
+  async #scanOnce(range: HeightRange, unconfirmedRecords: () => readonly UnconfirmedRecord[]): Promise<boolean> {
     this.#queued = [];
     const { height } = this.#options.chain.tip();
     const [history, txStore] = [await this.#readHistory(range), this.#newTxStore()];
     await inSlices(replayAll(txStore, history));
     const { chain, keyPool } = this.#options;
-    const unconfirmed = unconfirmedRecords.map(({ transaction }) => transaction);
+    const unconfirmed = unconfirmedRecords().map(({ transaction }) => transaction);
     const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, unconfirmed);
     if (this.#stopped) return true;
     if (this.#queued.length > MAX_QUEUED) return false;
 
-    for (const { transaction, ...facts } of unconfirmedRecords)
-      if (!this.#discardedKeys.has(hashKey(txid(transaction)))) txStore.restore(transaction, facts);
+    // Ask again: payments may have been abandoned or discarded, or have lost their block meanwhile.
+    for (const { transaction, ...facts } of unconfirmedRecords()) txStore.restore(transaction, facts);
     for (const confirmed of conflicts) txStore.replay(confirmed);
     addMempoolTransactions(txStore, this.#options.pool);
-    for (const [key, note] of notes) {
-      const wtx = txStore.wtx(key);
-      if (wtx) txStore.note(wtx, note);
-    }
+    const previous = this.#txStore;
     const wasReported = this.#ready;
     this.#txStore = txStore;
     this.#ready = true;
@@ -188,6 +175,7 @@ export class TxStoreSync {
     const queued = this.#queued;
     this.#queued = undefined;
     for (const event of queued) this.#apply(event, wasReported);
+    carryOver(previous, txStore);
     return true;
   }
 
@@ -240,6 +228,7 @@ export class TxStoreSync {
     return new TxStore({
       now,
       ownerOf: (script) => keyPool.ownerOf(script),
+      noteOf: (key) => this.#storedNotes.get(key),
       onPaid: (owned) => {
         keyPool.markUsed(owned);
       },
@@ -271,6 +260,16 @@ export class TxStoreSync {
   }
 }
 
+/** Copies what the user has recorded. This comes last, since a queued event may be older than an abandonment. */
+function carryOver(from: TxStore, to: TxStore): void {
+  for (const { key, note, abandoned } of from.wtxs()) {
+    const wtx = (abandoned || note !== noNote) && to.wtx(key);
+    if (!wtx) continue;
+    to.note(wtx, note);
+    if (abandoned && !wtx.block && !wtx.inPool) to.abandon(wtx);
+  }
+}
+
 /** Empties `history` as it goes: the full transactions and their `WalletTx` might not fit in memory together. */
 function* replayAll(txStore: TxStore, history: ConfirmedTransaction[]): Steps<void> {
   for (history.reverse(); history.length > 0; yield) txStore.replay(history.pop() as ConfirmedTransaction);
@@ -291,18 +290,20 @@ const essentialFields = ({ kind, block, height, hash }: ChainEvent): ChainEvent 
 
 /**
  * Our unconfirmed payments and their unconfirmed parents. Without the parents, a wallet could not tell that a payment
- * is conflicted because its parent is, and would keep its other coins reserved.
+ * is conflicted because its parent is, and would keep its other coins reserved. Abandoned and restored transactions
+ * stay too: while a node fetches its chain, it can't tell yet that they spend our coins.
  */
 export function unconfirmedRecordsOf(txStore: TxStore): UnconfirmedRecord[] {
   const unconfirmed: WalletTx[] = [];
   for (const wtx of txStore.wtxs()) if (wtx.transaction) unconfirmed.push(wtx);
-  const isNeeded = (wtx: WalletTx): boolean => txStore.debitOf(wtx).value > 0 || txStore.childrenOf(wtx).length > 0;
+  const isNeeded = (wtx: WalletTx): boolean =>
+    wtx.abandoned || txStore.isUnsent(wtx) || txStore.debitOf(wtx).value > 0 || txStore.childrenOf(wtx).length > 0;
   return unconfirmed
     .filter(isNeeded)
     .map(({ transaction, received, abandoned }) => ({ transaction: transaction!, received, abandoned }));
 }
 
-export function notesOf(txStore: TxStore): Map<string, TxNote> {
+function notesOf(txStore: TxStore): Map<string, TxNote> {
   const notes = new Map<string, TxNote>();
   for (const { key, note } of txStore.wtxs()) if (note !== noNote && Object.keys(note).length > 0) notes.set(key, note);
   return notes;

@@ -91,7 +91,6 @@ export class ChainWallet implements Wallet {
         void (await branchFor({ ...deps, txStoreSync: this.#txStoreSync }, type, true).catch(() => undefined)),
       lock: (outpoints, locked) => (locked ? this.#locks.lock(outpoints, true) : this.#locks.unlock(outpoints)),
       save: () => this.#save(),
-      discardUnsent: (wtx) => this.#txStoreSync.discardUnsent(wtx),
     });
     this.#passphrase = new Passphrase({
       keychain,

@@ -20,8 +20,6 @@ export interface PayerDependencies extends PlannerDependencies {
   /** Excludes coins from later payments, or includes them again. */
   readonly lock: (outpoints: readonly string[], locked: boolean) => void;
   readonly save: () => Promise<void>;
-  /** Removes a payment that was never sent. */
-  readonly discardUnsent: (wtx: WalletTx) => void;
 }
 
 /** Whether a built transaction is broadcast or only returned. */
@@ -187,10 +185,10 @@ export class Payer {
 
   /** Returns false if the payment went out after all. */
   #discardIfUnsent({ key }: WalletTx): boolean {
-    const { view, discardUnsent } = this.#deps;
-    const wtx = view().txStore.wtx(key);
+    const { txStore } = this.#deps.view();
+    const wtx = txStore.wtx(key);
     if (!wtx || wtx.block || wtx.inPool) return false;
-    discardUnsent(wtx);
+    txStore.discard(wtx);
     return true;
   }
 }

@@ -1,10 +1,13 @@
 /** The options of `TxStore`, a wallet's in-memory store of transactions and coins. */
 import type { OwnedScript } from "../keys/key-pool.ts";
+import type { TxNote } from "./wallet-tx.ts";
 
 export interface TxStoreOptions {
   readonly ownerOf: (script: Buffer) => OwnedScript | undefined;
   /** Called for every key that receives a payment. May add scripts. */
   readonly onPaid?: (owner: OwnedScript) => void;
+  /** The note with which a transaction begins, by the `hashKey` of its id. */
+  readonly noteOf?: (key: string) => TxNote | undefined;
   /** In milliseconds. */
   readonly now: () => number;
   /**

@@ -208,6 +208,11 @@ export class TxStore {
     return wtx;
   }
 
+  /** Whether it came from `restore`, and has been in neither the mempool nor a block since. */
+  isUnsent(wtx: WalletTx): boolean {
+    return this.#unsent.has(wtx);
+  }
+
   note(wtx: WalletTx, note: TxNote): void {
     wtx.note = { ...wtx.note, ...note };
   }
@@ -291,6 +296,7 @@ export class TxStore {
 
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
     const wtx = walletTxOf(transaction, this.#options.ownerOf, received);
+    wtx.note = this.#options.noteOf?.(wtx.key) ?? wtx.note;
     this.#wtxs.set(wtx.key, wtx);
     // The pre-filter did not expect this transaction, so its results for the coming block no longer hold.
     if (!this.#screening?.foresees(wtx.key)) this.#screening = undefined;
