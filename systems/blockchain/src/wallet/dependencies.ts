@@ -1,5 +1,5 @@
 import type { WalletConfig } from "./config.ts";
-import type { WalletRecord } from "./file/document.ts";
+import type { NextIndexes, WalletRecord } from "./file/document.ts";
 import type { KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
 import type { WalletEvent } from "./types.ts";
@@ -13,5 +13,7 @@ export interface WalletDependencies {
   /** Resolves once the record is on disk. */
   readonly save: (record: WalletRecord) => Promise<void>;
   readonly backup: (record: WalletRecord, path: string) => Promise<void>;
+  /** The indexes of the record that was last given to `save`. */
+  readonly savedIndexes: () => NextIndexes;
   readonly onEvent: (event: WalletEvent) => void;
 }

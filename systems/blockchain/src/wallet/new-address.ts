@@ -41,7 +41,8 @@ async function addAccount(
   const { accounts, fingerprint } = keychain.record;
   const key = all?.[purpose];
   if (key === undefined) return;
-  const added = { accounts: { [purpose]: key }, fingerprint, next: {}, birthday: 0 };
+  const birthday = keyPool.branches.find(({ account }) => account)?.birthday ?? 0;
+  const added = { accounts: { [purpose]: key }, fingerprint, next: {}, birthday };
   const branches = accountBranches(added, config.network, config.gapLimit ?? GAP_LIMIT).map((one) => keyPool.add(one));
   keychain.adoptAccounts({ ...accounts, [purpose]: key });
   // A copy of the wallet may have used the account before.

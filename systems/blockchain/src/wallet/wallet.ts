@@ -20,6 +20,7 @@ import { branchFor } from "./new-address.ts";
 import { Passphrase } from "./passphrase.ts";
 import { Rebroadcaster } from "./rebroadcaster.ts";
 import { recordOf } from "./record.ts";
+import { isBeyondGap, lowerBirthdaysFor } from "./scan-range.ts";
 import type { BumpOptions } from "./spend/bump.ts";
 import { Payer } from "./spend/payer.ts";
 import { Quotes } from "./spend/quotes.ts";
@@ -359,10 +360,7 @@ export class ChainWallet implements Wallet {
    */
   async rescan(fromHeight: number, toHeight?: number): Promise<void> {
     await this.#txStoreSync.rescan({ first: fromHeight, last: toHeight });
-    for (const { block, credits } of this.#txStoreSync.txStore.wtxs())
-      for (const { owner } of credits)
-        if (block && block.height < owner.branch.birthday)
-          owner.branch.birthday = Math.min(owner.branch.birthday, fromHeight);
+    for (const wtx of this.#txStoreSync.txStore.wtxs()) lowerBirthdaysFor(this.#deps.keyPool, wtx, fromHeight);
     await this.#save();
   }
 
@@ -389,9 +387,11 @@ export class ChainWallet implements Wallet {
 
   #changed({ wtx, kind }: TxChange): void {
     const { amount } = transactionOf(this.#historyContext, wtx);
+    const { keyPool, config, savedIndexes } = this.#deps;
     // A reorganisation took a payment of ours out of its block. Save it: no other node may still have it.
-    if (kind === "unconfirmed" && this.#txStoreSync.txStore.debitOf(wtx).value > 0)
-      this.#save().catch((error: unknown) => this.#deps.config.onError?.("a wallet could not be saved", error));
+    const hasLostBlock = kind === "unconfirmed" && this.#txStoreSync.txStore.debitOf(wtx).value > 0;
+    if (lowerBirthdaysFor(keyPool, wtx) || isBeyondGap(wtx, savedIndexes(), config.gapLimit) || hasLostBlock)
+      this.#save().catch((error: unknown) => config.onError?.("a wallet could not be saved", error));
     this.#deps.onEvent({ wallet: this.name, kind, txid: hashText(wtx.txid), amount });
   }
 }

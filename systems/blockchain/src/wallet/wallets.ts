@@ -251,12 +251,17 @@ export class ChainWallets implements Wallets {
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
     for (const descriptor of record.descriptors ?? [])
       await keyPool.addInSlices(importedBranch(descriptor, network, withKeys, this.#config.gapLimit));
+    let savedIndexes = record.next;
     const wallet = new ChainWallet({
       config: this.#config,
       record,
       keychain,
       keyPool,
-      save: (changed) => this.#file.put(changed),
+      save: (changed) => {
+        savedIndexes = changed.next;
+        return this.#file.put(changed);
+      },
+      savedIndexes: () => savedIndexes,
       backup: (changed, path) => this.#file.backup(changed, path),
       onEvent: (event) => this.#emit(event),
     });

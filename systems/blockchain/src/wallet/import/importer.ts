@@ -117,6 +117,8 @@ async function add(
   // descriptor without them.
   if (privateText !== undefined) keychain.adoptImported(keychain.withImported({ [branch.text]: privateText }));
   const added = await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
+  // A later time must not hide the history that the wallet already shows.
+  if (known) keyPool.lowerBirthday(added, known.birthday);
   if (added.isActive) keyPool.activate(added);
 }
 
@@ -128,5 +130,5 @@ async function advanceAccount(
 ): Promise<void> {
   keyPool.requireRoom([{ ...known, next }]);
   if (next > known.next) await inSlices(keyPool.skipTo(known, next));
-  known.birthday = Math.min(known.birthday, birthday);
+  keyPool.lowerBirthday(known, birthday);
 }

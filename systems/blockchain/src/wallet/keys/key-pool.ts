@@ -174,6 +174,12 @@ export class KeyPool {
     branch.isActive = true;
   }
 
+  /** All accounts share one birthday, since the wallet file stores only one for them. */
+  lowerBirthday(branch: Branch, height: number): void {
+    const sharing = branch.account ? this.#branches.filter(({ account }) => account) : [branch];
+    for (const each of sharing) each.birthday = Math.min(each.birthday, height);
+  }
+
   ownerOf(script: Buffer): OwnedScript | undefined {
     return this.#scriptLengths.has(script.length) ? this.#byScript.get(scriptKey(script)) : undefined;
   }
