@@ -49,7 +49,7 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
     // Write the checksum first, so that every backup with its final name has one.
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
     await renameDurably(partial, file);
-    return { file, from, missing, ...written, removed: await prune(dir, keep, kind, format) };
+    return { file, from, missing, ...written, removed: await prune(dir, keep, kind, format, [file]) };
   } catch (error) {
     await rm(partial, { force: true });
     throw error;
@@ -123,9 +123,16 @@ async function writeDump(
   return { keys, sizeBytes, sha256: hash.digest("hex") };
 }
 
-/** Removes the oldest backups beyond `keep`, and what interrupted backups have left. */
-async function prune(dir: string, keep: number, kind: BackupKind, format: BackupFormat): Promise<readonly string[]> {
-  const surplus = (await listBackups(dir, kind, format)).slice(0, -keep);
+/** Removes the oldest backups beyond `keep`, except the `spared` files, and what interrupted backups have left. */
+export async function prune(
+  dir: string,
+  keep: number,
+  kind: BackupKind,
+  format: BackupFormat,
+  spared: readonly string[],
+): Promise<readonly string[]> {
+  const oldest = (await listBackups(dir, kind, format)).slice(0, -keep);
+  const surplus = oldest.filter((name) => !spared.some((file) => basename(file) === name));
   for (const name of surplus) {
     await rm(join(dir, name), { force: true });
     await rm(join(dir, `${name}.sha256`), { force: true });

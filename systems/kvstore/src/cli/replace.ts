@@ -4,12 +4,13 @@
  * outcome.
  */
 import { rm } from "node:fs/promises";
+import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Client, callOnce, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
-import { backup } from "./backup.ts";
+import { backup, prune } from "./backup.ts";
 import { type BackupRows, backupContent } from "./backup-file.ts";
 
 export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
@@ -60,7 +61,11 @@ export async function stageRestore(client: Client, send: ReplaceOptions["send"])
 }
 
 export const saveSafetyCopy = async (target: Target, dir: string): Promise<string> =>
-  (await backup({ target, dir, keep: SAFETY_COPIES_TO_KEEP, kind: "replaced" })).file;
+  (await backup({ target, dir, keep: Number.POSITIVE_INFINITY, kind: "replaced" })).file;
+
+/** Call this only after a restore has succeeded. Until then, an older copy may be the only one with the right data. */
+export const pruneSafetyCopies = (newest: string, restoredFile: string): Promise<unknown> =>
+  prune(dirname(newest), SAFETY_COPIES_TO_KEEP, "replaced", "kvstore", [newest, restoredFile]);
 
 /** Removes the copy, if the data was not replaced after all. */
 export async function removeSafetyCopy(safetyCopy: string | undefined): Promise<void> {

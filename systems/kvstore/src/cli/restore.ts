@@ -16,7 +16,7 @@ import { isMetadataKey } from "../store/metadata.ts";
 import { expiryIn, firstExpiryIn, hasFieldTimes, isExpired, valueIn } from "../store/value.ts";
 import { backupContent, type CheckedBackup, checkBackup, findBackup } from "./backup-file.ts";
 import { checkDumps, type DumpSource, fetchMaxWordBytes, findDumps, sendDumps } from "./from-redis.ts";
-import { type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
+import { pruneSafetyCopies, type ReplaceOptions, replaceAll, sendBackup, sendContent } from "./replace.ts";
 import { RestoreProgress } from "./restore-progress.ts";
 import {
   contentOfShard,
@@ -63,6 +63,13 @@ const EXPIRY_MARGIN_MS = 60_000;
  * that was read back differs.
  */
 export async function restore(options: RestoreOptions): Promise<RestoreResult> {
+  const result = await sendAndVerify(options);
+  // An old copy that can't be removed must not make the restore look failed.
+  if (result.replaced) await pruneSafetyCopies(result.replaced, result.file).catch(() => {});
+  return result;
+}
+
+async function sendAndVerify(options: RestoreOptions): Promise<RestoreResult> {
   const { target, path, from, replace, now = Date.now, progress = new RestoreProgress() } = options;
   const dumps = await findDumps(options);
   if (dumps) return (await readLayout(target)) ? restoreDumpsInShards(options, dumps) : restoreDumps(options, dumps);
