@@ -12,7 +12,7 @@ it("a restore reports its progress every three seconds until it ends", async () 
     async (progress) => {
       await wait();
       await progress.counted(async (sendPart) => {
-        for (const _ of [1, 2]) await sendPart("PART", Buffer.alloc(2 ** 20));
+        for (const _ of [1, 2]) await sendPart("PART", [Buffer.alloc(2 ** 20)]);
       })(wait, 2 ** 20);
       await wait();
     },

@@ -113,6 +113,14 @@ describe("restore --replace on one server", () => {
     server.close();
   });
 
+  it("restores tens of thousands of tiny keys", async () => {
+    await using solo = await startSolo();
+    await using client = await Client.open(solo.target);
+    await client.callAll([["MSET", ...Array.from({ length: 40_000 }, (_, n) => [n.toString(36), ""]).flat()]]);
+    const { file } = await backup({ target: solo.target, dir, keep: 3 });
+    expect(await replaceBy(solo.target, file)).toMatchObject({ verified: 40_000 });
+  });
+
   it("restores an empty backup too", async () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);

@@ -146,7 +146,7 @@ export const sendDumps =
     const batches = new CommandBatcher();
     const sendReady = async (): Promise<void> => {
       for (const { words, subject } of batches.takeReady())
-        await sendPart("DO", ...words).catch((error: unknown) => Promise.reject(withSubject(subject, error)));
+        await sendPart("DO", words).catch((error: unknown) => Promise.reject(withSubject(subject, error)));
     };
     for (const [index, file] of files.entries()) {
       const converter = new DumpConverter(batches, { limits, now, keeps, isFirst: index === 0 });

@@ -13,7 +13,8 @@ import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup, prune } from "./backup.ts";
 import { type BackupRows, backupContent } from "./backup-file.ts";
 
-export type SendPart = (word: string, ...words: readonly (string | Uint8Array)[]) => Promise<unknown>;
+/** A part may have more words than a function can take as arguments. */
+export type SendPart = (word: string, words: readonly (string | Uint8Array)[]) => Promise<unknown>;
 
 export interface ReplaceOptions {
   readonly target: Target;
@@ -56,7 +57,7 @@ export type CommitCommand = readonly (string | Uint8Array)[];
 export async function stageRestore(client: Client, send: ReplaceOptions["send"]): Promise<CommitCommand> {
   const [id, maxBytes] = (await client.call("REPLACEMENT", "BEGIN")) as [Uint8Array, number];
   let parts = 0;
-  await send((word, ...words) => client.call("REPLACEMENT", word, id, String(parts++), ...words), maxBytes);
+  await send((word, words) => client.callAll([["REPLACEMENT", word, id, String(parts++), ...words]]), maxBytes);
   return ["REPLACEMENT", "FINISH", id, String(parts)];
 }
 
@@ -78,9 +79,9 @@ export const sendBackup =
   (file: string, now: () => number, hasDatabases = false, hasShardsFormat = false): ReplaceOptions["send"] =>
   async (sendPart, maxBytes) => {
     // A probe that an older primary refuses. It would otherwise store the other databases' rows, and never show them.
-    if (hasDatabases) await sendPart("DO", "2", "SELECT", "0");
+    if (hasDatabases) await sendPart("DO", ["2", "SELECT", "0"]);
     // Another probe: a no-op that is refused while any member would misread hashes in which fields expire.
-    if (hasShardsFormat) await sendPart("DO", "5", "HPERSIST", "", "FIELDS", "1", "");
+    if (hasShardsFormat) await sendPart("DO", ["5", "HPERSIST", "", "FIELDS", "1", ""]);
     await sendContent(() => backupContent(file), now)(sendPart, maxBytes);
   };
 
@@ -91,9 +92,12 @@ export const sendContent =
     for await (const part of content()) {
       if ("parts" in part) {
         if (part.parts.length > 0)
-          await sendPart("PARTS", ...part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]));
+          await sendPart(
+            "PARTS",
+            part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]),
+          );
         for (const { key, stored } of part.parts)
-          for (const more of restOf(stored, maxBytes)) await sendPart("MORE-PART", key, more);
+          for (const more of restOf(stored, maxBytes)) await sendPart("MORE-PART", [key, more]);
         continue;
       }
       const time = now();
@@ -102,10 +106,14 @@ export const sendContent =
       const words = strings.flatMap(({ key, stored }) => {
         return [key, String(expiryIn(stored) ?? ""), valueIn(stored).subarray(0, maxBytes)];
       });
-      await sendPart("PART", ...words);
+      await sendPart("PART", words);
       for (const { key, stored } of strings)
-        for (const more of restOf(valueIn(stored), maxBytes)) await sendPart("MORE", key, more);
-      if (collections.length > 0) await sendPart("ROWS", ...collections.flatMap(({ key, stored }) => [key, stored]));
+        for (const more of restOf(valueIn(stored), maxBytes)) await sendPart("MORE", [key, more]);
+      if (collections.length > 0)
+        await sendPart(
+          "ROWS",
+          collections.flatMap(({ key, stored }) => [key, stored]),
+        );
     }
   };
 

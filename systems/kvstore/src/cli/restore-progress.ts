@@ -13,10 +13,10 @@ export class RestoreProgress {
   counted(send: ReplaceOptions["send"]): ReplaceOptions["send"] {
     return async (sendPart, maxBytes) => {
       this.#sending++;
-      await send((word, ...words) => {
+      await send((word, words) => {
         for (const { length } of words) this.#sentBytes += length;
         this.step = `sending the keys, ${Math.floor(this.#sentBytes / MIB)} MiB so far`;
-        return sendPart(word, ...words);
+        return sendPart(word, words);
       }, maxBytes).finally(() => this.#sending--);
       if (this.#sending === 0) this.step = "saving the present keys, if any, and replacing them";
     };
