@@ -3,6 +3,7 @@
  * overlay of the data, and only their writes are logged. `#plan` tries this in one time slice. If that is too short, it
  * returns LONG, and `#planLong` starts over asynchronously, while reads continue and other writes wait.
  */
+import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { NULL_ARRAY, type Reply, SimpleString } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
@@ -137,6 +138,8 @@ export class PlannedTransaction {
   #combined(outcomes: readonly CommandResult[]): CommandResult {
     const session = this.#session;
     if (session.server.router?.isOn) for (const { reply } of outcomes) abortIfWrongSlot(reply);
+    // Throwing discards the overlay, which has the other writes.
+    if (session.transaction.refusal) throw new KvStoreError("ended", session.transaction.refusal.message);
     const operations: Operation[] = [];
     const afterCommit: (() => unknown)[] = [];
     // `flatMap` takes fifteen times as long.

@@ -115,6 +115,7 @@ async function exec(session: Session): Promise<Reply> {
     // Not earlier: the writes of others may still come before this transaction.
     transaction.unwatch();
     transaction.isExecuting = false;
+    transaction.refusal = undefined;
   }
 }
 
@@ -253,7 +254,7 @@ async function finish(
   return replies as Reply[];
 }
 
-/** Logs the transaction. As in Redis, a command with an error (arguments, full disk) does not stop the others. */
+/** Logs the transaction. As in Redis, a command with wrong arguments does not stop the others. */
 async function commit(session: Session, queued: readonly QueuedInDatabase[], watched: WatchedKeys): Promise<Attempt> {
   const usesOtherDatabase = queued.some(({ command, database }) => database !== 0 && command.kind !== "session");
   const refusal =
@@ -264,6 +265,7 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   const now = Date.now();
   // No await here: all commands must see the same time, and the same answer to whether writes are accepted.
   const planned = queued.map((item) => operationFor(session, item, now));
+  if (session.transaction.refusal) return session.transaction.refusal;
   const operations = planned.filter(isOperation);
   // A flush is logged differently if users or libraries exist, so don't yield: nobody may add one until it is proposed.
   const mayTakeTurns = !queued.some(({ command }) => command.kind === "write" && command.freesSpace === "all");

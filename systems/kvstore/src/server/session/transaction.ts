@@ -1,4 +1,5 @@
 /** The MULTI and WATCH state of a session. */
+import type { ReplyError } from "../../reply.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import type { User } from "../acl/user.ts";
 import { idOf } from "../key-id.ts";
@@ -23,6 +24,8 @@ const detached = (arg: Buffer): Buffer => (arg.length * 2 < arg.buffer.byteLengt
 export class Transaction {
   /** Whether EXEC is under way. */
   isExecuting = false;
+  /** Why this member refused one of EXEC's writes, as on a full disk. None of the others may be logged then. */
+  refusal: ReplyError | undefined;
   /** The rules of the client's user at MULTI, unless it is `default`. */
   user: User | undefined;
   #isOpen = false;
