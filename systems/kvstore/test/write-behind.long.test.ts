@@ -336,3 +336,23 @@ it("process.exit waits for the LMDB write in progress, since exiting during it w
   expect(spawnSync(process.execPath, args, { timeout: 60_000, killSignal: "SIGKILL" }).status).toBe(7);
   expect((await open("exited")).applied()).toEqual({ epoch: 1, index: 1 });
 });
+
+describe("installing a snapshot", () => {
+  const put = (index: number) => [entry(index, operation("put", `k${index}`, storedValue(Buffer.from("v"))))];
+
+  async function snapshotOfOther() {
+    const other = await open("other");
+    other.apply(put(9));
+    return other.snapshot();
+  }
+
+  it("ends a flush that it overtakes, and fails a backup", async () => {
+    const [store, { at, chunks }] = [await open("store"), await snapshotOfOther()];
+    store.apply(put(1));
+    const first = store.flush();
+    store.apply(put(2));
+    const outcomes = Promise.allSettled([first, store.flush(), store.backup()]);
+    await store.restore(at, chunks);
+    expect((await outcomes).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
+  });
+});

@@ -349,7 +349,8 @@ export class LmdbStore implements Store {
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
     // Flush again while LMDB holds a partial entry: a large one may have been spilled during the wait.
     do await this.#writeBehind.drain();
-    while (readProgress(this.#lmdb.meta));
+    while (!this.#isRestoring && readProgress(this.#lmdb.meta));
+    if (this.#isRestoring) throw new KvStoreError("failed", "The data is being copied from the primary; try again.");
     const { sizeBytes, reusableBytes } = this.#tables[0].use;
     return { ...snapshotOf(this.#lmdb, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
   }

@@ -165,8 +165,8 @@ export class WriteBehind {
   }
 
   /**
-   * Resolves once everything applied before the call is in LMDB. Rejects with `disk-full`, `damaged` or `failed`,
-   * and then keeps the changes in memory.
+   * Resolves once everything applied before the call is in LMDB, or discarded. Rejects with `disk-full`, `damaged` or
+   * `failed`, and then keeps the changes in memory.
    */
   async drain(): Promise<void> {
     const sequence = this.#appliedSequence;
@@ -189,6 +189,7 @@ export class WriteBehind {
     this.#drop(this.#sealed.length);
     this.#writtenSequence = this.#appliedSequence;
     for (const { top } of this.#layers) top.overlay = new Overlay();
+    for (const resolve of this.#writeWaiters.splice(0)) resolve();
   }
 
   /** Call this after `discard`, once a restore has filled LMDB. */

@@ -7,6 +7,7 @@ import { type Args, keyword } from "../command.ts";
 import { split } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
+import { LOADING } from "../session/read-access.ts";
 import type { Session } from "../session/session.ts";
 import { containerCommand } from "./container.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
@@ -29,9 +30,9 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
 async function snapshot(session: Session): Promise<Reply> {
   const { store } = session.server.backend;
-  if (store.isRestoring)
-    return new ReplyError("LOADING kvstore is copying the data from the primary; try again in a moment");
-  const { at: position, chunks } = await store.backup();
+  const copy = await store.backup().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
+  if (!copy) return LOADING;
+  const { at: position, chunks } = copy;
   session.replyStream = () => chunks;
   return new SimpleString(`SNAPSHOT ${position.epoch} ${position.index}`);
 }
