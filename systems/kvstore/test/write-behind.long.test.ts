@@ -355,4 +355,15 @@ describe("installing a snapshot", () => {
     await store.restore(at, chunks);
     expect((await outcomes).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
   });
+
+  it("forgets that the disk had no room for the changes that it drops", async () => {
+    const [store, { at, chunks }] = [await open("store"), await snapshotOfOther()];
+    const write = vi.spyOn(LmdbWriter.prototype, "write");
+    onTestFinished(() => write.mockRestore());
+    write.mockImplementationOnce((_, done) => queueMicrotask(() => done(diskFull(dir))));
+    store.apply(put(1));
+    await expect(store.flush()).rejects.toMatchObject({ code: "disk-full" });
+    await store.restore(at, chunks);
+    expect(store.problem).toBeUndefined();
+  });
 });

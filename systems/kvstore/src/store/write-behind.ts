@@ -188,6 +188,8 @@ export class WriteBehind {
     this.#clearTimers();
     this.#drop(this.#sealed.length);
     this.#writtenSequence = this.#appliedSequence;
+    // No write is left whose success would clear it.
+    if (this.#problem?.code === "disk-full") this.#problem = undefined;
     for (const { top } of this.#layers) top.overlay = new Overlay();
     for (const resolve of this.#writeWaiters.splice(0)) resolve();
   }
