@@ -356,3 +356,9 @@ describe("replies over the size limit", () => {
     expect(replies.map(lengthOf)).toEqual([LARGE, 1, LARGE, 1, LARGE, 1, LARGE, LARGE, "null"]);
   });
 });
+
+it("SNAPSHOT is refused in a transaction", async () => {
+  await using solo = await startSolo();
+  const commands = ["MULTI", "SNAPSHOT", "SNAPSHOT", "EXEC", "QUIT"].map((name) => resp(name));
+  expect(await talk(solo.server.port, ...commands)).toContain("*2\r\n-ERR SNAPSHOT inside MULTI is not allowed");
+});

@@ -29,6 +29,8 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
 
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
 async function snapshot(session: Session): Promise<Reply> {
+  // Only one stream can follow a reply. Any other would never release its pages of the data file.
+  if (session.transaction.isExecuting) return new ReplyError("ERR SNAPSHOT inside MULTI is not allowed");
   const { store } = session.server.backend;
   const copy = await store.backup().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
   if (!copy) return LOADING;
