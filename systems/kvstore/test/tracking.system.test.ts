@@ -12,7 +12,7 @@ const solo = sharedSolo();
 
 /**
  * Commands of two clients: `a` tracks keys, and `b` does other things. `a` without a command only reads what has
- * arrived.
+ * arrived. Commands with `;` between them are pipelined.
  */
 const CONVERSATIONS: Readonly<Record<string, string>> = {
   "keys that were read": `a hello 3 | a client tracking on | b mset x 1 y 2 | a get x | a mget y z | b set x 2 | a | b set x 3 | a
@@ -29,6 +29,15 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
   "a transaction": `a hello 3 | a client tracking on optin | a client caching yes | a multi | a get x | a get y | a exec | b set x 1 | b set y 1 | a`,
   "keys of scripts": `a hello 3 | a client tracking on | a eval "return redis.call('get', 'z')" 2 x y | b set y 1 | a | b set z 1 | a
     | a eval "return redis.call('set', KEYS[1], 1)" 1 x | b set x 2 | a | a eval_ro "return redis.call('get', KEYS[1])" 1 x | b set x 3 | a`,
+  "all reads of a transaction after CACHING": `a hello 3 | a client tracking on optin | a client caching yes; multi; get x; get y; exec; get z
+    | b mset x 1 y 1 z 1 | a | a multi; client caching yes; get x; get y; exec; get z | b mset x 2 y 2 z 2 | a`,
+  "a transaction that writes": `a hello 3 | a client tracking on | a multi; get x; set y 1; exec | b set x 1 | a | a multi; get x; del x; exec | a`,
+  "a transaction that watches": `a hello 3 | a client tracking on | a watch y; multi; get x; exec | b set x 1 | a`,
+  "a transaction with a script": `a hello 3 | a client tracking on | a multi; get x; eval "return 1" 0; exec | b set x 1 | a`,
+  "pipelined scripts after CACHING": `a hello 3 | a client tracking on optout
+    | a client caching no; eval "redis.call('get', 'x')" 0; eval "redis.call('get', 'y')" 0 | b mset x 1 y 1 | a`,
+  XREAD: `a hello 3 | a client tracking on | a xread streams s 0 | b xadd s 1 f v | a | a multi; xread streams s 0; exec | b xadd s 2 f v | a
+    | a eval "redis.call('xread', 'streams', 's', 0)" 0 | b xadd s 3 f v | a`,
   "in RESP2": `a client tracking on | a get x | b set x 1 | a`,
 };
 

@@ -329,7 +329,9 @@ export class Connection {
       group ??= { kind: call.kind, calls: [] };
       if (group.kind === "reply") group.kind = call.kind;
       group.calls.push(call);
-      if (needsOwnGroup || (call.kind === "session" && group.calls.length >= MAX_GROUP_SCRIPTS)) break;
+      // CLIENT CACHING applies to one script only.
+      const maxScripts = client.tracking?.isCachingSet ? 1 : MAX_GROUP_SCRIPTS;
+      if (needsOwnGroup || (call.kind === "session" && group.calls.length >= maxScripts)) break;
     }
     return group;
   }

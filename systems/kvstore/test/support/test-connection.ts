@@ -35,8 +35,9 @@ export class TestConnection implements Disposable {
     });
   }
 
+  /** Commands with `; ` between them are sent together. */
   send(line: string): void {
-    this.#socket.write(resp(...wordsOf(line)));
+    this.#socket.write(Buffer.concat(line.split("; ").map((command) => resp(...wordsOf(command)))));
   }
 
   /**

@@ -9,7 +9,7 @@ import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, MAX_ATTEMPT_MS, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
-import { type Args, at, type CommandResult, type ExecutionContext, keysCounted } from "../command.ts";
+import { type Args, at, type CommandResult, type ExecutionContext, hasFlag, keysCounted } from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
@@ -44,6 +44,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
     isWaiting = false,
   ): CommandResult => {
     session.server.eviction.recordAccess(session, command, args, context.space.index);
+    if (hasFlag(command, "readonly")) session.server.tracking.readInScript(session, command, args);
     try {
       const taken = metered(new WorkMeter(session.server.workLimits), () => request.take(session, context, isWaiting));
       return taken ?? { reply: request.timeoutReply, operations: [] };

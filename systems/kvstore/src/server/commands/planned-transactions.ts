@@ -108,11 +108,13 @@ export class PlannedTransaction {
     const { command, args, database } = item;
     const context = contextIn(outerContext, database);
     if (command.kind === "write") return writeOrOffload(this.#session, command, args, context);
-    if (command.kind === "read")
+    if (command.kind === "read") {
+      this.#session.server.tracking.readBeforeCommit(this.#session, command, args);
       return andThen(
         budget.read(() => readOrOffload(this.#session, command, args, context)),
         asCommandResult,
       );
+    }
     return andThen(this.#runInSession(command, item, context), (outcome) => {
       const reply = budget.admitReply(outcome.reply);
       return reply === outcome.reply ? outcome : { ...outcome, reply };

@@ -278,6 +278,8 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   // Replies can be encoded in advance only if no HELLO changes the protocol midway.
   const respVersion = queued.some(({ command }) => command.name === "hello") ? undefined : session.respVersion;
   const isCancelled = watched.length > 0 ? () => session.transaction.hasChanged : undefined;
+  for (const { command, args } of queued)
+    if (command.kind === "read") session.server.tracking.readBeforeCommit(session, command, args);
   const outcome = await session.commit(transaction, { isCancelled, respVersion });
   // A watched key has changed.
   if (outcome === null) return NULL_ARRAY;

@@ -105,12 +105,19 @@ export class Tracking {
     this.trim();
   }
 
+  /** For a read in a transaction whose reply waits for the log. No invalidation may come before that reply. */
+  readBeforeCommit(session: Session, command: Pick<Command, "keys" | "keysIn">, args: Args): void {
+    if (!session.client.tracking) return;
+    session.holdPushes();
+    this.readInScript(session, command, args);
+  }
+
   /** Call this before each group of pipelined calls. Returns a callback to use in place of `done`. */
   before(session: Session, calls: readonly Call[], done: OnReplies): OnReplies {
     if (!session.client.tracking) return done;
     // Invalidations caused by the client's previous commands are sent between the replies.
     this.#notifyPending(session);
-    if (!session.client.tracking.isCachingSet) return done;
+    if (session.client.tracking.opt === undefined) return done;
     return (replies) => {
       for (const call of calls) if (call.kind !== "reply") this.#clearCachingFlag(session, call.command);
       done(replies);
@@ -119,7 +126,8 @@ export class Tracking {
 
   /** CLIENT CACHING only applies to one command, or to one transaction. */
   #clearCachingFlag({ client: { tracking }, transaction }: Session, { name }: Pick<Command, "name">): void {
-    if (tracking?.isCachingSet && name !== "client" && !transaction.isOpen) tracking.isCachingSet = false;
+    if (transaction.isOpen || transaction.isExecuting) return;
+    if (tracking?.isCachingSet && name !== "client") tracking.isCachingSet = false;
   }
 
   /** `author` is the session that made the change, if it is connected here. */
