@@ -37,3 +37,13 @@ describe.each([
     expect(solo.log.entries).toBe(1);
   });
 });
+
+it.each([0, 10_001])("a transaction with a slow script and %i reads is not aborted by its own write", async (reads) => {
+  await using solo = await startSolo();
+  await send(solo.server.port, ["config", "set", "busy-reply-threshold", "1"]);
+  const slow = ["eval", "for i = 1, 3e6 do end", "0"];
+  const queued = [["incr", "k"], ...Array(reads).fill(["get", "other"]), slow];
+  expect((await send(solo.server.port, ["watch", "k"], ["multi"], ...queued, ["exec"], ["get", "k"])).at(-1)).toBe(
+    "$1 1",
+  );
+});

@@ -59,18 +59,22 @@ export class PlannedTransaction {
     // Decided up front, so that commands such as CLIENT SETNAME do not run twice.
     const needsTurns =
       isUnchanged === LONG || this.#queued.length > MANY_COMMANDS || someTakeTurns(session, this.#queued);
-    const outcomes = unlessLong(session.server.workLimits, () => {
-      const done: CommandResult[] = [];
-      for (const item of this.#queued) {
-        if (needsTurns || turn.isOver()) {
-          this.#needsThreads = false;
-          return LONG;
+    try {
+      const outcomes = unlessLong(session.server.workLimits, () => {
+        const done: CommandResult[] = [];
+        for (const item of this.#queued) {
+          if (needsTurns || turn.isOver()) {
+            this.#needsThreads = false;
+            return LONG;
+          }
+          done.push(this.#runOne(item, context, budget) as CommandResult);
         }
-        done.push(this.#runOne(item, context, budget) as CommandResult);
-      }
-      return done;
-    });
-    return outcomes === LONG ? this.#restartAsLong() : this.#combined(outcomes);
+        return done;
+      });
+      return outcomes === LONG ? this.#restartAsLong() : this.#combined(outcomes);
+    } finally {
+      session.transaction.ignoreOwnChanges();
+    }
   };
 
   #restartAsLong(): typeof LONG {
@@ -99,6 +103,7 @@ export class PlannedTransaction {
       if (error instanceof ScriptLimitError && !this.#needsThreads) return asCommandResult(RETRY_WITH_THREADS);
       throw error;
     } finally {
+      session.transaction.ignoreOwnChanges();
       if (!connectionOf(session)) stopMessages(session);
     }
   };

@@ -46,6 +46,11 @@ export class Transaction {
     return this.#watch.hasChanged;
   }
 
+  /** Call this after a dry run of this transaction that found the watched keys unchanged, and may have written them. */
+  ignoreOwnChanges(): void {
+    this.#watch.hasChanged = false;
+  }
+
   /** Whether MULTI was called, but not yet EXEC or DISCARD. */
   get isOpen(): boolean {
     return this.#isOpen;
