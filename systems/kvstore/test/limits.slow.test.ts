@@ -1,6 +1,7 @@
 /** How much memory clients can make the server use: little before they log in, and never all of it afterwards. */
 import { connect } from "node:net";
 import { describe, expect, it, vi } from "vitest";
+import { Client } from "../src/client/client.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { RequestParser } from "../src/resp/parser.ts";
 import { InputBudget } from "../src/server/input-budget.ts";
@@ -82,6 +83,22 @@ describe("after authentication", () => {
     const modest = talk(port, open, "y".repeat(30_000), "y".repeat(60_000), "\r\n", QUIT);
     expect(await greedy).toBe("");
     expect(await modest).toBe("+OK\r\n+OK\r\n");
+  });
+
+  it("a client whose requests are answered no longer counts toward the total", async () => {
+    await using solo = await startSolo({ maxInputBytes: 15_000 });
+    await using idle = await Client.open(solo.target);
+    await using other = await Client.open(solo.target);
+    await idle.callAll([["SET", "k", "v"], ["PING"], ["ECHO", "x".repeat(10_000)]]);
+    await other.callAll([["MULTI"], ["ECHO", "x".repeat(8000)]]);
+    expect(await idle.call("EXISTS", "k")).toBe(1);
+  });
+
+  it("watched keys count toward the total at once", async () => {
+    await using solo = await startSolo({ maxInputBytes: 15_000 });
+    await using modest = await Client.open(solo.target);
+    await modest.call("WATCH", "k");
+    expect(await talk(solo.server.port, resp("WATCH", ...Array.from({ length: 100 }, (_, n) => `k${n}`)))).toBe("");
   });
 
   it("a transaction that queues too many commands fails with EXECABORT", async () => {

@@ -170,14 +170,17 @@ export class Connection {
       this.#parser.push(chunk);
       this.#run();
     }
-    const cutOff = this.session.server.inputBudget.update(this);
-    if (cutOff)
+  }
+
+  #countInput(): void {
+    if (!this.#socket.destroyed && this.session.server.inputBudget.update(this))
       this.session.server.logger.warn("requests took too much memory: disconnected the client that used the most");
   }
 
   #readAhead(chunk: Buffer): void {
     this.#aheadChunks.push(chunk);
     this.#aheadBytes += chunk.length + ARGUMENT_BYTES;
+    this.#countInput();
     if (this.pendingBytes < READ_AHEAD_BYTES) return;
     if (!this.#isBlocked) this.#socket.pause();
     else if (this.#aheadBytes <= this.#limits.maxRequestBytes) return;
@@ -198,6 +201,8 @@ export class Connection {
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
       this.#socket.destroy();
+    } finally {
+      this.#countInput();
     }
   }
 
