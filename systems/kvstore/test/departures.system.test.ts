@@ -2,8 +2,9 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { expect, it } from "vitest";
+import { Client } from "../src/client/client.ts";
 import { send } from "./support/conversation.ts";
-import { resp } from "./support/raw.ts";
+import { resp, talk } from "./support/raw.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const BRPOP = resp("BRPOP", "jobs", "0");
@@ -47,4 +48,23 @@ it("commands pipelined after a blocked BRPOP are all answered once it returns", 
   await expect.poll(() => blocked(port)).toBe("1");
   await send(port, ["lpush", "jobs", "a"]);
   expect((await worker).slice(1)).toEqual(echoes.map(([, text]) => `$10000 ${text}`));
+});
+
+it("a transaction that runs after its client was disconnected leaves no subscription or tracking", async () => {
+  await using solo = await startSolo();
+  const { port } = solo.server;
+  await using client = await Client.open(solo.target);
+  const [id] = await client.callAll([["client", "id"], ["multi"], ["client", "tracking", "on"], ["subscribe", "c"]]);
+  const atBarrier = new Promise<() => void>((resolve) => {
+    solo.log.readBarrier = () => new Promise(resolve);
+  });
+  const ended = client.call("exec").catch(() => {});
+  const pass = await atBarrier;
+  await Promise.all([send(port, ["client", "kill", "id", String(id)]), ended]);
+  await expect.poll(() => solo.server.clients).toBe(0);
+  pass();
+  expect(await send(port, ["publish", "c", "m"], ["info", "clients"])).toEqual([
+    ":0",
+    expect.stringContaining("tracking_clients:0"),
+  ]);
 });

@@ -24,7 +24,7 @@ import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
 import { isScript } from "./session/command.ts";
 import { shouldDisconnectInstead } from "./session/read-access.ts";
-import { MAX_PUSHED_BYTES, type Session } from "./session/session.ts";
+import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { drained } from "./sockets.ts";
 
@@ -243,6 +243,8 @@ export class Connection {
     this.session.execute(group.kind, group.calls, (replies) => {
       this.#answer(group, replies);
       this.session.pushHeld();
+      // A command that had to wait may have subscribed after its client left.
+      if (this.#socket.destroyed) stopMessages(this.session);
       isAnswered = true;
       if (!isWaiting || !this.#mayContinue()) return;
       // Only a write is sure to have yielded to the event loop while it waited.

@@ -15,7 +15,7 @@ import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
 import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
-import { type Session, stopMessages } from "../session/session.ts";
+import type { Session } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
 
@@ -85,7 +85,7 @@ export class PlannedTransaction {
   readonly #planLong: LongPlanCommand = async (session, _, context) => {
     const areUnchanged = await mapInTurns(this.#watched, (watchedKey) => isWatchedKeyUnchanged(watchedKey, context));
     if (session.transaction.hasChanged || areUnchanged.includes(false)) return asCommandResult(NULL_ARRAY);
-    const { backend, longScript, connectionOf } = session.server;
+    const { backend, longScript } = session.server;
     const budget = new ReplyBudget(session, this.#queued);
     const refusalAtStart = checkWritable(backend, undefined);
     /** Set if this member starts or stops refusing writes midway, which would apply only part of the transaction. */
@@ -104,7 +104,6 @@ export class PlannedTransaction {
       throw error;
     } finally {
       session.transaction.ignoreOwnChanges();
-      if (!connectionOf(session)) stopMessages(session);
     }
   };
 

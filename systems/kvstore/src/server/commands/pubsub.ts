@@ -23,14 +23,10 @@ const checkNotReplica = ({ server: { backend } }: Session): ReplyError | undefin
 /** Calls `each` for every channel and returns the confirmations. With many channels, yields to other clients. */
 function confirm<T>(session: Session, names: readonly T[], each: (name: T) => Reply): MaybePromise<Reply> {
   if (names.length <= FEW_CHANNELS) return new MultipleReplies(names.map(each));
-  const { channels, connectionOf } = session.server;
   // No message may come before the confirmation of its channel.
   session.holdPushes();
   const replies = mapInTurns(names, (name) => encoded(each(name), session.respVersion));
-  return andThen(replies, (all) => {
-    if (!connectionOf(session)) void channels.forget(session);
-    return new MultipleReplies(all);
-  });
+  return andThen(replies, (all) => new MultipleReplies(all));
 }
 
 /** Shard channels belong to slots, as keys do. */

@@ -20,7 +20,7 @@ import type { Command, SessionCommand } from "../session/command.ts";
 import { queryOf } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
-import { isOperation, type Session, stopMessages } from "../session/session.ts";
+import { isOperation, type Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
@@ -244,7 +244,6 @@ async function finish(
       session.holdPushes();
       await done;
     }
-    if (!connectionOf(session)) stopMessages(session);
   }
   for (let index = 0; index < replies.length; index++) {
     const reply = replies[index];
