@@ -68,3 +68,9 @@ it("a transaction that runs after its client was disconnected leaves no subscrip
     expect.stringContaining("tracking_clients:0"),
   ]);
 });
+
+it("an idle client is disconnected even if it was blocked for longer than the timeout before", async () => {
+  await using solo = await startSolo({ idleTimeoutMs: 100 });
+  await talk(solo.server.port, resp("BRPOP", "jobs", "0.3"));
+  await expect.poll(() => solo.server.clients).toBe(0);
+});

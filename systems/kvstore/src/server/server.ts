@@ -312,7 +312,7 @@ function accept(
   socket.setKeepAlive(true, 60_000);
   // Do not disconnect clients that are silent for a good reason: during a restore, which first copies the present data,
   // or while they are subscribed or waiting for a key.
-  socket.setTimeout(idleTimeoutMs, () => {
+  socket.setTimeout(idleTimeoutMs).on("timeout", () => {
     const isListening = isSubscribed(session) || context.monitors.has(session);
     if (session.restoreId === undefined && !isListening && !context.waiters.isWaiting(session)) connection.destroy();
   });
