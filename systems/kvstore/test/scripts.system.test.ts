@@ -36,6 +36,11 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {bit.band(0xff, 0x0f), bit.bor(1, 6), bit.bxor(5, 1), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-16, 2), bit.bnot(0)}",
     "return {bit.tohex(255), bit.tohex(255, 4), bit.tohex(255, -2), bit.rol(0x12345678, 12), bit.ror(0x12345678, 12), bit.bswap(0x12345678)}",
   ],
+  "removing keys during pairs": [
+    "local t = {x = 1} t[2] = 2 t[1] = 1 for k in pairs(t) do t[k] = nil end return tostring(next(t))",
+    "local t = {x = 1} t[2] = 2 t[2] = nil t[1] = 1 t[2] = 2 for k in pairs(t) do t[k] = nil end return tostring(next(t))",
+    "local t, n = {x = 1}, 0 t[2] = 2 t[1] = 1 t[1] = nil t[2] = nil t[2] = 2 for k in pairs(t) do n = n + 1 t[2] = k ~= 2 and t[2] or nil end return n",
+  ],
   values: [
     "return nil",
     "return true",

@@ -8,6 +8,8 @@ interface Entry {
   readonly key: Value;
   value: Value;
   next: Entry | undefined;
+  /** Whether the key has joined the array since. Its place among the entries then means nothing to `next`. */
+  isMoved: boolean;
 }
 
 /** Up to this many removed entries are never cleaned up. */
@@ -80,7 +82,7 @@ export class LuaTable {
     }
     const entry = this.#entries?.get(key);
     // The key belonged to the last item of the array, which was removed.
-    if (!entry && typeof key === "number" && Number.isInteger(key)) return nextOf(this.#first);
+    if ((!entry || entry.isMoved) && typeof key === "number" && Number.isInteger(key)) return nextOf(this.#first);
     if (!entry) throw new LuaError("invalid key to 'next'");
     return nextOf(entry.next);
   }
@@ -122,10 +124,13 @@ export class LuaTable {
 
   /** Moves entries that now follow the array from the map into the array. */
   #moveToArray(): void {
-    if (!this.#entries || this.#entries.size === this.#removed) return;
+    if (!this.#entries) return;
+    const ofLastItem = this.#entries.get(this.#array.length);
+    if (ofLastItem) ofLastItem.isMoved = true;
     for (let next = this.#entries.get(this.#array.length + 1); next?.value !== undefined; ) {
       this.#array.push(next.value);
       next.value = undefined;
+      next.isMoved = true;
       this.#removed++;
       next = this.#entries.get(this.#array.length + 1);
     }
@@ -136,14 +141,16 @@ export class LuaTable {
     if (old) {
       if ((old.value === undefined) !== (value === undefined)) this.#removed += value === undefined ? 1 : -1;
       old.value = value;
+      if (value !== undefined) old.isMoved = false;
       return;
     }
     if (value === undefined) return;
     if (this.#removed > MIN_COMPACTION_SIZE && this.#removed * 2 > (this.#entries?.size ?? 0)) this.#compact();
-    this.#append({ key, value, next: undefined });
+    this.#append(key, value);
   }
 
-  #append(entry: Entry): void {
+  #append(key: Value, value: Value): void {
+    const entry: Entry = { key, value, next: undefined, isMoved: false };
     this.#entries ??= new Map();
     this.#entries.set(entry.key, entry);
     if (this.#last) this.#last.next = entry;
@@ -157,7 +164,7 @@ export class LuaTable {
     this.#first = undefined;
     this.#last = undefined;
     this.#removed = 0;
-    for (const { key, value } of kept) this.#append({ key, value, next: undefined });
+    for (const { key, value } of kept) this.#append(key, value);
   }
 }
 
