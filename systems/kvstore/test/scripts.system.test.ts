@@ -36,6 +36,17 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {bit.band(0xff, 0x0f), bit.bor(1, 6), bit.bxor(5, 1), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-16, 2), bit.bnot(0)}",
     "return {bit.tohex(255), bit.tohex(255, 4), bit.tohex(255, -2), bit.rol(0x12345678, 12), bit.ror(0x12345678, 12), bit.bswap(0x12345678)}",
   ],
+  "tables with nil among their items": [
+    "return {#{1, nil, 3}, #{nil, 2}, #{1, nil, 3, nil}, #{nil, 2, nil, 4, nil}, #{nil, nil}, #{1, 2, nil}}",
+    "local a, b, c = unpack({1, nil, 3}) return c",
+    "local function count(...) return select('#', unpack({...})) end return count(nil, 'why')",
+    "local t = {pcall(function() return nil, 'why' end)} return t[#t]",
+    "local s = '' for k in pairs({1, nil, 3, x = 1}) do s = s .. k end return s",
+    "return {({'a', [1] = 'b'})[1], tostring(({[2] = 'b', 1, nil, 3})[2]), #{[3] = 3, 1, 2}}",
+    "return {cjson.encode({1, nil, 3}), cmsgpack.pack({1, nil, 3}), cmsgpack.pack({1, nil, 3, x = 1})}",
+    "local t = {1, nil, 3} table.insert(t, 4) return t[4]",
+    "return {pcall(table.sort, {3, nil, 1}) or 'refused'}",
+  ],
   "removing keys during pairs": [
     "local t = {x = 1} t[2] = 2 t[1] = 1 for k in pairs(t) do t[k] = nil end return tostring(next(t))",
     "local t = {x = 1} t[2] = 2 t[2] = nil t[1] = 1 t[2] = 2 for k in pairs(t) do t[k] = nil end return tostring(next(t))",

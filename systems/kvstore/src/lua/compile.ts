@@ -308,16 +308,19 @@ class Compiler {
   #table({ fields }: TableNode): Evaluate {
     const last = fields.at(-1);
     const rest = last?.type === "TableValue" && isMultiValue(last.value) ? this.#multiValue(last.value) : undefined;
-    let position = 0;
     const initializers = (rest ? fields.slice(0, -1) : fields).map((field) => {
       const value = this.#expression(field.value);
       if (field.type === "TableKey") return { key: this.#expression(field.key), value };
-      return { key: constant(field.type === "TableKeyString" ? field.key.name : ++position), value };
+      return { key: field.type === "TableKeyString" ? constant(field.key.name) : undefined, value };
     });
     return (frame) => {
       const table = new LuaTable();
-      for (const { key, value } of initializers) assign(this.#machine, table, key(frame), value(frame));
-      if (rest) for (const [i, value] of rest(frame).entries()) table.set(position + 1 + i, value);
+      const items: Value[] = [];
+      for (const { key, value } of initializers)
+        if (key) assign(this.#machine, table, key(frame), value(frame));
+        else items.push(value(frame));
+      if (rest) for (const value of rest(frame)) items.push(value);
+      table.setItems(items);
       return table;
     };
   }

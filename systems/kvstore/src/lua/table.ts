@@ -62,6 +62,14 @@ export class LuaTable {
     this.#setEntry(key, value);
   }
 
+  /** Sets the items of a constructor such as `{1, nil, 3}`, whose length may reach beyond a nil. */
+  setItems(items: readonly Value[]): void {
+    const length = lengthOf(items);
+    // A placeholder keeps the items after a nil in the array.
+    for (let i = 0; i < items.length; i++) this.set(i + 1, i < length ? (items[i] ?? false) : items[i]);
+    for (let i = 0; i < length; i++) this.#array[i] = items[i];
+  }
+
   /** The table's length in Lua's sense: the last item before a nil. */
   get length(): number {
     return this.#array.length;
@@ -102,7 +110,10 @@ export class LuaTable {
   }
 
   sort(compare: (a: Value, b: Value) => number): void {
-    this.#array.sort(compare);
+    // JavaScript would move undefined to the end without comparing it.
+    const sorted = this.#array.map((item) => item ?? null).sort((a, b) => compare(a ?? undefined, b ?? undefined));
+    for (let i = 0; i < sorted.length; i++) this.#array[i] = sorted[i] ?? undefined;
+    this.#trim();
   }
 
   #setItem(key: number, value: Value): void {
@@ -166,6 +177,18 @@ export class LuaTable {
     this.#removed = 0;
     for (const { key, value } of kept) this.#append(key, value);
   }
+}
+
+/** As Lua 5.1's `luaH_getn`: all items, unless the last is nil. Then a binary search finds an item before a nil. */
+function lengthOf(items: readonly Value[]): number {
+  if (items.at(-1) !== undefined) return items.length;
+  let [low, high] = [0, items.length];
+  while (high - low > 1) {
+    const middle = (low + high) >>> 1;
+    if (items[middle - 1] === undefined) high = middle;
+    else low = middle;
+  }
+  return low;
 }
 
 function nextOf(from: Entry | undefined): readonly [Value, Value] | undefined {

@@ -51,7 +51,7 @@ class Writer {
   #table(args: Arguments, table: LuaTable, depth: number): void {
     const entries: (readonly [Value, Value])[] = [];
     for (let entry = table.next(undefined); entry; entry = table.next(entry[0])) entries.push(entry);
-    if (entries.length === table.length) {
+    if (entries.length === table.length && !table.items.includes(undefined)) {
       this.#head(entries.length, 0x90, 16, ARRAY_TAGS);
       for (const [, item] of entries) this.value(args, item, depth + 1);
       return;
