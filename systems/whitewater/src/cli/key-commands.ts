@@ -18,6 +18,12 @@ interface KeyOptions {
   readonly lease?: string;
 }
 
+interface KeyList {
+  readonly kvs: readonly KeyLine[];
+  readonly count: number;
+  readonly more: boolean;
+}
+
 /** The path of a key, with the options that were given. */
 function pathOf(base: string, key: string, query: Readonly<Record<string, string | boolean | undefined>>): string {
   const words = Object.entries(query).filter(([, value]) => value !== undefined && value !== false);
@@ -35,10 +41,12 @@ async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOp
     return 0;
   }
   const path = pathOf("kv", key, { prefix, limit, revision, keys, stale });
-  const answer = await requestJson<KeyLine & { readonly kvs?: readonly KeyLine[] }>(globals.target, { path });
+  const answer = await requestJson<KeyLine & Partial<KeyList>>(globals.target, { path });
   if (globals.json) print(JSON.stringify(answer));
   else if (answer.kvs) for (const each of answer.kvs) print(keys ? each.key : `${each.key}\n${each.value}`);
   else print(keys ? answer.key : answer.value);
+  if (answer.more && limit === undefined && !globals.json)
+    process.stderr.write(`Only ${answer.kvs?.length} of ${answer.count} keys are shown. For all of them: --limit 0\n`);
   return 0;
 }
 
@@ -93,7 +101,7 @@ const keyCommands: readonly KeyCommand[] = [
     summary: "print a key's value",
     options: [
       PREFIX,
-      ["--limit <n>", "maximum number of keys"],
+      ["--limit <n>", "maximum number of keys (default 1000; 0 means all)"],
       ["--revision <n>", "read at this revision"],
       ["--keys-only", "print keys without values"],
       ["--stale", "read from one member, which may be out of date"],

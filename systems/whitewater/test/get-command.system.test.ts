@@ -1,0 +1,20 @@
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { expect, it, onTestFinished } from "vitest";
+
+const PROGRAM = fileURLToPath(new URL("../bin/whitewater.js", import.meta.url));
+
+it("get --prefix says when the server has left keys out", async () => {
+  const answer = { count: 3, more: true, kvs: [{ key: "a", value: "1" }] };
+  const server = createServer((_, response) => response.end(JSON.stringify(answer)));
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const args = [PROGRAM, "--endpoint", `127.0.0.1:${server.address().port}`, "get", "a", "--prefix"];
+  expect(await promisify(execFile)(process.execPath, args)).toEqual({
+    stdout: "a\n1\n",
+    stderr: "Only 1 of 3 keys are shown. For all of them: --limit 0\n",
+  });
+});
