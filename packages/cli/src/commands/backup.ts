@@ -14,11 +14,14 @@ import { folderBackups } from "./backup-folders.ts";
 import { jobBackups } from "./backup-jobs.ts";
 import type { CommandContext } from "./types.ts";
 
-/** A system's backups, with the user's options applied. */
+/** A system's backups, with the user's options applied. `origin` names the cluster and namespace in which it runs. */
 export interface Backups {
-  save(context: BackupContext): Promise<BackupResult>;
+  save(context: BackupContext, origin: string): Promise<BackupResult>;
   /** Finds the backup that the user means, and changes nothing yet. */
-  find(from: string): Promise<{ readonly name: string; restore(context: BackupContext): Promise<BackupResult> }>;
+  find(
+    from: string,
+    origin: string,
+  ): Promise<{ readonly name: string; restore(context: BackupContext): Promise<BackupResult> }>;
 }
 
 interface BackupTask {
@@ -27,7 +30,10 @@ interface BackupTask {
 }
 
 export const backup = (call: CommandContext, [name = ""]: readonly string[]): Promise<void> =>
-  runBackupTask(call, name, async ({ save }, where) => ({ title: `Back up ${name} ${where}`, run: save }));
+  runBackupTask(call, name, async ({ save }, where, origin) => ({
+    title: `Back up ${name} ${where}`,
+    run: (context) => save(context, origin),
+  }));
 
 /** Replaces all data. Asks for confirmation, unless `--yes` is given. */
 export async function restore(call: CommandContext, [name = ""]: readonly string[]) {
@@ -40,8 +46,8 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
     `Nothing was changed. To replace all data of ${options.only ?? name} without a question: ${command}`,
   );
   if (options.yes !== true && !process.stdin.isTTY) throw refusal;
-  await runBackupTask(call, name, async (backups, where) => {
-    const found = await backups.find((options.from as string | undefined) ?? "latest");
+  await runBackupTask(call, name, async (backups, where, origin) => {
+    const found = await backups.find((options.from as string | undefined) ?? "latest", origin);
     const what = `${options.only ?? name} ${where}`;
     if (options.yes !== true && !(await isConfirmed(`Replace all data of ${what} by the backup ${found.name}?`)))
       throw refusal;
@@ -53,7 +59,7 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
 async function runBackupTask(
   call: CommandContext,
   name: string,
-  plan: (backups: Backups, where: string) => Promise<BackupTask>,
+  plan: (backups: Backups, where: string, origin: string) => Promise<BackupTask>,
 ): Promise<void> {
   const { home, options, output } = call;
   const system = await findSystem(name);
@@ -67,7 +73,9 @@ async function runBackupTask(
     const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
     return { code: ended.code, stderr: ended.output, said: ended.output }; // Former name
   };
-  const { title, run } = await plan(backups, `in namespace ${namespace}`);
+  // The embedded cluster's address may change with a restart.
+  const cluster = call.context === undefined ? "the embedded cluster" : config.getCurrentCluster()?.server;
+  const { title, run } = await plan(backups, `in namespace ${namespace}`, `namespace ${namespace} of ${cluster}`);
   const result = await runStep(title, (log) => run({ kube, namespace, pipe, log, say: log })); // Former name
   output.result(result, () => result.text);
 }

@@ -190,7 +190,10 @@ export const commands: readonly CommandDefinition[] = [
     summary: "replace a running system's data with a backup, and verify it",
     options: [
       context,
-      { flags: "--from <name>", description: "name of the backup (default latest)" },
+      {
+        flags: "--from <name>",
+        description: "name of the backup (default latest; required for that of another cluster)",
+      },
       { flags: "--only <pod>", description: "restore only this validator of mezo while the others go on" },
       { flags: "--yes", description: "replace all present data without asking" },
       { flags: "--timeout <seconds>", description: "how long to wait (default 600)" },

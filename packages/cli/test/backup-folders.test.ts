@@ -1,0 +1,37 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { expect, it } from "vitest";
+import { folderBackups } from "../src/commands/backup-folders.ts";
+import { tempDir } from "./temp-dir.ts";
+
+const MODULE = `import { mkdirSync } from "node:fs";
+export async function save({ name }, { parent }) {
+  const folder = parent + "/" + name;
+  mkdirSync(folder, { recursive: true });
+  return { folder };
+}`;
+
+async function openBackups() {
+  const dir = tempDir();
+  const backup = join(dir, "backup.mjs");
+  writeFileSync(backup, MODULE);
+  const { save, find } = await folderBackups({ name: "shop", backup }, { dir }, {});
+  return { dir, save, find: async (from, origin) => basename((await find(from, origin)).name) };
+}
+
+it("restore takes another cluster's backup only by its name", async () => {
+  const { save, find } = await openBackups();
+  await save({ name: "shop-20260101T000000Z-a" }, "production");
+  await save({ name: "shop-20260102T000000Z-b" }, "staging");
+  await expect(find("latest", "production")).rejects.toThrow(/shop-20260101T000000Z-a +production/);
+  expect(await find("latest", "staging")).toBe("shop-20260102T000000Z-b");
+  expect(await find("shop-20260102T000000Z-b", "production")).toBe("shop-20260102T000000Z-b");
+});
+
+it("the latest backup may be of unknown origin, but not of another system with a similar name", async () => {
+  const { dir, find } = await openBackups();
+  for (const name of ["shop-20260102T000000Z-a", "shop-cart-20260101T000000Z-a", "shop-old"])
+    mkdirSync(join(dir, "backups", name), { recursive: true });
+  expect(await find("latest", "production")).toBe("shop-20260102T000000Z-a");
+  expect(await find("shop-old", "production")).toBe("shop-old");
+});
