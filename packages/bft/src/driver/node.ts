@@ -130,8 +130,10 @@ export class BftNode implements Bft {
   }
 
   async #start(): Promise<void> {
+    if (this.#hasEnded) return;
     if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#haltChain();
     await this.#peers.start();
+    if (this.#hasEnded) return;
     this.#enqueue({ type: "start" });
     this.#ticker = setInterval(() => this.#tick(), this.#deps.settings.timing.tickMs);
   }
@@ -150,6 +152,8 @@ export class BftNode implements Bft {
   async #stop(): Promise<void> {
     this.#stopTimers();
     this.#resolveEnded(undefined);
+    // A listener can be closed only once it is open. The caller of `start` gets its error.
+    await this.#starting?.catch(() => undefined);
     await this.#peers.stop();
     await this.#running;
     await Promise.all(this.#tasks);
