@@ -112,8 +112,8 @@ export class TxStoreSync {
 
   /**
    * Reads each descriptor's history again, from its birthday or from `first`, whichever is lower. With `last`, `first`
-   * applies only to descriptors that were paid up to that height. After `abort`, it rejects with `aborted` and changes
-   * nothing.
+   * applies only to descriptors that were paid up to that height. After `abort` or `stop`, it rejects with `aborted` and
+   * changes nothing.
    */
   async rescan({ first, last }: HeightRange = { first: Number.POSITIVE_INFINITY }): Promise<void> {
     this.requireIdle();
@@ -160,7 +160,7 @@ export class TxStoreSync {
     const { chain, keyPool } = this.#options;
     const unconfirmed = unconfirmedRecords().map(({ transaction }) => transaction);
     const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, unconfirmed);
-    if (this.#stopped) return true;
+    this.#throwIfAborted();
     if (this.#queued.length > MAX_QUEUED) return false;
 
     // Ask again: payments may have been abandoned or discarded, or have lost their block meanwhile.
@@ -196,7 +196,7 @@ export class TxStoreSync {
         if (slicer.isOver) await slicer.next();
         await chain.requireHistory(owned.script, first);
         for await (const confirmed of chain.historyOf(owned.script, first)) {
-          if (this.#stopped) return [];
+          this.#throwIfAborted();
           keyPool.markUsed(owned);
           history.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
         }
@@ -220,7 +220,7 @@ export class TxStoreSync {
   }
 
   #throwIfAborted(): void {
-    if (this.#aborted) throw new WalletError("aborted", "Rescan aborted by user.");
+    if (this.#aborted || this.#stopped) throw new WalletError("aborted", "Rescan aborted by user.");
   }
 
   #newTxStore(): TxStore {

@@ -1,4 +1,5 @@
 /** What only the wallet knows, and must carry over when it reads its history anew. */
+import { readFile } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import { hashText } from "../../src/primitives/hash.ts";
 import { txid as idOf } from "../../src/primitives/transaction.ts";
@@ -75,4 +76,18 @@ describe("while a node fetches its chain again, a wallet keeps", { timeout: 60_0
     node.pool.drop(payment, "expired");
     expect(await (await fetchAgain(node)).call("gettransaction", txid)).toMatchObject({ amount: -1 });
   });
+});
+
+it("a rescan of a wallet that was unloaded fails, and writes nothing over later changes", async () => {
+  const { node, duringRescan } = await paid();
+  let saved: string | undefined;
+  const rescan = duringRescan(async () => {
+    await node.wallets.unload("w");
+    node.chain.requireHistory = async () => undefined;
+    await (await node.wallets.load("w")).encrypt("secret");
+    saved = await readFile(node.path, "utf8");
+  });
+  const error = await rescan.catch((reason) => reason);
+  expect(await readFile(node.path, "utf8")).toBe(saved);
+  expect(error).toMatchObject({ code: "aborted" });
 });
