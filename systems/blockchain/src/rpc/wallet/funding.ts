@@ -1,7 +1,7 @@
 /** JSON-RPC methods that choose coins for a transaction: `send`, `sendall`, and those that leave it unsigned. */
 import { scriptOfAddress } from "../../address/address.ts";
 import { hashText } from "../../primitives/hash.ts";
-import { encodeTransaction, type TxOutput } from "../../primitives/transaction.ts";
+import { encodeTransaction, outPointKey, type TxOutput } from "../../primitives/transaction.ts";
 import { inSlices, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import type { FinishedPayment } from "../../wallet/spend/payer.ts";
@@ -173,7 +173,10 @@ export const fundingMethods: readonly RpcMethod[] = [
         version,
         inputs: chosenInputs(chosen, given, context),
       });
-      const hex = encodeTransaction(built.transaction).toString("hex");
+      // The given inputs may have signatures that stay valid, such as those with SINGLE|ANYONECANPAY.
+      const originals = new Map(inputs.map((input) => [outPointKey(input.prevout), input]));
+      const funded = built.transaction.inputs.map((input) => originals.get(outPointKey(input.prevout)) ?? input);
+      const hex = encodeTransaction({ ...built.transaction, inputs: funded }).toString("hex");
       return { hex, fee: coins(built.fee), changepos: built.changeIndex ?? -1 };
     },
     FUNDING_ERRORS,
