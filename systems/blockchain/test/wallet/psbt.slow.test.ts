@@ -177,7 +177,7 @@ describe("a PSBT signer", () => {
       // One of the two inputs is in order.
       const at = number < 2 ? 0 : 1;
       const { inputs } = runToEnd(signPsbt(psbt, new AnyKey(), all));
-      expect(inputs[at]).toEqual(psbt.inputs[at]);
+      expect(inputs[at].fields()).toEqual(psbt.inputs[at].fields());
     },
   );
 
