@@ -43,6 +43,7 @@ function coinOf({ chainInfo, locked, book }: CoinView, coin: OwnCoin, isAvailabl
     depth: depthOf(wtx, chainInfo),
     coinbase: wtx.isCoinbase,
     spendable: isAvailable && !isLocked,
+    trusted: isAvailable,
     solvable: inputWeightOf(credit.owner) !== undefined,
     locked: isLocked,
     change: credit.owner.branch.isChange && label === undefined,

@@ -78,6 +78,8 @@ export interface Coin {
   readonly coinbase: boolean;
   /** Whether it may be selected as an input: it must be mature, not locked, and either confirmed or our own change. */
   readonly spendable: boolean;
+  /** Whether it counts towards the trusted balance: as `spendable`, but it may be locked. */
+  readonly trusted: boolean;
   /** Whether the wallet knows the scripts and public keys that are needed to spend it. */
   readonly solvable: boolean;
   readonly locked: boolean;

@@ -40,7 +40,7 @@ function* groupings(wallet: Wallet): Steps<unknown> {
   const labels = new Map((yield* wallet.labelled()).map((entry) => [entry.address, entry.label]));
   const balances = new Map<string | undefined, number>();
   for (const coin of yield* wallet.coins())
-    if (coin.spendable || coin.locked) balances.set(coin.address, (balances.get(coin.address) ?? 0) + coin.value);
+    if (coin.trusted) balances.set(coin.address, (balances.get(coin.address) ?? 0) + coin.value);
   return lazyList(yield* wallet.addressGroups(), (group) =>
     lazyList(group, (entry) => {
       const label = labels.get(entry);

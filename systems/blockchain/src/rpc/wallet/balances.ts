@@ -14,9 +14,7 @@ function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undef
     throw new RpcError("walletError", 'wallet does not have the "avoid reuse" feature enabled');
   const skipsReused = avoidReuse ?? canAvoid;
   return (yield* wallet.coins())
-    .filter(
-      ({ depth, spendable, locked, reused }) => depth >= minconf && (spendable || locked) && !(skipsReused && reused),
-    )
+    .filter(({ depth, trusted, reused }) => depth >= minconf && trusted && !(skipsReused && reused))
     .reduce((sum, { value }) => sum + value, 0);
 }
 

@@ -25,7 +25,7 @@ interface Filter {
 /** The payments in, by address. */
 function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
   const byAddress = new Map<string, HistoryEntry[]>();
-  for (const entry of yield* wallet.history()) {
+  for (const entry of yield* wallet.history({ withChange: true })) {
     yield;
     const { category, address, status } = entry;
     const isExcluded = category === "orphan" || (category === "immature" && !filter.include_immature_coinbase);
