@@ -24,6 +24,7 @@ const evaluate = (source: string, ...rest: string[]): Words => ["eval", source, 
 const ALIKE: Readonly<Record<string, readonly string[]>> = {
   numbers: [
     "return 3.99",
+    "return {tostring(tonumber('inf')), tostring(tonumber('-inf')), tostring(tonumber('+Infinity')), tonumber('info')}",
     "return -3.99",
     "return tostring(10/2)",
     "return tostring(1/3)",

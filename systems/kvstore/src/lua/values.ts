@@ -39,6 +39,7 @@ function numberText(value: number): string {
 }
 
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d+)?$/;
+const INFINITE = /^[+-]?inf(inity)?$/i;
 const HEXADECIMAL = /^([+-]?)0[xX]([0-9a-fA-F]+)$/;
 /** Longer texts are not converted to numbers. */
 const MAX_NUMBER_TEXT = 400;
@@ -47,6 +48,7 @@ const MAX_NUMBER_TEXT = 400;
 export function numberIn(text: string): number | undefined {
   const trimmed = text.length > MAX_NUMBER_TEXT ? "" : text.trim();
   if (DECIMAL.test(trimmed)) return Number(trimmed);
+  if (INFINITE.test(trimmed)) return trimmed.startsWith("-") ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   const [, sign, digits] = HEXADECIMAL.exec(trimmed) ?? [];
   if (digits === undefined) return undefined;
   return Number.parseInt(digits, 16) * (sign === "-" ? -1 : 1);
