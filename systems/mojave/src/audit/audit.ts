@@ -5,18 +5,17 @@
  */
 
 import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
-import { type Bytes, type ChainView, toHex } from "@coracle/evm";
+import { areEqual, type Bytes, type ChainView } from "@coracle/evm";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
-import { rotatedScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
-import { recordNames } from "../records/names.ts";
+import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
@@ -67,17 +66,37 @@ export async function auditBridge({
     return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
   } catch (error) {
     if (!isPruned(error)) throw error;
-    // Coins move to the next vault in several transactions, and the records learn of each only once it is confirmed.
-    const scripts = [script, ...rotatedScripts(records), ...vaults.map((vault) => vault.script)];
-    return balanceOnlyReport(rollup, await balanceOf(scripts, unspent), start);
+    const held = await balanceOf(countedVaults(records, script, vaults), unspent);
+    return balanceOnlyReport(rollup, held, start);
   }
 }
 
-/** One script after the other, since a Bitcoin node runs only one scan at a time. */
-async function balanceOf(scripts: readonly Bytes[], unspent: AuditSources["unspent"]): Promise<bigint> {
-  const distinct = new Map(scripts.map((script) => [toHex(script), script]));
+interface CountedVault {
+  readonly script: Bytes;
+  /** Where the next vault took over. Later payments back nothing: holders of the old keys could take them. */
+  lastHeight: number;
+}
+
+/**
+ * Oldest first. Coins move to the next vault in several transactions, and the records learn of each only once it is
+ * confirmed. So former and planned vaults count too.
+ */
+function countedVaults(records: Records, first: Bytes, planned: readonly { readonly script: Bytes }[]): CountedVault[] {
+  let vaults = [{ script: first, lastHeight: Infinity }];
+  for (const [name, script] of records.list("vault/")) {
+    (vaults.at(-1) as CountedVault).lastHeight = Number(numberOf(name));
+    vaults = [...vaults.filter((vault) => !areEqual(vault.script, script)), { script, lastHeight: Infinity }];
+  }
+  for (const { script } of planned)
+    if (!vaults.some((vault) => areEqual(vault.script, script))) vaults.push({ script, lastHeight: Infinity });
+  return vaults;
+}
+
+/** A Bitcoin node runs one scan at a time. The newest vault comes first, or coins that move meanwhile would count twice. */
+async function balanceOf(vaults: readonly CountedVault[], unspent: AuditSources["unspent"]): Promise<bigint> {
   let satoshis = 0n;
-  for (const script of distinct.values()) satoshis += sumOf(await unspent(script));
+  for (const { script, lastHeight } of vaults.toReversed())
+    satoshis += sumOf((await unspent(script)).filter(({ height }) => height <= lastHeight));
   return satoshis;
 }
 

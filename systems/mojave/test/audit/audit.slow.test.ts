@@ -84,10 +84,10 @@ async function bridge(balance = 0n) {
       keepFrom = chain.head.number + 1n;
       node.mine({});
     },
-    async audit() {
+    async audit(sources = {}) {
       bitcoin.mine();
       await chain.flush();
-      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent });
+      return auditBridge({ view: await openView(dir, genesis), records, bitcoin, unspent, ...sources });
     },
   };
   world.mint(origins.bitcoin, DEPOSIT, deposit);
@@ -201,4 +201,17 @@ it("the audit with a pruned Bitcoin node counts coins that have not moved to the
   world.bitcoin.block = () => Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
   world.records.write([[recordNames.vault(1n), taprootOf(other.privateKey, "regtest").script]]);
   expect(await world.audit()).toMatchObject({ isClean: true, held: wei(DEPOSIT - AMOUNT) });
+});
+
+it.each([
+  ["went back to a former vault", (isFormer) => (isFormer ? [2] : []), 0n],
+  ["move between two scans twice", (isFormer, scan) => (isFormer === (scan === 1) ? [scan] : []), AMOUNT],
+])("the audit with a pruned Bitcoin node does not count coins that %s", async (_, heightsAt, maxHeld) => {
+  const world = await bridge();
+  world.bitcoin.block = () => Promise.reject(new BitcoinError("error", "Block not available (pruned data)"));
+  world.records.write([[recordNames.vault(1n), taprootOf(other.privateKey, "regtest").script]]);
+  let scans = 0;
+  const unspent = async (script) =>
+    heightsAt(Buffer.compare(script, own) === 0, ++scans).map((height) => ({ height, satoshis: AMOUNT }));
+  expect(BigInt((await world.audit({ unspent })).held)).toBeLessThanOrEqual(BigInt(wei(maxHeld)));
 });
