@@ -7,7 +7,7 @@ import { parseDescriptor } from "../../src/descriptors/descriptor.ts";
 import { xprv } from "../support/keys.ts";
 import { foreignPayment } from "./support/chain.ts";
 import { type RpcNode, withRpc } from "./support/rpc.ts";
-import { elsewhere, openNode, type TestNode } from "./support/wallets.ts";
+import { elsewhere, openNode, strangersAddress, type TestNode } from "./support/wallets.ts";
 
 const desc = withChecksum(`wpkh(${xprv(1)}/0)`);
 const FUTURE = 1_800_000_000;
@@ -90,4 +90,16 @@ it("a new type of address leaves the wallet's birthday as it is", async () => {
   node.deepen(5);
   await wallet.newAddress({ type: "legacy" });
   expect(wallet.info().birthday).toBe(3);
+});
+
+it("a change address that psbtbumpfee has used is not handed out again after a crash", async () => {
+  const { node, wallet } = await open();
+  const script = node.scriptOf(await wallet.newAddress());
+  pay(node, script);
+  const { txid } = await node.call("sendall", [strangersAddress]);
+  pay(node, script);
+  const { psbt } = await node.call("psbtbumpfee", txid);
+  const used = (await node.call("decodepsbt", psbt)).tx.vout.map(({ scriptPubKey }) => scriptPubKey.address);
+  expect(used).toHaveLength(2);
+  expect(used).not.toContain(await (await crash(node)).call("getrawchangeaddress"));
 });

@@ -108,7 +108,11 @@ export class Payer {
   }
 
   fundBump(id: string, options: BumpOptions): Promise<Bump> {
-    return this.enqueue(() => this.planner.bump(id, options));
+    return this.enqueue(async () => {
+      const built = await this.planner.bump(id, options);
+      await this.#reserve(built, {});
+      return built;
+    });
   }
 
   async abandon(id: string): Promise<void> {
