@@ -80,6 +80,8 @@ export interface Wallet {
     locked: boolean,
     lasting?: boolean,
   ): Promise<void>;
+  /** Includes coins that `coins` does not list now, such as those that an unconfirmed payment spends. */
+  unlockAllCoins(): Promise<void>;
   /** Runs `work` in the payment queue, so no payment runs concurrently. It must not make a payment itself. */
   betweenPayments<T>(work: () => Promise<T>): Promise<T>;
   setAvoidReuse(avoidReuse: boolean): Promise<void>;

@@ -175,12 +175,7 @@ export class ChainWallet implements Wallet {
   }
 
   coins(): Steps<readonly Coin[]> {
-    return coinsOf({
-      txStore: this.#txStoreSync.txStore,
-      chainInfo: this.#chainInfo,
-      locked: this.#locks.all,
-      book: this.#book,
-    });
+    return coinsOf({ ...this.#view, book: this.#book });
   }
 
   history({ withChange = false, afterHeight = -1 } = {}): Steps<readonly HistoryEntry[]> {
@@ -281,13 +276,16 @@ export class ChainWallet implements Wallet {
     lasting = this.locksLast,
   ): Promise<void> {
     const outpoints = coins.map(({ txid, vout }) => outpointOf(`${txid}:${vout}`));
-    for (const outpoint of outpoints) {
-      if (!this.#txStoreSync.txStore.coin(outpoint))
-        throw new WalletError("bad-argument", "Invalid parameter, unknown transaction");
-    }
+    if (!outpoints.every((outpoint) => this.#txStoreSync.txStore.coin(outpoint)))
+      throw new WalletError("bad-argument", "Invalid parameter, unknown transaction");
     if (locked) this.#locks.lock(outpoints, lasting);
     else this.#locks.unlock(outpoints);
     await this.#save();
+  }
+
+  unlockAllCoins(): Promise<void> {
+    this.#locks.unlock(this.#locks.all);
+    return this.#save();
   }
 
   send(payments: readonly Payment[], options: SendOptions = {}): Promise<SentPayment> {

@@ -173,9 +173,8 @@ export const coinMethods: readonly RpcMethod[] = [
       if (transactions === undefined && !unlock) return true;
       // Reading yields. Nobody else may take a coin between its check and its lock.
       await wallet.betweenPayments(async () => {
-        const chosen = await readWallet(wallet, signal, () =>
-          transactions ? chosenCoins(wallet, transactions, unlock, persistent) : lockedCoins(wallet),
-        );
+        if (!transactions) return wallet.unlockAllCoins();
+        const chosen = await readWallet(wallet, signal, () => chosenCoins(wallet, transactions, unlock, persistent));
         await wallet.lockCoins(chosen, !unlock, persistent);
       });
       return true;
