@@ -7,7 +7,7 @@ import { WalletError } from "../wallet-error.ts";
 import type { WalletConfig } from "./config.ts";
 import { purposeOf } from "./keys/account.ts";
 import { accountBranches } from "./keys/branches.ts";
-import { type Branch, GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
+import { type Branch, type BranchOptions, GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
 import type { WalletChain } from "./ports.ts";
 import type { TxStoreSync } from "./tx-store-sync.ts";
@@ -43,7 +43,10 @@ async function addAccount(
   if (key === undefined) return;
   const birthday = keyPool.branches.find(({ account }) => account)?.birthday ?? 0;
   const added = { accounts: { [purpose]: key }, fingerprint, next: {}, birthday };
-  const branches = accountBranches(added, config.network, config.gapLimit ?? GAP_LIMIT).map((one) => keyPool.add(one));
+  const additions = accountBranches(added, config.network, config.gapLimit ?? GAP_LIMIT).map((one) =>
+    addBranch(keyPool, type, one),
+  );
+  const branches = additions.map(({ branch }) => branch);
   keychain.adoptAccounts({ ...accounts, [purpose]: key });
   // A copy of the wallet may have used the account before.
   if (!isUsed(config.chain, branches)) return;
@@ -51,10 +54,23 @@ async function addAccount(
     await txStoreSync.rescan();
   } catch (error) {
     // A wallet whose history this node lacks could not be loaded again.
-    for (const branch of branches) keyPool.remove(branch);
+    for (const { undo } of additions) undo();
     keychain.adoptAccounts(accounts!);
     throw error;
   }
+}
+
+/** An imported descriptor of the account stays and serves in its place, since it has a range and a next index. */
+function addBranch(keyPool: KeyPool, type: AddressType, options: BranchOptions): { branch: Branch; undo: () => void } {
+  const known = keyPool.find(options.text);
+  if (!known) {
+    const branch = keyPool.add(options);
+    return { branch, undo: () => keyPool.remove(branch) };
+  }
+  const { isActive, isChange, birthday } = known;
+  if (!keyPool.active(type, options.isChange)) Object.assign(known, { isActive: true, isChange: options.isChange });
+  keyPool.lowerBirthday(known, options.birthday);
+  return { branch: known, undo: () => Object.assign(known, { isActive, isChange, birthday }) };
 }
 
 /** Whether any block paid to one of the scripts. */

@@ -43,8 +43,10 @@ export interface BranchOptions {
   readonly lookAhead: number;
 }
 
-export interface Branch extends Readonly<Omit<BranchOptions, "isActive" | "birthday" | "next" | "lookAhead">> {
+export interface Branch
+  extends Readonly<Omit<BranchOptions, "isActive" | "isChange" | "birthday" | "next" | "lookAhead">> {
   isActive: boolean;
+  isChange: boolean;
   birthday: number;
   next: number;
   lookAhead: number;
