@@ -1,7 +1,8 @@
 /** Adapts the node's `Chain` and `Mempool` to `WalletChain` and `WalletPool`, the interfaces that wallets use. */
-import type { BlockHolder, Chain, HistoryItem, ScriptSummary } from "../chain/types.ts";
+import type { BlockHolder, Chain, HistoryItem, Page, PageOptions, ScriptSummary } from "../chain/types.ts";
 import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
+import { outPointKey, txid as txidOf } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
 import type { ConfirmedTransaction, WalletChain, WalletPool } from "./ports.ts";
@@ -24,6 +25,7 @@ export function walletChain(chain: Chain): WalletChain {
       if (chain.snapshot.isAssumed(script)) throw notChecked(chain);
       if (await lacksHistory(chain, script, fromHeight)) throw prunedError();
     },
+    explainsCoins: (script, fromHeight) => explainsCoins(chain, script, fromHeight),
     heightSince: (seconds) => heightSince(chain, seconds),
   };
 }
@@ -68,6 +70,30 @@ async function lacksHistory(chain: Chain, script: Buffer, fromHeight: number): P
   }
 }
 
+async function explainsCoins(chain: Chain, script: Buffer, fromHeight: number): Promise<boolean> {
+  for (;;) {
+    const { tip } = chain;
+    const expected = await unspentInHistory(chain, script, fromHeight);
+    const found: string[] = [];
+    for await (const items of pagesOf((options) => chain.scriptCoins(script, options)))
+      for (const { outpoint, coin } of items) if (coin.height >= fromHeight) found.push(outPointKey(outpoint));
+    if (found.length === expected.size && found.every((key) => expected.has(key))) return true;
+    // A new block may have changed the coins meanwhile.
+    if (tip === chain.tip) return false;
+  }
+}
+
+async function unspentInHistory(chain: Chain, script: Buffer, fromHeight: number): Promise<ReadonlySet<string>> {
+  const [paid, spent] = [new Set<string>(), new Set<string>()];
+  for await (const { transaction } of historyOf(chain, script, fromHeight)) {
+    for (const { prevout } of transaction.inputs) spent.add(outPointKey(prevout));
+    for (const [index, output] of transaction.outputs.entries())
+      if (output.script.equals(script)) paid.add(outPointKey({ hash: txidOf(transaction), index }));
+  }
+  for (const key of spent) paid.delete(key);
+  return paid;
+}
+
 /** Looks at all blocks, since the time of a block may be lower than that of its parent. */
 function heightSince(chain: Chain, seconds: number): number {
   let height = 0;
@@ -75,10 +101,12 @@ function heightSince(chain: Chain, seconds: number): number {
   return height;
 }
 
-async function* historyPages(chain: Chain, script: Buffer): AsyncGenerator<readonly HistoryItem[]> {
+const historyPages = (chain: Chain, script: Buffer) => pagesOf((options) => chain.scriptHistory(script, options));
+
+async function* pagesOf<T>(read: (options: PageOptions) => Promise<Page<T>>): AsyncGenerator<readonly T[]> {
   let cursor: string | undefined;
   do {
-    const page = await chain.scriptHistory(script, { limit: PAGE_SIZE, ...(cursor === undefined ? {} : { cursor }) });
+    const page = await read({ limit: PAGE_SIZE, ...(cursor === undefined ? {} : { cursor }) });
     yield page.items;
     cursor = page.cursor;
   } while (cursor !== undefined);

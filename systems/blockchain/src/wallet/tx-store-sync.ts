@@ -13,7 +13,7 @@ import type { Transaction } from "../primitives/transaction.ts";
 import { inSlices, type Steps, sortSteps, TimeSlicer } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { conflictsOf } from "./conflicts.ts";
-import type { Branch, KeyPool } from "./keys/key-pool.ts";
+import type { Branch, KeyPool, OwnedScript } from "./keys/key-pool.ts";
 import type { ChainEvent, ConfirmedTransaction, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
 import { type TxChange, TxStore } from "./tx-store/tx-store.ts";
 import { noNote, type TxNote, type WalletTx } from "./tx-store/wallet-tx.ts";
@@ -167,6 +167,7 @@ export class TxStoreSync {
     for (const { transaction, ...facts } of unconfirmedRecords()) txStore.restore(transaction, facts);
     for (const confirmed of conflicts) txStore.replay(confirmed);
     addMempoolTransactions(txStore, this.#options.pool);
+    for (const branch of keyPool.branches) branch.keptFrom = branch.birthday;
     const previous = this.#txStore;
     const wasReported = this.#ready;
     this.#txStore = txStore;
@@ -194,7 +195,7 @@ export class TxStoreSync {
       for (const owned of branch.scripts) {
         this.#scan = { sinceMs, progress: scannedScripts++ / keyPool.size };
         if (slicer.isOver) await slicer.next();
-        await chain.requireHistory(owned.script, first);
+        await this.#requireHistory(owned, first);
         for await (const confirmed of chain.historyOf(owned.script, first)) {
           this.#throwIfAborted();
           keyPool.markUsed(owned);
@@ -204,6 +205,23 @@ export class TxStoreSync {
       }
     }
     return inSlices(sortSteps([...history.values()], (a, b) => a.height - b.height || a.index - b.index));
+  }
+
+  /**
+   * The index tells that transactions were pruned, but not their heights. If the history from `first` on was kept, they
+   * are older. The coins must confirm that, since the wallet file may have come from another node.
+   */
+  async #requireHistory(owned: OwnedScript, first: number): Promise<void> {
+    const { chain, keyPool } = this.#options;
+    try {
+      await chain.requireHistory(owned.script, first);
+    } catch (error) {
+      const isPruned = error instanceof WalletError && error.code === "pruned";
+      // No payment is older than block 1.
+      const mayBeOlder = first > 1 && first >= (owned.branch.keptFrom ?? Infinity);
+      if (!isPruned || !mayBeOlder || !(await chain.explainsCoins?.(owned.script, first))) throw error;
+      keyPool.markUsed(owned);
+    }
   }
 
   /** The height from which to read the history of a descriptor. */

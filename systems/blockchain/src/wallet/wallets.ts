@@ -141,7 +141,7 @@ export class ChainWallets implements Wallets {
         );
       const loaded = atStart ?? (this.#staysLoaded || record.loaded);
       if (record.loaded !== loaded) await this.#file.put({ ...record, loaded });
-      return this.#start({ ...record, loaded });
+      return this.#start({ ...record, loaded }, { isNew: false });
     });
   }
 
@@ -227,7 +227,7 @@ export class ChainWallets implements Wallets {
   async #add(record: WalletRecord): Promise<ChainWallet> {
     await this.#file.put(record);
     try {
-      return await this.#start(record);
+      return await this.#start(record, { isNew: true });
     } catch (error) {
       if (lacksBlocks(error)) await this.#file.remove(record.name);
       throw error;
@@ -243,7 +243,7 @@ export class ChainWallets implements Wallets {
     return new KeyPool([...accountBranches(record, network, gapLimit), ...imported]);
   }
 
-  async #start(record: WalletRecord): Promise<ChainWallet> {
+  async #start(record: WalletRecord, { isNew }: { readonly isNew: boolean }): Promise<ChainWallet> {
     const { network, gapLimit = GAP_LIMIT } = this.#config;
     const keychain = await Keychain.load(record, this.#keychainOptions());
     const keyPool = new KeyPool();
@@ -251,6 +251,7 @@ export class ChainWallets implements Wallets {
     const withKeys = (text: string): string | undefined => (keychain.isOpen ? keychain.imported(text) : undefined);
     for (const descriptor of record.descriptors ?? [])
       await keyPool.addInSlices(importedBranch(descriptor, network, withKeys, this.#config.gapLimit));
+    if (!isNew) for (const branch of keyPool.branches) branch.keptFrom = branch.birthday;
     let savedIndexes = record.next;
     const wallet = new ChainWallet({
       config: this.#config,

@@ -1,5 +1,6 @@
 /** A pruned node through its settings, JSON-RPC, REST and wallets. */
 import { expect, it } from "vitest";
+import { withChecksum } from "../../src/address/descriptor.ts";
 import { openWholeNode } from "../support/whole-node.ts";
 
 const KEPT = 288;
@@ -117,4 +118,25 @@ it("a wallet's transaction stays conflicted after the conflicting block is prune
     status: { kind: "conflicted", depth: -1 - KEPT },
   });
   expect(again.wallets.get("default")?.balances().confirmed).toBe(50e8);
+});
+
+it("a wallet still loads and rescans after pruning has passed its birthday", { timeout: 180_000 }, async () => {
+  const node = await open(["--prune", "1"]);
+  const [used, stranger] = ["bcrt1q6rz28mcfaxtmd6v789l9rrlrusdprr9pz3cppk", "mipcBbFg9gMiCh81Kj8tqqdgoZub1ZJRfn"];
+  await node.call("generatetoaddress", 1, used);
+  await node.call("generatetoaddress", KEPT + 1, stranger);
+  await node.call("pruneblockchain", 2);
+  await node.wallets.create("late", { mnemonic: `${"abandon ".repeat(11)}about`, birthday: KEPT });
+  const request = { descriptor: withChecksum(`addr(${used})`), timestamp: 2 ** 32 };
+  const watcher = await node.wallets.create("watcher", { watchOnly: true });
+  await watcher.importDescriptors([request]);
+  await node.call("generatetoaddress", 1, used);
+  await node.call("generatetoaddress", KEPT, stranger);
+  expect(await node.call("pruneblockchain", KEPT + 3)).toBe(KEPT + 3);
+  await watcher.importDescriptors([request]);
+  await expect(watcher.importDescriptors([{ ...request, timestamp: 0 }])).rejects.toMatchObject({ code: "pruned" });
+  await expect(watcher.rescan(0)).rejects.toMatchObject({ code: "pruned" });
+
+  const { wallets } = await open(["--prune", "1"], node);
+  expect(["late", "watcher"].map((name) => wallets.get(name)?.balances().confirmed)).toEqual([25e8, 25e8]);
 });

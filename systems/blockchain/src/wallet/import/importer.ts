@@ -116,7 +116,11 @@ async function add(
   // The keys come before the descriptor: another change may write the wallet's record at any time, and must not write a
   // descriptor without them.
   if (privateText !== undefined) keychain.adoptImported(keychain.withImported({ [branch.text]: privateText }));
-  const added = await keyPool.addInSlices({ ...branch, next: Math.max(branch.next, known?.next ?? 0) });
+  const added = await keyPool.addInSlices({
+    ...branch,
+    next: Math.max(branch.next, known?.next ?? 0),
+    keptFrom: known?.keptFrom,
+  });
   // A later time must not hide the history that the wallet already shows.
   if (known) keyPool.lowerBirthday(added, known.birthday);
   if (added.isActive) keyPool.activate(added);

@@ -32,6 +32,8 @@ export interface BranchOptions {
   readonly isChange: boolean;
   /** The height from which the chain is searched for its scripts. */
   readonly birthday: number;
+  /** The height from which this node has read its history before. Pruning has kept that history since. */
+  readonly keptFrom?: number | undefined;
   /** In seconds since 1970, as the user gave it. */
   readonly timestamp?: number | undefined;
   /** The first index, and the first index after all that were handed out or paid. */
@@ -44,10 +46,11 @@ export interface BranchOptions {
 }
 
 export interface Branch
-  extends Readonly<Omit<BranchOptions, "isActive" | "isChange" | "birthday" | "next" | "lookAhead">> {
+  extends Readonly<Omit<BranchOptions, "isActive" | "isChange" | "birthday" | "keptFrom" | "next" | "lookAhead">> {
   isActive: boolean;
   isChange: boolean;
   birthday: number;
+  keptFrom?: number | undefined;
   next: number;
   lookAhead: number;
   readonly start: number;
