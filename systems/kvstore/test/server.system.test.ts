@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { LeaseLogError } from "@coracle/lease-log";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { soloPerTest } from "./support/fixtures.ts";
 import { resp, talk } from "./support/raw.ts";
@@ -357,8 +357,27 @@ describe("replies over the size limit", () => {
   });
 });
 
-it("SNAPSHOT is refused in a transaction", async () => {
-  await using solo = await startSolo();
-  const commands = ["MULTI", "SNAPSHOT", "SNAPSHOT", "EXEC", "QUIT"].map((name) => resp(name));
-  expect(await talk(solo.server.port, ...commands)).toContain("*2\r\n-ERR SNAPSHOT inside MULTI is not allowed");
+it("FAILOVER is refused in a transaction with a script, and hands nothing over", async () => {
+  const switchover = vi.spyOn(solo.log, "switchover");
+  const answer = await send(resp("MULTI"), resp("EVAL", "return 1", "0"), resp("FAILOVER", "TO", "b"), resp("EXEC"));
+  expect(answer).toContain("in one transaction with a script");
+  expect(switchover).not.toHaveBeenCalled();
+});
+
+describe("SNAPSHOT in a transaction", () => {
+  it.each([1, 2])("sent %i times, streams one copy after the reply and releases all", async (count) => {
+    const backup = vi.spyOn(solo.store, "backup");
+    const answer = await send(resp("MULTI"), ...Array(count).fill(resp("SNAPSHOT")), resp("EXEC"));
+    expect(answer).toMatch(/\*\d\r\n(\+SNAPSHOT \d+ \d+\r\n)+\$\d+\r\n.+\$0\r\n\r\n\+OK\r\n$/s);
+    expect(backup).toHaveBeenCalledTimes(count);
+    for (const { value } of backup.mock.results)
+      expect(await (await value).chunks[Symbol.asyncIterator]().next()).toMatchObject({ done: true });
+  });
+
+  it("is refused beside a script, and takes no copy", async () => {
+    const backup = vi.spyOn(solo.store, "backup");
+    const answer = await send(resp("MULTI"), resp("EVAL", "return 1", "0"), resp("SNAPSHOT"), resp("EXEC"));
+    expect(answer).toMatch(/in one transaction with a script\r\n\+OK\r\n$/);
+    expect(backup).not.toHaveBeenCalled();
+  });
 });

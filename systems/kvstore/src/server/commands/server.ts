@@ -29,12 +29,12 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
 
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
 async function snapshot(session: Session): Promise<Reply> {
-  // Only one stream can follow a reply. Any other would never release its pages of the data file.
-  if (session.transaction.isExecuting) return new ReplyError("ERR SNAPSHOT inside MULTI is not allowed");
   const { store } = session.server.backend;
   const copy = await store.backup().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
   if (!copy) return LOADING;
   const { at: position, chunks } = copy;
+  // Of several in a transaction, only the last is streamed. The others must release their pages of the data file.
+  void session.replyStream?.()[Symbol.asyncIterator]().return?.();
   session.replyStream = () => chunks;
   return new SimpleString(`SNAPSHOT ${position.epoch} ${position.index}`);
 }
@@ -111,6 +111,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     arity: -1,
     flags: ["admin"],
     summary: "Makes a replica the primary.",
+    isAsync: true,
     run: failover,
   }),
   sessionCommand({
@@ -136,6 +137,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     arity: 1,
     flags: ["readonly", "admin", "all-keys"],
     summary: "Streams a consistent copy of all data, for backups.",
+    isAsync: true,
     run: snapshot,
   }),
   sessionCommand({

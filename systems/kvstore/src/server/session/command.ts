@@ -15,6 +15,8 @@ import type { Session } from "./session.ts";
 export interface SessionCommand extends SessionCommandSpec {
   /** Whether the command runs at once inside MULTI instead of being queued. */
   readonly insideMulti?: boolean;
+  /** Whether `run` always returns a promise. A plan can't wait for that, so it must not start the command. */
+  readonly isAsync?: boolean;
   run(session: Session, args: Args): Reply | Promise<Reply>;
   /** For commands that read and write atomically, such as EVAL. Transactions and scripts call it instead of `run`. */
   readonly plan?: PlanCommand;

@@ -189,6 +189,6 @@ export function runSessionCommand(
       afterCommit: reply instanceof ReplyError ? [] : [() => void command.run(session, args)],
     };
   }
-  const reply = command.run(session, args);
+  const reply = command.isAsync ? NOT_IN_SCRIPT : command.run(session, args);
   return { reply: reply instanceof Promise ? NOT_IN_SCRIPT : reply, operations: [] };
 }
