@@ -64,9 +64,10 @@ async function begin(session: Session): Promise<Reply> {
   if (activeShards(backend) && !session.movePause) return NOT_HELD;
   const id = randomBytes(8).toString("hex");
   session.restoreId = id;
-  sentMetadata.set(session, new Set());
   const reply = await session.commit(restoreOperation("begin", id));
-  return reply instanceof ReplyError ? reply : [id, session.server.maxBulkBytes];
+  if (reply instanceof ReplyError) return reply;
+  lastRestores.set(session.server, { id, sent: new Set() });
+  return [id, session.server.maxBulkBytes];
 }
 
 /** PART id number (key expiry value)*: string keys. The expiry is in milliseconds since 1970, or empty. */
@@ -115,7 +116,7 @@ function runCommands(session: Session, [, id, number, ...words]: Args): Reply | 
     const isLibrary = command?.name === "function" && keyword(args[0]) === "LOAD";
     if (!isLibrary && (command?.kind !== "write" || !hasArity(command, count)))
       return new ReplyError(`ERR '${name}' can't be part of a restore`);
-    if (isLibrary) sentMetadata.get(session)?.add("libraries");
+    if (isLibrary) sentMetadata(session, String(id))?.add("libraries");
     const planned =
       command.kind === "write"
         ? session.planWrite(command, args, Date.now(), database)
@@ -134,8 +135,14 @@ const committing =
     return planned instanceof ReplyError ? planned : session.commit(planned);
   };
 
-/** The kinds of metadata, such as users or function libraries, that each client has sent. */
-const sentMetadata = new WeakMap<Session, Set<MetadataKind>>();
+/** By server and not by client, since FINISH may come on any connection. Only the last restore can still finish. */
+const lastRestores = new WeakMap<ServerContext, { readonly id: string; readonly sent: Set<MetadataKind> }>();
+
+/** The kinds of metadata, such as users or function libraries, that were sent for a restore. */
+function sentMetadata({ server }: Session, id: string): Set<MetadataKind> | undefined {
+  const last = lastRestores.get(server);
+  return last?.id === id ? last.sent : undefined;
+}
 
 /**
  * An extra part with the present users and function libraries, if the client sent none. A dump of Redis has no users,
@@ -145,7 +152,7 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
   const { backend, metadata } = session.server;
   const { parts } = backend.store.reader();
   const kept = METADATA_KINDS.filter(
-    (kind) => !sentMetadata.get(session)?.has(kind) && versionOf(parts, kind) !== undefined,
+    (kind) => !sentMetadata(session, id)?.has(kind) && versionOf(parts, kind) !== undefined,
   );
   if (kept.length === 0) return [];
   const operations = kept.map((kind) => encodeOperation(metadata.change(kind, [...readAllMetadata(parts, kind)])));
@@ -174,7 +181,8 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
     ? checkDatabasesFormat(session.server.backend)
     : undefined;
   if (refusal) return refusal;
-  for (const kind of METADATA_KINDS) if (keys.some((key) => isOf(kind, key))) sentMetadata.get(session)?.add(kind);
+  for (const kind of METADATA_KINDS)
+    if (keys.some((key) => isOf(kind, key))) sentMetadata(session, String(args[1]))?.add(kind);
   return commitParts(session, args);
 }
 

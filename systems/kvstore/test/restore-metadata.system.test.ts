@@ -1,0 +1,24 @@
+/** A restore keeps the present users and libraries only if the backup has none. */
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { backup } from "../src/cli/backup.ts";
+import { sendBackup, stageRestore } from "../src/cli/replace.ts";
+import { Client, callOnce } from "../src/client/client.ts";
+import { send } from "./support/conversation.ts";
+import { startSolo } from "./support/solo-server.ts";
+
+const defineAs = (name: string) => [
+  ["acl", "setuser", name],
+  ["function", "load", "replace", `#!lua name=l\nredis.register_function('f', function() return '${name}' end)`],
+];
+
+it("a restore that is finished on another connection has the backup's users and libraries", async () => {
+  await using solo = await startSolo();
+  const { port } = solo.server;
+  await send(port, ...defineAs("ann"));
+  const { file } = await backup({ target: solo.target, dir: join(solo.dir, "backups"), keep: 1 });
+  await send(port, ...defineAs("bob"));
+  await using uploader = await Client.open(solo.target);
+  await callOnce(solo.target, ...(await stageRestore(uploader, sendBackup(file, Date.now))));
+  expect(await send(port, ["fcall", "f", "0"], ["acl", "getuser", "bob"])).toEqual(["$3 ann", "$-1"]);
+});
