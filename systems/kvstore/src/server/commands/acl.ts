@@ -123,7 +123,7 @@ const planSetUser: Change = function* (session, args, context) {
   const user = yield* users.stored.parse(name, storedRules);
   // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
   if (!storedRules) user.apply("sanitize-payload");
-  const refusal = (yield* applyRules(user, rules)) ?? metadata.refusal();
+  const refusal = (yield* applyRules(user, rules)) ?? session.transaction.failOn(metadata.refusal());
   if (refusal) return asCommandResult(refusal);
   const words = yield* user.words();
   yield;
@@ -168,7 +168,7 @@ const planDeleteUsers: Change = function* (session, [, ...words], context) {
   if (names.has(DEFAULT_USER))
     return { reply: new ReplyError("ERR The 'default' user cannot be removed"), operations: [] };
   const { metadata, users } = session.server;
-  const refusal = metadata.refusal();
+  const refusal = session.transaction.failOn(metadata.refusal());
   if (refusal) return { reply: refusal, operations: [] };
   const { parts } = context.space;
   let { count, sizeBytes } = users.stored.totals(parts);

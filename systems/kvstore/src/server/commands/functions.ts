@@ -41,7 +41,7 @@ function save(
 ): CommandResult {
   const current = librariesOf(session, context);
   const { metadata } = session.server;
-  const refused = metadata.refusal();
+  const refused = session.transaction.failOn(metadata.refusal());
   if (refused) return { reply: refused, operations: [] };
   const sizeBytes = libraries.reduce((sum, { code }) => sum + code.length, 0);
   if (sizeBytes > MAX_BYTES) throw refusal(`all libraries together may have ${MAX_BYTES / 1024 / 1024} MiB`);

@@ -113,10 +113,10 @@ const load: Handler = ({ server: { scripts, metadata } }, args, context) => {
   return { reply: script.sha, operations: metadata.changeNow("scripts", changes, context) };
 };
 
-const flush: Handler = ({ server: { scripts, metadata } }, args, context) => {
+const flush: Handler = ({ server: { scripts, metadata }, transaction }, args, context) => {
   if (args.length > 2 || (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))) return SYNTAX_ERROR;
   const changes = changesToFlush(context.space.parts);
-  const refusal = changes.length > 0 ? metadata.refusal() : undefined;
+  const refusal = changes.length > 0 ? transaction.failOn(metadata.refusal()) : undefined;
   if (refusal) return refusal;
   scripts.clear();
   return { reply: OK, operations: metadata.changeNow("scripts", changes, context) };

@@ -217,8 +217,7 @@ export class Session {
     this.server.eviction.recordAccess(this, command, args, database);
     // Keys expire by the log's time if that is ahead of this clock, so a time to live must count from it too.
     const logNow = Math.max(now, this.server.backend.store.timeMs);
-    const refusal = this.refusal(command, args, logNow, database);
-    if (refusal && this.transaction.isExecuting) this.transaction.refusal ??= refusal;
+    const refusal = this.transaction.failOn(this.refusal(command, args, logNow, database));
     const planned = refusal ?? command.plan(args, logNow, this.server.metadata, database);
     return planned instanceof ReplyError ? planned : inDatabase(planned, database);
   }

@@ -51,6 +51,12 @@ export class Transaction {
     this.#watch.hasChanged = false;
   }
 
+  /** Makes the EXEC that is under way, if any, fail as a whole if there is a `refusal`. Returns its argument. */
+  failOn(refusal: ReplyError | undefined): ReplyError | undefined {
+    if (this.isExecuting) this.refusal ??= refusal;
+    return refusal;
+  }
+
   /** Whether MULTI was called, but not yet EXEC or DISCARD. */
   get isOpen(): boolean {
     return this.#isOpen;
