@@ -40,6 +40,16 @@ it("a client that disconnects during CLIENT PAUSE pops nothing afterwards", asyn
   expect(await send(port, ["client", "unpause"], ["lpush", "jobs", "b"])).toEqual(["+OK", ":2"]);
 });
 
+it("a paused client that is killed just before the pause ends pops nothing", async () => {
+  await using solo = await startSolo();
+  const { port } = solo.server;
+  await send(port, ["lpush", "jobs", "a"], ["client", "pause", "1000000", "write"]);
+  const worker = talk(port, BRPOP);
+  await expect.poll(() => blocked(port)).toBe("1");
+  await Promise.all([send(port, ["client", "kill", "type", "normal"], ["client", "unpause"]), worker]);
+  expect(await send(port, ["lpush", "jobs", "b"])).toEqual([":2"]);
+});
+
 it("commands pipelined after a blocked BRPOP are all answered once it returns", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;

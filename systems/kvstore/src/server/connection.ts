@@ -26,7 +26,7 @@ import { isScript } from "./session/command.ts";
 import { shouldDisconnectInstead } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
-import { drained } from "./sockets.ts";
+import { DROPPED, drained } from "./sockets.ts";
 
 const MAX_GROUP_CALLS = 1024;
 /** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
@@ -48,12 +48,6 @@ const LINGER_MS = 2000;
 const TURN_MS = 10;
 
 const READ_AHEAD_BYTES = 16 * 1024;
-
-/**
- * Passed to `socket.destroy`. Otherwise Node creates an error with a stack trace for each unsent write, which takes
- * seconds for a few dozen stalled subscribers.
- */
-const DROPPED = new KvStoreError("closed", "The server has dropped the connection.");
 
 interface CallGroup {
   kind: Call["kind"];
@@ -159,6 +153,8 @@ export class Connection {
   }
 
   destroy(): void {
+    // The socket reports its end only later, and no paused command may start meanwhile.
+    this.session.isEnding = true;
     this.#socket.destroy(DROPPED);
   }
 

@@ -1,7 +1,14 @@
 /** Socket helpers that the Redis port and the Sentinel port share. */
 import type { Server, Socket } from "node:net";
+import { KvStoreError } from "../errors.ts";
 
 const LINGER_MS = 1000;
+
+/**
+ * Passed to `socket.destroy`. Otherwise Node creates an error with a stack trace for each unsent write, which takes
+ * seconds for a few dozen stalled subscribers.
+ */
+export const DROPPED = new KvStoreError("closed", "The server has dropped the connection.");
 
 /** Resolves with the port. */
 export function listen(server: Server, host: string, port: number): Promise<number> {
