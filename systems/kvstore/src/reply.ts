@@ -167,3 +167,6 @@ export function itemsOf(reply: Reply): readonly Reply[] {
   if (reply instanceof MultipleReplies) return reply.replies;
   return hasPairs(reply) ? reply.pairs.flat() : NO_ITEMS;
 }
+
+/** Whether the reply is a message or confirms a subscription; CLIENT REPLY does not affect these. */
+export const isMessage = (reply: Reply): boolean => reply instanceof PushMessage || reply instanceof MultipleReplies;

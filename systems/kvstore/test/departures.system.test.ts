@@ -84,3 +84,12 @@ it("an idle client is disconnected even if it was blocked for longer than the ti
   await talk(solo.server.port, resp("BRPOP", "jobs", "0.3"));
   await expect.poll(() => solo.server.clients).toBe(0);
 });
+
+it.each([
+  ["WAIT", [resp("WAIT", "1", "600")], ":0\r\n"],
+  ["CLIENT PAUSE", [resp("CLIENT", "PAUSE", "600", "WRITE"), resp("INCR", "n")], "+OK\r\n:1\r\n"],
+  ["BRPOP without a reply", [resp("CLIENT", "REPLY", "OFF"), resp("BRPOP", "jobs", "0.6")], ""],
+])("the idle timeout disconnects a client only after it has waited in %s", async (_, commands, answer) => {
+  await using solo = await startSolo({ idleTimeoutMs: 400 });
+  expect(await talk(solo.server.port, Buffer.concat(commands))).toBe(answer);
+});

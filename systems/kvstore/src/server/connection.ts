@@ -12,7 +12,7 @@
  */
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
-import { MultipleReplies, PushMessage, type Reply, ReplyError } from "../reply.ts";
+import { isMessage, type Reply, ReplyError } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
 import { ARGUMENT_BYTES, type RequestLimits, UNAUTHENTICATED_LIMITS } from "../resp/limits.ts";
 import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
@@ -99,6 +99,11 @@ export class Connection {
   get #isBlocked(): boolean {
     const { waiters, pause } = this.session.server;
     return waiters.isWaiting(this.session) || pause.isWaiting(this.session);
+  }
+
+  /** Whether the client waits for this server. One that does not read its replies only waits for itself. */
+  get awaitsReply(): boolean {
+    return this.#isBlocked || ((this.#isRunning || this.#isSending) && this.#socket.writableLength === 0);
   }
 
   /** Closes the connection once all received requests are answered, so that the client reconnects to the primary. */
@@ -389,6 +394,3 @@ export class Connection {
     this.session.server.outputBudget.update(this);
   }
 }
-
-/** Whether the reply is a message or confirms a subscription; CLIENT REPLY does not affect these. */
-const isMessage = (reply: Reply): boolean => reply instanceof PushMessage || reply instanceof MultipleReplies;

@@ -311,10 +311,12 @@ function accept(
   });
   socket.setKeepAlive(true, 60_000);
   // Do not disconnect clients that are silent for a good reason: during a restore, which first copies the present data,
-  // or while they are subscribed or waiting for a key.
+  // or while they are subscribed or waiting for a reply.
   socket.setTimeout(idleTimeoutMs).on("timeout", () => {
     const isListening = isSubscribed(session) || context.monitors.has(session);
-    if (session.restoreId === undefined && !isListening && !context.waiters.isWaiting(session)) connection.destroy();
+    if (session.restoreId === undefined && !isListening && !connection.awaitsReply) connection.destroy();
+    // Only traffic would restart the timer, and after CLIENT REPLY OFF there may be none.
+    else socket.setTimeout(idleTimeoutMs);
   });
 }
 
