@@ -37,6 +37,15 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {bit.band(0xff, 0x0f), bit.bor(1, 6), bit.bxor(5, 1), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-16, 2), bit.bnot(0)}",
     "return {bit.tohex(255), bit.tohex(255, 4), bit.tohex(255, -2), bit.rol(0x12345678, 12), bit.ror(0x12345678, 12), bit.bswap(0x12345678)}",
   ],
+  "tonumber with a base": ["0xff", " 0XfF ", "+ff", "-ff", "-0", "-0x1", "0x", "-", "", "f f"].flatMap((text) =>
+    [8, 16, 36].map((base) => `return tostring(tonumber('${text}', ${base}))`),
+  ),
+  "searching beyond the end": ["'', 10", "'', 10, true", "'c', 10"].map((args) => `return {('abc'):find(${args})}`),
+  assert: ["false, 'x'", "nil", "false, 5", "false, {err = 'x'}", "1, 2"].flatMap((args) => [
+    `return assert(${args})`,
+    `return {pcall(assert, ${args})}`,
+    `return {pcall(function() assert(${args}) end)}`,
+  ]),
   "tables with nil among their items": [
     "return {#{1, nil, 3}, #{nil, 2}, #{1, nil, 3, nil}, #{nil, 2, nil, 4, nil}, #{nil, nil}, #{1, 2, nil}}",
     "local a, b, c = unpack({1, nil, 3}) return c",

@@ -56,9 +56,12 @@ function toNumberIn(args: Arguments): readonly Value[] {
   if (radix === 10)
     return [typeof value === "number" ? value : typeof value === "string" ? numberIn(value) : undefined];
   if (radix < 2 || radix > 36) throw args.error(2, "base out of range");
-  const text = args.text(1).trim().toLowerCase();
-  const isNumber = text !== "" && [...text].every((digit) => Number.parseInt(digit, radix) >= 0);
-  return [isNumber ? Number.parseInt(text, radix) : undefined];
+  const text = args.text(1).trim();
+  const digits = text.replace(radix === 16 ? /^[+-]?(0x)?/i : /^[+-]/, "");
+  if (digits === "" || ![...digits].every((digit) => Number.parseInt(digit, radix) >= 0)) return [undefined];
+  const number = Number.parseInt(text, radix);
+  // Lua uses C's `strtoul`, in which negative numbers wrap around.
+  return [number < 0 ? 2 ** 64 + number : Math.abs(number)];
 }
 
 function setMetatable(args: Arguments): readonly Value[] {
@@ -94,7 +97,7 @@ function unpack(args: Arguments): readonly Value[] {
 export const BASE_LIBRARY: Library = {
   assert: (args) => {
     if (isTrue(args.any(1))) return args.values;
-    throw new LuaError(args.at(2) === undefined ? "assertion failed!" : args.at(2), args.machine.location);
+    throw args.machine.error(args.at(2) === undefined ? "assertion failed!" : args.text(2));
   },
   error: raise,
   pcall: (args) => {

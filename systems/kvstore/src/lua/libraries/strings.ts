@@ -23,7 +23,7 @@ function search(args: Arguments, isFind: boolean): readonly Value[] {
   const [text, pattern] = [args.text(1), args.text(2)];
   const from = Math.max(0, positionIn(args.integer(3, 1), text.length) - 1);
   if (isFind && (isTrue(args.at(4)) || !SPECIAL.test(pattern))) {
-    const at = from > text.length ? -1 : text.indexOf(pattern, from);
+    const at = text.indexOf(pattern, from);
     return at < 0 ? [undefined] : [at + 1, at + pattern.length];
   }
   const match = find(args.machine, text, pattern, Math.min(from, text.length));
