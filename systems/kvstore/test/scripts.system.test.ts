@@ -46,6 +46,9 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     `return {pcall(assert, ${args})}`,
     `return {pcall(function() assert(${args}) end)}`,
   ]),
+  "scores in RESP3": ["inf", "-inf", "1.5", "1234567890123456", "0.30000000000000004"].map(
+    (score) => `redis.setresp(3) redis.call('zadd', 'z', '${score}', 'm') return redis.call('zscore', 'z', 'm')`,
+  ),
   "tables with nil among their items": [
     "return {#{1, nil, 3}, #{nil, 2}, #{1, nil, 3, nil}, #{nil, 2, nil, 4, nil}, #{nil, nil}, #{1, 2, nil}}",
     "local a, b, c = unpack({1, nil, 3}) return c",
@@ -109,6 +112,9 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "local t = setmetatable({}, {__index = function(_, k) return k .. '!' end}) return {t.x, rawget(t, 'x') == nil}",
     "local a = setmetatable({v = 1}, {__add = function(x, y) return x.v + y end, __call = function(s, n) return n * 2 end}) return {a + 5, a(4)}",
   ],
+  "fields that name a type of reply": ["err = false, 1", "ok = 1, 2", "ok = true", "double = 0/0"].map(
+    (fields) => `return {${fields}}`,
+  ),
   "control flow": [
     "local s = 0 for i = 10, 1, -3 do s = s * 100 + i end return s",
     "local i = 0 while true do i = i + 1 if i > 5 then break end end return i",

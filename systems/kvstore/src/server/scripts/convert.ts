@@ -2,7 +2,7 @@
 
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import { LuaTable } from "../../lua/table.ts";
-import { toText, type Value } from "../../lua/values.ts";
+import { numberIn, type Value } from "../../lua/values.ts";
 import {
   EncodedReply,
   itemsOf,
@@ -22,6 +22,7 @@ import {
   VerbatimString,
 } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import { formatScore } from "../../store/collections/scores.ts";
 
 /** What `redis.call` returns. An error becomes a table with the field `err`. */
 export function toLua(reply: Reply, version: RespVersion): Value {
@@ -35,7 +36,7 @@ export function toLua(reply: Reply, version: RespVersion): Value {
   if (reply instanceof SimpleString) return LuaTable.from({ ok: reply.text });
   if (reply instanceof ReplyError) return LuaTable.from({ err: utf8Of(reply.message) });
   if (reply instanceof VerbatimString) return utf8Of(reply.text);
-  if (reply instanceof ReplyDouble) return version === 3 ? LuaTable.from({ double: Number(reply.text) }) : reply.text;
+  if (reply instanceof ReplyDouble) return version === 3 ? LuaTable.from({ double: numberIn(reply.text) }) : reply.text;
   if (reply instanceof ReplyMap) return mapToLua(reply.pairs, version);
   if (reply instanceof ReplyByKey) return version === 3 ? mapToLua(reply.pairs, 3) : listToLua(reply.pairs, 2);
   if (reply instanceof ReplyPairs) return version === 3 ? listToLua(reply.pairs, 3) : flatPairsToLua(reply.pairs);
@@ -122,9 +123,9 @@ const firstNil = (items: readonly Value[]): number | undefined => {
 /** Converts tables with a field that names a type of reply, such as `ok` or `err`. */
 function specialReply(table: LuaTable, depth: number, budget: ItemBudget): Reply | undefined {
   const [error, status, double, map, set] = ["err", "ok", "double", "map", "set"].map((name) => table.get(name));
-  if (error !== undefined) return new ReplyError(fromLatin1(toText(error) ?? "").toString());
-  if (status !== undefined) return new SimpleString((toText(status) ?? "").replace(/[\r\n]/g, " "));
-  if (typeof double === "number") return new ReplyDouble(toText(double) ?? "");
+  if (typeof error === "string") return new ReplyError(fromLatin1(error).toString());
+  if (typeof status === "string") return new SimpleString(status.replace(/[\r\n]/g, " "));
+  if (typeof double === "number") return new ReplyDouble(Number.isNaN(double) ? "nan" : formatScore(double));
   const inner = (item: Value): Reply => convertValue(item, depth + 1, budget);
   if (map instanceof LuaTable) return new ReplyMap(entriesOf(map).map(([key, item]) => [inner(key), inner(item)]));
   return set instanceof LuaTable ? new ReplySet(entriesOf(set).map(([key]) => inner(key))) : undefined;
