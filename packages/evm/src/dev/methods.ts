@@ -98,7 +98,7 @@ const methods: readonly DevelopmentMethod[] = [
   ),
   method("anvil_getIntervalMining", [], (node) => node.miningMode.intervalMs / 1000 || null),
 
-  method("evm_increaseTime anvil_increaseTime", [uint64], (node, seconds) => Number(node.clock.increase(seconds))),
+  method("evm_increaseTime anvil_increaseTime", [uint64], (node, seconds) => Number(node.increaseTime(seconds))),
   action("evm_setNextBlockTimestamp anvil_setNextBlockTimestamp", [uint64], (node, time) => node.setNextTime(time)),
   method("evm_setTime anvil_setTime", [uint64], (node, time) => {
     node.clock.set(time);

@@ -153,6 +153,12 @@ export class DevelopmentNode {
     while (this.#node.hasPending(this.#nextTemplate.baseFee)) if (this.#mineOne() === 0) return;
   }
 
+  /** Counts from the head's time if quick blocks have run ahead of the clock. Returns the lead over the real time. */
+  increaseTime(seconds: bigint): bigint {
+    this.clock.catchUp(this.#chain.head.timestamp);
+    return this.clock.increase(seconds);
+  }
+
   setNextTime(time: bigint): void {
     this.clock.setNext(time, this.#chain.head.timestamp);
   }

@@ -29,6 +29,14 @@ describe("a development chain", () => {
     expect(toHex(chain.reader.heads().finalized!)).toBe(toHex(chain.reader.hashAt(3n)!));
   });
 
+  it("lets the whole time of evm_increaseTime pass after many blocks in one second", async () => {
+    for (let nonce = 0; nonce < 5; nonce++) await send(nonce);
+    const before = chain.head.timestamp;
+    await call("evm_increaseTime", 60);
+    await call("evm_mine");
+    expect(chain.head.timestamp - before).toBe(60n);
+  });
+
   it("reverts to a snapshot: blocks, balances, time and pending transactions", async () => {
     await call("evm_setAutomine", false);
     const waiting = await send(0);
