@@ -226,6 +226,16 @@ describe("traces", () => {
     expect(failed).toMatchObject({ error: "execution reverted", output: "0x12" });
   });
 
+  it.each([false, true])("leave a new contract with storage out of the prestate (diffMode: %s)", async (diffMode) => {
+    const config = { tracer: "prestateTracer", tracerConfig: { diffMode } };
+    const accountsOf = async (data: string) => {
+      const trace = await ask("debug_traceCall", { from: sender, data }, "latest", config);
+      return Object.keys(trace.pre ?? trace);
+    };
+    const [store, stop] = ["0x6001600055", "0x00"];
+    expect(await accountsOf(store)).toEqual(await accountsOf(stop));
+  });
+
   it("report the state before a transaction, and its changes in diff mode", async () => {
     const before = await ask("debug_traceTransaction", hash, { tracer: "prestateTracer" });
     expect(before[counter].storage).toEqual({ [word(0)]: word(0) });

@@ -160,8 +160,9 @@ function withChangedSlots(old: AccountJson, now: AccountJson): AccountJson {
   return storage.length === 0 ? account : { ...account, storage: Object.fromEntries(storage) };
 }
 
-const exists = ({ balance, nonce, codeHash, storage }: AccountJson): boolean =>
-  balance !== "0x0" || nonce !== undefined || codeHash !== undefined || storage !== undefined;
+/** As in geth, slots don't count: a constructor accesses those of an account that did not exist before. */
+const exists = ({ balance, nonce, codeHash }: AccountJson): boolean =>
+  balance !== "0x0" || nonce !== undefined || codeHash !== undefined;
 
 const codeOf = (state: StateReader, address: Address) => {
   const account = state.account(address);
