@@ -5,9 +5,10 @@
 
 import { WalletError } from "../wallet-error.ts";
 import type { WalletConfig } from "./config.ts";
-import { purposeOf } from "./keys/account.ts";
+import type { WalletRecord } from "./file/document.ts";
+import { addressTypeOf, purposeOf, purposes } from "./keys/account.ts";
 import { accountBranches } from "./keys/branches.ts";
-import { type Branch, type BranchOptions, GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
+import { type Branch, type BranchOptions, GAP_LIMIT, KeyPool } from "./keys/key-pool.ts";
 import type { Keychain } from "./keys/keychain.ts";
 import type { WalletChain } from "./ports.ts";
 import type { TxStoreSync } from "./tx-store-sync.ts";
@@ -33,7 +34,28 @@ export async function branchFor(sources: AddressSources, type: AddressType, isCh
   throw new WalletError("no-addresses", `Error: No ${type} addresses available.`);
 }
 
-async function addAccount(
+/** The types of accounts that the wallet lacks although they were paid. A locked wallet can't tell. */
+export function missedAccounts({ config, keychain }: AddressSources): AddressType[] {
+  const { accounts, fingerprint } = keychain.record;
+  const all = accounts && keychain.isOpen && keychain.accounts();
+  if (!all) return [];
+  return purposes
+    .filter(
+      (purpose) =>
+        accounts[purpose] === undefined &&
+        isAccountUsed(config, { accounts: { [purpose]: all[purpose] }, fingerprint }),
+    )
+    .map(addressTypeOf);
+}
+
+export function isAccountUsed(
+  { chain, network, gapLimit = GAP_LIMIT }: WalletConfig,
+  keys: Pick<WalletRecord, "accounts" | "fingerprint">,
+): boolean {
+  return isUsed(chain, new KeyPool(accountBranches({ ...keys, next: {}, birthday: 0 }, network, gapLimit)).branches);
+}
+
+export async function addAccount(
   { config, keyPool, keychain, txStoreSync }: AddressSources,
   type: AddressType,
 ): Promise<void> {
@@ -74,5 +96,5 @@ function addBranch(keyPool: KeyPool, type: AddressType, options: BranchOptions):
 }
 
 /** Whether any block paid to one of the scripts. */
-export const isUsed = (chain: WalletChain, branches: readonly Pick<Branch, "scripts">[]): boolean =>
+const isUsed = (chain: WalletChain, branches: readonly Pick<Branch, "scripts">[]): boolean =>
   branches.some(({ scripts }) => scripts.some(({ script }) => chain.isUsed(script)));

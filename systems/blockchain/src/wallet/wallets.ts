@@ -16,7 +16,7 @@ import { GAP_LIMIT, KeyPool } from "./keys/key-pool.ts";
 import { Keychain, type KeychainOptions, type KeyRecord } from "./keys/keychain.ts";
 import { entropyBytes, entropyOf } from "./keys/mnemonic.ts";
 import { UnloadedKeyPools } from "./keys/unloaded.ts";
-import { isUsed } from "./new-address.ts";
+import { isAccountUsed } from "./new-address.ts";
 import { fromStoredTransaction } from "./stored.ts";
 import type { CreateWalletOptions, Purpose, WalletEvent } from "./types.ts";
 import { ChainWallet } from "./wallet.ts";
@@ -97,14 +97,13 @@ export class ChainWallets implements Wallets {
 
   /** Keeps the default accounts (`firstPurposes`) and any that a restored mnemonic used. Others come on demand. */
   #withUsedAccounts(keyRecord: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
-    const { network, chain, gapLimit = GAP_LIMIT, hasAllTypes = false } = this.#config;
+    const { hasAllTypes = false } = this.#config;
     const accounts: Partial<Record<Purpose, string>> = {};
     const next: Partial<Record<Purpose, readonly [number, number]>> = {};
     for (const purpose of purposes) {
       const key = keyRecord.accounts![purpose]!;
-      const singleAccount = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint, next: {}, birthday: 0 };
-      const wasUsed = (): boolean =>
-        isUsed(chain, new KeyPool(accountBranches(singleAccount, network, gapLimit)).branches);
+      const singleAccount = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint };
+      const wasUsed = (): boolean => isAccountUsed(this.#config, singleAccount);
       if (!hasAllTypes && !firstPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
       accounts[purpose] = key;
       next[purpose] = [0, 0];

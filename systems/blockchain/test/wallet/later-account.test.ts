@@ -40,3 +40,14 @@ it("an account that can't be added leaves its imported descriptors as they were"
   await expect(wallet.newAddress({ type: "legacy" })).rejects.toMatchObject({ code: "pruned" });
   expect(await node.call("listdescriptors")).toEqual(before);
 });
+
+it.each(["legacy", "p2sh-segwit"])("a rescan finds %s coins whose block came after the restore", async (type) => {
+  const node = await openNode();
+  const original = await node.wallets.create("original");
+  const restored = await node.wallets.create("restored", { mnemonic: original.mnemonic(), birthday: 2 });
+  const script = node.scriptOf(await original.newAddress({ type }));
+  node.chain.mine(elsewhere, [foreignPayment([{ value: 5e8, script }], 1)]);
+  await restored.rescan(0);
+  expect(restored.balances().trusted).toBe(5e8);
+  expect((await node.reopen()).wallets.get("restored").balances().trusted).toBe(5e8);
+});

@@ -14,6 +14,7 @@ export const firstPurposes: readonly Purpose[] = [84, 86];
 
 const TYPES = { 44: "legacy", 49: "p2sh-segwit", 84: "bech32", 86: "bech32m" } as const;
 
+export const addressTypeOf = (purpose: Purpose): AddressType => TYPES[purpose];
 export const purposeOf = (type: AddressType): Purpose => purposes.find((purpose) => TYPES[purpose] === type)!;
 
 /** Branch 0 is for receiving addresses, branch 1 for change. */
