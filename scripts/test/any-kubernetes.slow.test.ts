@@ -103,7 +103,7 @@ describe.each(folders)("%s", (folder) => {
     }
   });
 
-  it("asks for load balancers that every cloud can make", () => {
+  it("has only TCP load balancers without session affinity, which every cloud supports", () => {
     for (const { spec } of ofKind("Service").filter(({ spec }) => spec.type === "LoadBalancer")) {
       expect(spec).not.toHaveProperty("sessionAffinity");
       for (const { protocol = "TCP" } of spec.ports) expect(protocol).toBe("TCP");

@@ -23,11 +23,11 @@ it("a benchmark figure is the median with its range; after a single round it has
 
 describe("recording results", () => {
   it.each([
-    { what: "an idle machine records all", cores: [0, 0, 0], run: "ab", saved: "ab" },
-    { what: "a busy machine runs none", cores: [1, 1, 1], run: "", saved: "" },
-    { what: "a short burst is waited for", cores: [1, 0, 1, 1, 0, 0], run: "ab", saved: "ab" },
+    { what: "an idle machine records every benchmark", cores: [0, 0, 0], run: "ab", saved: "ab" },
+    { what: "a busy machine runs no benchmark", cores: [1, 1, 1], run: "", saved: "" },
+    { what: "a short burst of load only delays the runs", cores: [1, 0, 1, 1, 0, 0], run: "ab", saved: "ab" },
     {
-      what: "a run after which the machine is busy is dropped, and is the last",
+      what: "if the machine is busy after a run, its result is dropped and no more are run",
       cores: [0, 1, 1, 1],
       run: "a",
       saved: "",

@@ -99,7 +99,7 @@ describe("imports", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("keep clocks, sockets, disks, timers and randomness out of the decisions", () => {
+  it("keep clocks, sockets, disks, timers and randomness out of the deterministic cores", () => {
     const pure = sources.filter(({ path }) => pureParts.some((part) => path.startsWith(part)));
     expect(pure.filter(({ text }) => impure.test(text)).map(({ path }) => path)).toEqual([]);
   });
@@ -143,7 +143,7 @@ describe("sources", () => {
     expect(offenders(({ path, text }) => text.split("\n").length > MAX_FILE && !tooLong.includes(path))).toEqual([]);
   });
 
-  it("stay below that length in the EVM's AssemblyScript too", () => {
+  it("have at most 400 lines in the EVM's AssemblyScript too", () => {
     const folder = join(root, "packages/evm/assembly");
     const lengthOf = (name: string) => readFileSync(join(folder, name), "utf8").split("\n").length;
     expect(readdirSync(folder).filter((name) => lengthOf(name) > MAX_FILE)).toEqual([]);

@@ -5,16 +5,16 @@ const text = '{"peers":["ä:1"]}\r\n';
 
 it.each([
   ["UTF-8", Buffer.from(text)],
-  ["UTF-8 with a mark", Buffer.from(`\ufeff${text}`)],
+  ["UTF-8 with a byte order mark", Buffer.from(`\ufeff${text}`)],
   ["UTF-16", Buffer.from(`\ufeff${text}`, "utf16le")],
-  ["UTF-16, the other way round", Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
+  ["big-endian UTF-16", Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
 ])("a text file is read in %s", (_, bytes) => expect(decodeText(bytes)).toBe(text));
 
 it.each([
   '{"a": ["x,]", "http://x/*"],}',
   '{"a": ["x,]", "http://x/*",], // why\n}',
   '{/* "a": 1, */ "a": ["x,]", "http://x/*"], /* , */ }',
-])("the JSON parser accepts what people write by hand: %s", (json) =>
+])("the JSON parser accepts comments and trailing commas: %s", (json) =>
   expect(parseJson(json)).toEqual({ a: ["x,]", "http://x/*"] }),
 );
 
@@ -23,7 +23,7 @@ it.each([
   ['{"key": "secret"', "no valid JSON"],
   ["", "no valid JSON: it ends too early"],
   ["[1,,2]", "no valid JSON"],
-])("the JSON parser reports the position of the error in %j, without quoting the content", (json, message) => {
+])("the JSON parser refuses %j with a message that does not quote the content", (json, message) => {
   expect(() => parseJson(json)).toThrow(message);
   expect(() => parseJson(json)).not.toThrow("secret");
 });

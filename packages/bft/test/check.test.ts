@@ -24,7 +24,7 @@ const known = commitOf([1, 2, 3].map((n) => voteOf(n, "precommit")));
 describe.each<[string, Vote["type"], (votes: readonly Vote[]) => boolean]>([
   ["a commit", "precommit", (votes) => isCommitted(rules, validators, commitOf(votes))],
   [
-    "a commit of a block with a known one",
+    "a commit for a block that already has a verified commit",
     "precommit",
     (votes) => isCommitted(rules, validators, commitOf(votes), known),
   ],

@@ -212,7 +212,7 @@ describe("the pause after a commit", () => {
   };
   const isPause = ({ timer }: Batch["timers"][number]) => timer.step === "pause";
 
-  it("waits for late votes", () => {
+  it("lasts pauseMs by default, even if all validators have voted", () => {
     expect(pausesWith({}, 3)).toEqual([10]);
   });
 

@@ -141,7 +141,7 @@ describe("four validators", () => {
     expect(back.node.status().height).toBe(1);
   });
 
-  it("agree, continue with three, halt with two, and continue when the third returns", async () => {
+  it("agree on blocks, continue with one stopped, and resume after a second one restarts", async () => {
     const nodes = await startAll(4);
     for (const { node } of nodes) await reach(node, 3);
     const [first, second, third, fourth] = nodes;

@@ -66,7 +66,7 @@ describe("a node with a halt height", () => {
   });
 });
 
-it("a node distinguishes peers that are down from a network outage", async () => {
+it("a node reports arePeersDown after its only connected peer has stopped", async () => {
   const other = await start("second", { validatorKey: undefined });
   const node = await start("first", { peers: [addressOf("first", other), addressOf("second", other)] });
   await expect.poll(() => node.status().peers).toHaveLength(1);

@@ -16,7 +16,7 @@ describe("the coracle command in hints", () => {
     [own, {}, "/", join(workspaceRoot, "coracle")],
     [own, { PATH: `/bin:${workspaceRoot}` }, "/", "coracle"],
     [other, { CORACLE_HOME: "/my data/c" }, workspaceRoot, "CORACLE_HOME='/my data/c' ./coracle"],
-  ])("is right for the shell (%#)", (home, env, cwd, expected) =>
+  ])("depends on the working directory, PATH and CORACLE_HOME (%#)", (home, env, cwd, expected) =>
     expect(coracleCommand(home, env, cwd)).toBe(expected),
   );
 });
@@ -76,7 +76,7 @@ describe("a system's command after coracle env", () => {
     ["server", {}, false],
     ["--help", {}, false],
     ["", {}, false],
-  ])("%s with %o looks for the system: %s", (line, env, expected) =>
+  ])("with the arguments '%s' and the environment %o, looks up its Service: %s", (line, env, expected) =>
     expect(ruleApplies(rule, line.split(" ").filter(Boolean), env)).toBe(expected),
   );
 });

@@ -84,7 +84,7 @@ describe("drill scenarios", () => {
     expect(scenarioSummary(await run("impossible"))).toContain("no verdict. No fault could take effect");
   });
 
-  it("name what they could not check, and vouch only for the rest", async () => {
+  it("list unchecked guarantees in the summary, and report only the others as held", async () => {
     expect(scenarioSummary(await run("good"))).toContain("seed 1: every promise held\n");
     expect(scenarioSummary(await run("good", "idle", "idle"))).toContain(
       "seed 1: not checked: payments (idle); everything else held\n",

@@ -25,7 +25,7 @@ const settings = { port: 1, container: "a", leader: { label: "leads" } };
 const http = serviceDrill({ ...settings, client: "http", path: "/kv/{key}" });
 
 describe("a service over HTTP", () => {
-  it("is read and written at its path, and a failed write may have happened", async () => {
+  it("is read and written at its path, and a write that gets a 500 has an unknown outcome", async () => {
     const values = new Map<string | undefined, string>();
     const access = await serving(async (request, response) => {
       if (request.url === "/kv/bad") return void response.writeHead(500).end("no");

@@ -19,7 +19,7 @@ const lease = { metadata: { name: "a", namespace: "red" } };
 
 test.each<[string, (kube: KubeClient) => Promise<unknown>, string, string, string?, string?]>([
   ["get", (kube) => kube.get(pods, "p"), "GET", "/api/v1/namespaces/blue/pods/p"],
-  ["get elsewhere", (kube) => kube.get(pods, "p", { namespace: "x" }), "GET", "/api/v1/namespaces/x/pods/p"],
+  ["get in namespace x", (kube) => kube.get(pods, "p", { namespace: "x" }), "GET", "/api/v1/namespaces/x/pods/p"],
   ["get cluster-wide", (kube) => kube.get(namespaces, "n"), "GET", "/api/v1/namespaces/n"],
   ["list all", (kube) => kube.list(pods, { namespace: "*" }), "GET", "/api/v1/pods?limit=500"],
   [
@@ -85,7 +85,7 @@ test.each<[string, (kube: KubeClient) => Promise<unknown>, string, string, strin
     "application/json",
     '{"z":1}',
   ],
-])("%s", async (_, call, method, path, contentType, body) => {
+])("the client sends the expected HTTP request for: %s", async (_, call, method, path, contentType, body) => {
   const { kube, seen } = await connect((_seen, response) => json(response, { items: [] }));
   await call(kube);
   const [first] = seen;
@@ -165,7 +165,7 @@ describe("errors", () => {
     expect(seen.map(({ path }) => path.split("/").at(-1))).toEqual(["warm-up", "victim", "victim"]);
   });
 
-  test("a throttled call is retried after the delay that the server asks for", async () => {
+  test("a call that gets 429 with Retry-After: 0 is retried until it succeeds", async () => {
     let calls = 0;
     const { kube } = await connect((_seen, response) => {
       if (++calls < 3) response.writeHead(429, { "retry-after": "0" }).end();

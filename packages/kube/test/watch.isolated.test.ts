@@ -139,7 +139,7 @@ test("a watch closes a connection that has gone silent", async () => {
   expect(positions().slice(0, 2)).toEqual(["100", "120"]);
 });
 
-test("a watch ends when its signal aborts, in any state", async () => {
+test("a watch ends when its signal aborts after the initial list", async () => {
   const abort = new AbortController();
   const { watch } = await start({ lists: [[]], watches: [] }, { signal: abort.signal });
   const seen: string[] = [];

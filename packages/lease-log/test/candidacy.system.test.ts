@@ -114,12 +114,12 @@ describe("without an in-sync set in the Lease", () => {
       /last in sync were b/,
     ],
     [
-      "a member knows a newer set with one who is silent",
+      "a peer reports a newer in-sync set with an unresponsive member",
       { b: report({ inSync: setOf(5, ["a", "b", "c"]) }) },
       /c, which was in sync/,
     ],
     [
-      "a member knows an equally new set, a change under way, with one who is silent",
+      "a peer reports a pending change of the in-sync set that adds an unresponsive member",
       { b: report({ inSync: setOf(4, ["a", "b", "c"]) }) },
       /c, which was in sync/,
     ],
@@ -172,8 +172,8 @@ describe("a Lease that was rolled back to an older state", () => {
   it.each<[string, Partial<Meta>, Record<string, StatusReport>]>([
     ["this node has persisted a later renewal", seen, {}],
     ["this node has persisted a newer epoch", { epochSeen: 5 }, {}],
-    ["another's disk has seen a newer state", {}, { c: report(seen) }],
-    ["another's disk, of an earlier version, has seen a newer epoch", {}, { c: report({ epochSeen: 5 }) }],
+    ["a peer has persisted a later renewal", {}, { c: report(seen) }],
+    ["a peer on an earlier release has persisted a newer epoch", {}, { c: report({ epochSeen: 5 }) }],
   ])("is not trusted when %s", (_, meta, reports) => {
     const given = { meta: { ...META, ...meta }, reports };
     expect(ask(leaseAt(6), given)).toMatchObject(abstains(/put back to an older state, and b, .* does not answer/));

@@ -52,7 +52,7 @@ describe("another cluster's primary", () => {
   it.each<[string, (node: Stepper) => void]>([
     ["its own cluster's primary is heard", (node) => node.probe("c", 5)],
     [
-      "the Lease names the own data",
+      "the Lease has this node's cluster id",
       (node) => node.step({ type: "election", observed: recordOf(5, ["a", "c"], "c"), termEpoch: undefined }),
     ],
   ])("does not keep this node from leading once %s again", (_, happen) => {

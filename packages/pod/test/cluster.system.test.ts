@@ -118,7 +118,7 @@ describe("an election", () => {
     await after.stop();
   });
 
-  test("moves the role label to the new leader", async () => {
+  test("removes a stale role label, and sets the label only while the pod leads", async () => {
     await kube.create(resources.pods, podNamed("labelled"));
     const role = async () => (await kube.get(resources.pods, "labelled")).metadata?.labels?.role;
     const election = contend("three", "labelled");

@@ -22,7 +22,7 @@ test.each([
   expect(seen).toEqual(expected);
 });
 
-describe("what is logged", () => {
+describe("a log line", () => {
   const logged = (fields: Record<string, unknown>): unknown => {
     const { logger, lines } = captureLog();
     logger.info("x", fields);

@@ -16,7 +16,7 @@ describe.each([1, 2, 3, 4, 5])("a lagging follower (seed %i)", (seed) => {
     ["entries", { catchUpEntries: 10 }],
     ["bytes", { catchUpEntries: 1000, catchUpBytes: 800 }],
   ])(
-    "gets snapshot after snapshot if it needs more %s than the leader may keep, whose log stays short",
+    "gets repeated snapshots if it needs more %s than the leader may retain, and the leader's log stays short",
     (_, limits) => {
       const { snapshotsSent, longestLog, problems } = runReturn({ ...SLOW, seed, ...limits });
       expect(problems).toEqual([]);

@@ -62,7 +62,7 @@ describe("5.2: elections", () => {
     expect(group.say("a", "c", { ...vote, term: 2 })).toMatchObject([{ isGranted: true }]);
   });
 
-  it("count each voter once, and nobody else", () => {
+  it("count each voter once, and ignore votes from non-members", () => {
     const group = new Cores("abcde");
     group.tick("a", 10);
     const granted = { type: "vote-reply", term: 2, isPre: true, isGranted: true } as const;
@@ -117,7 +117,7 @@ describe("5.4.1: the election restriction", () => {
     [1, 1, false, "shorter in the same term"],
     [1, 2, true, "shorter, of a later term"],
     [9, 0, false, "longer, of an earlier term"],
-  ])("a candidate that ends at %i in term %i: %s (%s)", (lastIndex, lastTerm, isGranted) => {
+  ])("a candidate whose log ends at index %i, term %i gets the vote: %s (%s)", (lastIndex, lastTerm, isGranted) => {
     const group = new Cores("abc");
     group.add("c", [{ index: 1, term: 1, membership: membershipOf("abc") }, entry(2, 1)]);
     expect(group.say("a", "c", { ...vote, term: 4, lastIndex, lastTerm })).toMatchObject([{ isGranted }]);

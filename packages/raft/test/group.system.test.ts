@@ -228,7 +228,7 @@ class Gate {
 }
 
 describe("membership", () => {
-  it("grows by learners that are promoted, and shrinks again, asked at any member", async () => {
+  it("grows by adding and promoting learners through a follower, and shrinks by removing members", async () => {
     const three = await open(3);
     const [asked = 0] = await three.followers();
     await fill(three, asked, 30);
@@ -270,7 +270,7 @@ describe("membership", () => {
     expect(await three.get(asked).raft.propose(bytes("x"))).toBe(1);
   });
 
-  it("takes a change that comes before the new leader has committed anything", async () => {
+  it("accepts a change that is requested before the new leader has committed an entry", async () => {
     const three = await openSteady(3);
     const [next = 0] = await three.followers();
     // A change of the voters would be refused as unsafe until the new leader has heard from enough of them.

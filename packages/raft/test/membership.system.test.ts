@@ -35,7 +35,7 @@ describe("thesis 4.2.1: a new member", () => {
     expect(group.mail.filter(({ from }) => from === "d")).toEqual([]);
   });
 
-  it("is promoted once it has caught up, and then counts towards the quorum", () => {
+  it("is promoted to voter only once it has caught up", () => {
     const group = withLearner();
     for (let i = 0; i < 5; i++) {
       group.propose("a", `${i}`);
@@ -129,7 +129,7 @@ describe("guards against the loss of the quorum", () => {
   it.each<[string, MemberChange]>([
     ["the removal of the last voter", { kind: "remove", id: "a" }],
     ["the promotion of a non-member", { kind: "promote", id: "z" }],
-    ["another's name", { kind: "add-learner", member: { id: "z", name: "a", address: "h:2" } }],
+    ["a duplicate name", { kind: "add-learner", member: { id: "z", name: "a", address: "h:2" } }],
     [
       "adding an existing member with another address",
       { kind: "add-learner", member: { id: "a", name: "a", address: "h:2" } },

@@ -235,7 +235,7 @@ describe("7: snapshots", () => {
     expect(group.get("c").state.durable).toBe(3);
   });
 
-  it("keep the later entries of a matching log, and are ignored if already committed", () => {
+  it("keep the later entries of a matching log, and get no reply if sent in an earlier term", () => {
     const group = new Cores("abc");
     group.add("c", logOf(1, 1, 1, 1), 1);
     const meta = { index: 3, term: 1, membership: FIRST.membership };

@@ -50,7 +50,7 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
       [change("core.ts", "out.hardState = node.persisted", "out.hardState = { term, vote: undefined }")],
     ],
     [
-      "votes for whoever asks",
+      "votes for a candidate with an outdated log",
       1,
       [change("election.ts", "return lastTerm > log.lastTerm ||", "return true || lastTerm > log.lastTerm ||")],
     ],

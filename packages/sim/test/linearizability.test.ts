@@ -55,7 +55,7 @@ describe("non-linearizable histories are rejected:", () => {
     ["a read of a value that was never written", [read("9", 0, 1)]],
     ["a read of an older value after a newer one", [write("1", 0, 10), read("1", 1, 2), read(undefined, 3, 4)]],
     ["two orders of the same two writes", [write("1", 0, 5), write("2", 0, 5), read("1", 6, 7), read("2", 8, 9)]],
-    ["a lost write comes back", [write("1", 0, Infinity), write("2", 1, 2), read("1", 3, 4), read("2", 5, 6)]],
+    ["an overwritten value returns", [write("1", 0, Infinity), write("2", 1, 2), read("1", 3, 4), read("2", 5, 6)]],
   ])("%s", (_, history) => {
     expect(check(history).isLinearizable).toBe(false);
   });
@@ -88,7 +88,7 @@ function randomHistory(random: Random, count: number): Op[] {
   return operations;
 }
 
-it("accepts what a real register did, and rejects it once a read is altered", () => {
+it("the checker accepts random histories of a real register, and rejects them once a read is altered", () => {
   for (let seed = 1; seed <= 50; seed++) {
     const history = randomHistory(new Random(seed), 60);
     expect(check(history).isLinearizable, `seed ${seed}`).toBe(true);

@@ -277,7 +277,7 @@ describe("a log that is rolled and compacted as far as possible", () => {
   });
 });
 
-describe("exclusively", () => {
+describe("wal.exclusively()", () => {
   it("lets the task shorten the log while appends wait", async () => {
     const wal = await open();
     await wal.append([text("old")]);

@@ -37,7 +37,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     config rewrite
     config resetstat
     config set slowlog-max-len 128 latency-monitor-threshold 0 slowlog-log-slower-than 10000`,
-  "slow calls": `slowlog reset
+  "SLOWLOG and LATENCY": `slowlog reset
     slowlog len
     slowlog get
     slowlog get -1
@@ -86,7 +86,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     client trackinginfo
     client tracking on foo
     client tracking off`,
-  "queries for things that do not exist": `cluster info
+  "CLUSTER, MODULE, MOVE, SWAPDB and COMMAND": `cluster info
     cluster nodes x
     cluster nosuch
     cluster

@@ -68,7 +68,7 @@ it.each([
 const WRITES = [["incr a"], ["multi", "incr a", "exec"], [`eval "return redis.call('incr', KEYS[1])" 1 a`]];
 
 it.each(WRITES.flatMap((lines) => [[lines, "serve"] as const, [lines, "moved"] as const]))(
-  "queued %j is not logged if its slot freezes for a migration, until its route is %s",
+  "the queued write %j waits if its slot is frozen for migration, until its route is %s",
   async (lines, end) => {
     const { propose } = solo.log;
     let endRound: (() => void) | undefined;

@@ -108,7 +108,7 @@ describe("a script", () => {
     [undefined, "return redis.call('mget', 'b', 'c')", "Command 'mget' in script attempted to access keys that don't"],
     [undefined, "return redis.call('select', 1)", "SELECT is not allowed in cluster mode"],
     ["flags=no-cluster", "return 1", "Can not run script on cluster"],
-  ])("with the flags %j: %s", async (flags, body, answer) => {
+  ])("with the flags %j and the body `%s` replies %j", async (flags, body, answer) => {
     expect(await run(flags, body)).toContain(answer);
   });
 

@@ -28,7 +28,7 @@ async function settled(): Promise<MemberProcess> {
 }
 
 it.each(["SIGKILL", "SIGSTOP"] as const)(
-  "a primary that ends by %s is replaced long before its Lease ends, and nothing acknowledged is lost",
+  "a primary that gets %s is replaced long before its Lease expires, and no acknowledged write is lost",
   { timeout: 180_000 },
   async (signal) => {
     const first = await settled();

@@ -51,7 +51,7 @@ it.each([
   ["strings that keep changing", 1, setString, Infinity],
   ["a large hash that keeps changing", 10, setField, Infinity],
   ["a large hash that changes for three delays", 4, setField, 3],
-])("the write-behind of %s begins after delay number %i", async (_, expected, change, busyDelays) => {
+])("the background flush of %s begins after %i times writeDelayMs", async (_, expected, change, busyDelays) => {
   const store = await open(mkdtempSync(join(tmpdir(), "kvstore-flush-")), 500);
   const write = vi.spyOn(LmdbWriter.prototype, "write");
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });

@@ -114,7 +114,7 @@ const CONVERSATIONS: Readonly<Record<string, readonly Words[]>> = {
   ],
 };
 
-describe.skipIf(!redis74())("FUNCTION and FCALL, compared with a real Redis", () => {
+describe.skipIf(!redis74())("FUNCTION and FCALL behave as in a real Redis:", () => {
   const redis = sharedRedis74();
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {

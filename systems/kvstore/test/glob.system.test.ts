@@ -39,7 +39,7 @@ it("glob patterns with many stars or long near-matches finish without exponentia
   }
 });
 
-it("a pattern longer than any key matches nothing and takes no memory", () => {
+it("a pattern of 15 million `?` does not match a short key, and one of as many `*` does", () => {
   expect(matches("?".repeat(15_000_000), "a")).toBe(false);
   expect(matches("*".repeat(15_000_000), "a")).toBe(true);
 });

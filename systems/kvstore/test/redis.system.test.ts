@@ -25,7 +25,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     SET big 9223372036854775807 | INCR big | DECRBY n -9223372036854775808 | SET pad 01 | INCR pad | SET sp 1_ | SET neg -5 | INCR neg
     INCRBYFLOAT f 1.5 | INCRBYFLOAT f 1.5 | INCRBYFLOAT f -3 | INCRBYFLOAT f x | INCRBYFLOAT s 1 | INCRBYFLOAT f 3.0e3 | INCRBYFLOAT n 0.25
     INCRBYFLOAT tenth 0.1 | INCRBYFLOAT tenth 0.2 | INCRBYFLOAT tenth 1234.1 | INCRBYFLOAT tenth 1e4000 | INCRBYFLOAT tenth 1e5000`,
-  several: `MSET a 1 b 2 | MGET a b c | MSET a | MSET a 1 b | MSETNX a 1 c 3 | MGET a c | MSETNX c 3 d 4 | MGET c d | MSETNX d
+  "multi-key commands": `MSET a 1 b 2 | MGET a b c | MSET a | MSET a 1 b | MSETNX a 1 c 3 | MGET a c | MSETNX c 3 d 4 | MGET c d | MSETNX d
     EXISTS a b a none | DEL a none | UNLINK b a | EXISTS a | TOUCH c d x | DBSIZE | TYPE c | TYPE none | DEL | MGET`,
   expiry: `SET a 1 | TTL a | PTTL none | EXPIRE a 100 | TTL a | EXPIRE a 200 NX | EXPIRE a 200 XX | EXPIRE a 100 GT | EXPIRE a 300 LT | EXPIRE a 50 LT
     TTL a | EXPIRE none 10 | EXPIRE a x | EXPIRE a 10 FOO | EXPIRE a 10 NX XX | EXPIRE a 10 GT LT | PERSIST a | PERSIST a | PERSIST none
@@ -59,7 +59,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     COMMAND GETKEYS GET | COMMAND GETKEYS GET a b | COMMAND INFO nosuch | COMMAND DOCS nosuch | COMMAND FOO | COMMAND GETKEYS OBJECT ENCODING a
     | COMMAND GETKEYS MEMORY USAGE a | COMMAND GETKEYS EVAL x 2 a b c | COMMAND GETKEYS LMPOP 2 a b LEFT | COMMAND GETKEYS ZUNIONSTORE t 2 a b | COMMAND GETKEYS ZINTER 1 a | COMMAND GETKEYS XREAD COUNT 1 STREAMS a b 0 0 | COMMAND LIST FILTERBY PATTERN xrevr*
     | COMMAND LIST FILTERBY X y | COMMAND LIST FILTERBY PATTERN`,
-  names: `ZADD z 1 a 2 b 3 c 4 d | ZRANGE z [b (d BYLEX | ZRANGE z + (b BYLEX REV | ZLEXCOUNT z [aa [c | ZRANGESTORE y z [f + BYLEX | ZREMRANGEBYLEX z - (c | ZRANGE z 0 -1`,
+  "lexicographic ranges": `ZADD z 1 a 2 b 3 c 4 d | ZRANGE z [b (d BYLEX | ZRANGE z + (b BYLEX REV | ZLEXCOUNT z [aa [c | ZRANGESTORE y z [f + BYLEX | ZREMRANGEBYLEX z - (c | ZRANGE z 0 -1`,
   sorting: `SADD s c a b | EVAL return(redis.call('sort','s','by','_')) 0 | EVAL return(redis.call('sort','s','by','_','desc')) 0 | RPUSH l 2 1 3 | SORT l
     SORT l DESC STORE t | LRANGE t 0 -1 | SORT l STORE | SORT l BY store | SORT l FOO | SORT_RO l STORE t | COMMAND GETKEYS SORT l STORE x STORE y
     GEOADD g 1 1 a | GEORADIUS g 1 1 1 km | GEORADIUS g 1 1 1 km STORE h | ZRANGE h 0 -1 | GEORADIUSBYMEMBER g a 1 km STORE | BITFIELD b GET u8 0 SET u8 0 5 GET u8 0

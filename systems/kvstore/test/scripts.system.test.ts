@@ -206,7 +206,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "#!lua",
     "#!lua\n\nerror('in line 3')",
   ],
-  "what can't be changed": [
+  "read-only globals and libraries": [
     "setmetatable(_G, {})",
     "getmetatable(_G).__index = {}",
     "redis = 1",

@@ -192,7 +192,7 @@ describe("a reopened store", () => {
   });
 
   it.each([
-    ["another file", (path: string) => writeFile(path, Buffer.alloc(100_000, 7)), "not one of a data file"],
+    ["a file of another format", (path: string) => writeFile(path, Buffer.alloc(100_000, 7)), "not one of a data file"],
     ["a truncated file", (path: string) => truncate(path, 20_000), "bytes where"],
     ["a file of 100 bytes", (path: string) => truncate(path, 100), "not one of a data file"],
   ])("refuses %s and says what to do", async (_, damage, reason) => {
@@ -226,7 +226,7 @@ describe("snapshots", () => {
     expect(store.nextExpiry()).toBe(now + 100);
   });
 
-  it("leave nothing open when abandoned before or during reading", async () => {
+  it("do not prevent closing and reopening the store when abandoned before or during reading", async () => {
     fill(5000);
     const unread = await store.snapshot();
     await unread.chunks[Symbol.asyncIterator]().return?.();
@@ -239,9 +239,9 @@ describe("snapshots", () => {
     ["cut short", (bytes: Buffer) => bytes.subarray(0, bytes.length - 20)],
     ["truncated at a frame boundary", (bytes: Buffer) => bytes.subarray(0, bytes.length - 15)],
     ["altered", (bytes: Buffer) => Buffer.concat([bytes.subarray(0, 5000), Buffer.from("!"), bytes.subarray(5001)])],
-    ["foreign", () => Buffer.from("not a snapshot at all")],
+    ["in another format", () => Buffer.from("not a snapshot at all")],
     ["empty", () => Buffer.alloc(0)],
-    ["continued", (bytes: Buffer) => Buffer.concat([bytes, bytes])],
+    ["followed by extra bytes", (bytes: Buffer) => Buffer.concat([bytes, bytes])],
   ])("are refused when %s, and leave an empty, usable store", async (_, damage) => {
     fill(1000);
     const { at, chunks } = await store.snapshot();

@@ -77,7 +77,7 @@ const ALIKE: Readonly<Record<string, string>> = {
     xsetid back 1
     xadd back 5 a 1
     xrange back - +`,
-  "loose trimming": `
+  "approximate trimming": `
     eval "for i = 1, 250 do redis.call('xadd', 's', i, 'a', 1) end" 0
     xtrim s MAXLEN ~ 200
     xtrim s MAXLEN ~ 150

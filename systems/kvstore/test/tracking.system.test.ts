@@ -17,15 +17,15 @@ const solo = sharedSolo();
 const CONVERSATIONS: Readonly<Record<string, string>> = {
   "keys that were read": `a hello 3 | a client tracking on | b mset x 1 y 2 | a get x | a mget y z | b set x 2 | a | b set x 3 | a
     | b set z 1 | a | a get x | b del x y | a | a hgetall h | b hset h f v | a | a type x | a exists x | b set x 1 | a`,
-  "one's own changes": `a hello 3 | a client tracking on | a get x | a set x 1 | a | a client tracking on noloop | a get x | a set x 2 | a
+  "own writes, NOLOOP": `a hello 3 | a client tracking on | a get x | a set x 1 | a | a client tracking on noloop | a get x | a set x 2 | a
     | a get y | b set y 1 | a`,
-  "everything removed": `a hello 3 | a client tracking on | a get x | b flushall | a | b hello 3 | b client tracking on | b flushall async | a`,
+  "after FLUSHALL": `a hello 3 | a client tracking on | a get x | b flushall | a | b hello 3 | b client tracking on | b flushall async | a`,
   "OPTIN tracking": `a hello 3 | a client tracking on optin | a get x | b set x 1 | a | a client caching yes | a get x | a get y | b set x 2 | b set y 2
     | a | a client caching yes | a ping | a get x | b set x 3 | a`,
   "OPTOUT tracking": `a hello 3 | a client tracking on optout | a get x | b set x 1 | a | a client caching no | a get x | a get y | b set x 2 | b set y 2 | a`,
   "BCAST with prefixes": `a hello 3 | a client tracking on bcast prefix user: prefix item: | b set user:1 x | a | b set other x | a
     | b mset user:2 x item:3 y other z | a | a client tracking off | b set user:1 x | a`,
-  "a message to oneself": `a hello 3 | a subscribe c | a publish c 1 | a multi | a publish c 2 | a ping | a exec`,
+  "PUBLISH by a subscriber": `a hello 3 | a subscribe c | a publish c 1 | a multi | a publish c 2 | a ping | a exec`,
   "a transaction": `a hello 3 | a client tracking on optin | a client caching yes | a multi | a get x | a get y | a exec | b set x 1 | b set y 1 | a`,
   "keys of scripts": `a hello 3 | a client tracking on | a eval "return redis.call('get', 'z')" 2 x y | b set y 1 | a | b set z 1 | a
     | a eval "return redis.call('set', KEYS[1], 1)" 1 x | b set x 2 | a | a eval_ro "return redis.call('get', KEYS[1])" 1 x | b set x 3 | a`,
@@ -56,7 +56,7 @@ async function run(port: number, script: string): Promise<string[]> {
   return heard;
 }
 
-describe.skipIf(!redis74())("CLIENT commands, compared with a real Redis", () => {
+describe.skipIf(!redis74())("CLIENT TRACKING and CLIENT REPLY behave as in a real Redis:", () => {
   const redis = sharedRedis74();
 
   it.each(Object.keys(CONVERSATIONS))("%s", async (name) => {

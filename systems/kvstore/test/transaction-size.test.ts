@@ -9,7 +9,7 @@ it.each([
   { usedMib: 257, limitMib: undefined, hasExpiries: true, changes: 32_768 },
   { usedMib: 200, limitMib: 512, hasExpiries: false, changes: 32_768 },
   { usedMib: 200, limitMib: 128, hasExpiries: true, changes: 16_384 },
-])("a transaction on $usedMib MiB of data holds $changes changes with a memory limit of $limitMib MiB", (row) => {
+])("an LMDB transaction is limited to $changes changes for $usedMib MiB of data and $limitMib MiB of RAM", (row) => {
   const use = { sizeBytes: 4096 * MIB, reusableBytes: (4096 - row.usedMib) * MIB };
   expect(maxTransactionChanges(use, row.hasExpiries, row.limitMib && row.limitMib * MIB)).toBe(row.changes);
 });

@@ -212,7 +212,7 @@ describe("sets", () => {
   });
 });
 
-it("a write command that changes nothing makes no log entry", async () => {
+it("SORT, GEORADIUS, BITFIELD and GETEX add no log entry when they only read", async () => {
   await send(["rpush", "o", 2, 1], ["geoadd", "p", 1, 1, "a"], ["set", "b", "x"]);
   const before = solo.log.entries;
   const replies = await send(

@@ -205,7 +205,7 @@ describe("changes in the write-behind buffer", () => {
   });
 });
 
-describe("generations that wait for their transactions", () => {
+describe("batches of changes that are queued for LMDB", () => {
   const put = (store: Store, index: number) =>
     store.apply([entry(index, operation("put", `key${index}`, storedValue(Buffer.from("v"))))]);
 

@@ -33,18 +33,18 @@ async function latenciesDuring({ flushMs, fill, addedFill }) {
   return latencies;
 }
 
-it("spreads the wait for a slow flush over many writes", async () => {
+it("write throttling spreads the wait for a slow flush over many writes", async () => {
   const latencies = await latenciesDuring({ flushMs: 8000, fill: 0, addedFill: 0.005 });
   expect(Math.max(...latencies)).toBeLessThan(1100);
 });
 
-it("does not delay small writes, even when the buffer is nearly full", async () => {
+it("write throttling does not delay small writes, even when the buffer is nearly full", async () => {
   const latencies = await latenciesDuring({ flushMs: 1000, fill: 0.9, addedFill: 0.000_005 });
   expect(latencies.length).toBeGreaterThan(50);
   expect(Math.max(...latencies)).toBeLessThan(2 * COMMIT_MS);
 });
 
-it("holds writes back while the buffer is full, and resumes as soon as it is flushed", async () => {
+it("writes wait while the write buffer is full, and resume as soon as it is flushed", async () => {
   const [, second] = await latenciesDuring({ flushMs: 5000, fill: 0, addedFill: 1 });
   expect(second).toBeGreaterThan(4900);
   expect(second).toBeLessThan(5030);

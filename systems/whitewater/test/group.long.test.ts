@@ -75,7 +75,7 @@ it("a member's data folder is inaccessible to other users", async () => {
   expect(await pathsOpenToOthers(group.dirOf("w-0"))).toEqual([]);
 }, 60_000);
 
-it("a leader that is told to stop transfers leadership, and the cluster continues", async () => {
+it("a leader exits cleanly on SIGTERM, and the cluster accepts writes under a new leader", async () => {
   const group = groupIn("a");
   await group.startAll();
   const { leader } = await group.until(({ leader }) => leader !== null);
@@ -95,7 +95,7 @@ it("a pod with a higher ordinal joins as a learner, and is then promoted to vote
   expect(members.map(({ name }) => name).sort()).toEqual(["w-0", "w-1", "w-2", "w-3"]);
 }, 60_000);
 
-it("a member refuses to start with a disk of another cluster, and changes nothing", async () => {
+it("a member refuses to start with a disk of another cluster, and names both clusters", async () => {
   const [a, b] = [groupIn("a"), groupIn("b", { size: 1 })];
   await Promise.all([a.startAll(), b.startAll(1)]);
   await b.members[0]?.kill("SIGTERM");

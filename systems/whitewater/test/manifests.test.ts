@@ -90,7 +90,7 @@ it.each(VARIANTS)("%s lets its pods fill in the members' secret, and do nothing 
   ]);
 });
 
-it.each(VARIANTS)("%s meets the strictest security settings that a cluster may demand", (variant) => {
+it.each(VARIANTS)("%s runs as non-root, without capabilities, on a read-only root file system", (variant) => {
   const { spec } = find(ours(variant), "StatefulSet", "whitewater");
   const pod = spec.template.spec;
   expect(spec.podManagementPolicy).toBe("Parallel");

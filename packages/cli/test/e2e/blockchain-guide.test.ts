@@ -283,7 +283,7 @@ describe.runIf(required)("the guide's commands", () => {
     );
   });
 
-  rows("a Deployment of old", [
+  rows("the webservers are a StatefulSet, not a Deployment", [
     { line: "kubectl get deployment -n blockchain", shows: [/redis +1\/1/] },
     { line: "kubectl get statefulset -n blockchain", shows: [/miner +3\/3/, /webserver +5\/5/] },
     {
@@ -303,7 +303,7 @@ describe.runIf(required)("the guide's commands", () => {
     { line: "kubectl get namespace blockchain", shows: [/namespaces "blockchain" not found/], code: 1 },
   ]);
 
-  it("leaves nothing behind", async () => {
+  it("leave no pod after the clean-up", async () => {
     expect(await coracle.ok("kubectl get pods -A --no-headers")).toBe("");
   });
 });

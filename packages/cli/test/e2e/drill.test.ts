@@ -224,7 +224,7 @@ describe("coracle backup and restore kvstore", () => {
     expect(await kvstore("read a")).toBe("kept\n");
   });
 
-  it("asks before it replaces anything", async () => {
+  it("refuses to restore without --yes if there is no terminal", async () => {
     expect(await coracle.sh("coracle restore kvstore")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("--yes"),

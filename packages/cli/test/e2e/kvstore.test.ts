@@ -103,7 +103,7 @@ describe.runIf(kubectl)("failover", () => {
       "a leader pod deleted without grace",
       async (pod: string) => void (await coracle.ok(`kubectl delete pod -n kvstore ${pod} --grace-period=0 --force`)),
     ],
-  ])("survives %s: another leads, and every acknowledged write is there", async (_, strike) => {
+  ])("survives %s: exactly one pod leads, and no acknowledged write is lost", async (_, strike) => {
     const host = await balancer();
     const old = leader(await status()) as string;
     const writer = startWriter(host, 5555);

@@ -76,7 +76,7 @@ describe.runIf(required)("the guides of mezo", () => {
   );
 
   it(
-    "pay by viem",
+    "send a payment with the viem example",
     async () => {
       // If both come from npm, viem is installed beside cast.
       const modules = dirname(dirname(dirname(await realpath(cast as string))));

@@ -73,7 +73,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
     expect(next).toEqual(next.map((_, n) => (next[0] as number) + n));
   });
 
-  it("setup: bash k8s/setup.sh", async () => {
+  it("setup: bash k8s/setup.sh deletes the namespace and deploys again", async () => {
     const output = await type("bash k8s/setup.sh");
     expect(output).toMatch(/namespace "1sixtech" deleted[\s\S]*statefulset.apps\/mojave-sequencer-deployment created/);
   });

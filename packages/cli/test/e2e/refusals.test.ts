@@ -142,7 +142,7 @@ describe("the command line", () => {
     ["coracle upp", 1, /unknown command 'upp'[\s\S]*Did you mean up\?/],
     ["coracle cluster start --nodes 3", 1, /runs already, with --nodes 1\. Nothing was changed.*cluster stop/],
     ["coracle cluster delete", 2, /Nothing was deleted/],
-  ])("%s", async (line, code, message) => {
+  ])("refuses `%s` with exit code %i and the reason", async (line, code, message) => {
     const outcome = await coracle.sh(line);
     expect(outcome.stderr).toMatch(message);
     expect(outcome.code).toBe(code);

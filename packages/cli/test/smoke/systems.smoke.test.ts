@@ -30,7 +30,7 @@ it.each([
   ["blockchain", "miner-0", /^(miner|webserver)-[01]$/, 4],
   ["mezo", "mezo-node-0-0", /^mezo-node-/, 5],
   ["mojave", "leader", /^mojave-(sequencer|node)-/, 3],
-])("%s grows at every node after its %s was killed", async (system, nameOrRole, members, count) => {
+])("%s adds blocks on every node after its %s was killed", async (system, nameOrRole, members, count) => {
   const { json, summary } = await up(system);
   const victim = summary.pods.find(({ name, role }) => [name, role].includes(nameOrRole)).name;
   const heights = ({ pods }: Summary) =>

@@ -173,7 +173,7 @@ describe("error responses", () => {
       "the server does not allow this method on the requested resource",
     ],
     [
-      "a method of paths",
+      "a POST to a non-resource path",
       "POST",
       "/version",
       { body: {} },
@@ -181,7 +181,7 @@ describe("error responses", () => {
       "the server does not allow this method on the requested resource",
     ],
     [
-      "a broken JSON",
+      "invalid JSON",
       "POST",
       maps,
       { body: '{"kind": nope}' },
@@ -189,7 +189,7 @@ describe("error responses", () => {
       "the object provided is unrecognized (must be of type ConfigMap): couldn't get version/kind; json parse error: invalid character 'o' in literal null (expecting 'u') ({\"kind\": nope})",
     ],
     [
-      "half a JSON",
+      "truncated JSON",
       "POST",
       maps,
       { body: '{"kind":"ConfigMap","metadata":{"name":"a"' },
@@ -245,7 +245,7 @@ describe("error responses", () => {
       "the body of the request was in an unknown format - accepted media types include: application/json-patch+json, application/merge-patch+json, application/strategic-merge-patch+json, application/apply-patch+yaml",
     ],
     [
-      "an answer type that is not served",
+      "an unsupported Accept type",
       "GET",
       maps,
       { headers: { accept: "text/html" } },
@@ -261,16 +261,16 @@ describe("error responses", () => {
       'PatchOptions.meta.k8s.io "" is invalid: fieldManager: Required value: is required for apply patch',
     ],
     [
-      "a dry run of something else",
+      "an unsupported dryRun value",
       "POST",
       `${maps}?dryRun=Some`,
       { body: {} },
       422,
       'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: "Some": supported values: "All"',
     ],
-    ["an undecodable address", "GET", "/api/v1/namespaces/%ZZ/pods", {}, 400, "invalid URL escape"],
+    ["an invalid URL escape", "GET", "/api/v1/namespaces/%ZZ/pods", {}, 400, "invalid URL escape"],
   ];
-  it.each(cases)("%s", async (_what, method, path, options, status, message) => {
+  it.each(cases)("%s gets a failure Status", async (_what, method, path, options, status, message) => {
     const answer = await call(method, path, options);
     expect(answer).toMatchObject({ status, body: { kind: "Status", status: "Failure", code: status } });
     expect(answer.body.message).toContain(message);

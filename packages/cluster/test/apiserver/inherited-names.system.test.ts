@@ -38,7 +38,7 @@ it.each([
   ["the type of a body", "POST", `${core}/pods`, { "content-type": "constructor" }, 415],
   ["the type of a patch", "PATCH", `${core}/pods/p`, { "content-type": "constructor" }, 415],
   [
-    "the form of an answer",
+    "the `as` parameter of Accept",
     "GET",
     `${core}/pods`,
     { accept: "application/json;as=constructor;g=meta.k8s.io;v=v1" },

@@ -100,7 +100,7 @@ const rows: [what: string, pod: Pod, status: string, ready: string, restarts: st
     "0",
   ],
   [
-    "sidecar counts",
+    "a sidecar counts in READY and RESTARTS",
     pod({
       init: [{ name: "side", restartPolicy: "Always" }],
       status: {
@@ -137,7 +137,7 @@ const rows: [what: string, pod: Pod, status: string, ready: string, restarts: st
     "0",
   ],
   [
-    "one of two ended",
+    "one of two containers completed",
     pod({
       containers: 2,
       status: {
@@ -155,7 +155,7 @@ const rows: [what: string, pod: Pod, status: string, ready: string, restarts: st
   ],
   ["evicted", pod({ status: { phase: "Failed", reason: "Evicted" } }), "Evicted", "0/1", "0"],
   ["being deleted", pod({ deleted: true, status: { phase: "Running" } }), "Terminating", "0/1", "0"],
-  ["deleted after its end", pod({ deleted: true, status: { phase: "Succeeded" } }), "Succeeded", "0/1", "0"],
+  ["deleted after it succeeded", pod({ deleted: true, status: { phase: "Succeeded" } }), "Succeeded", "0/1", "0"],
   ["on a lost node", pod({ deleted: true, status: { phase: "Running", reason: "NodeLost" } }), "Unknown", "0/1", "0"],
 ];
 

@@ -148,7 +148,7 @@ describe("eviction", () => {
   });
 });
 
-it("honours a resourceVersion precondition", async () => {
+it("an eviction with a stale resourceVersion precondition gets 409, and with the current one succeeds", async () => {
   const { metadata } = await fixture.registry.create("pods", newPod("versioned"));
   const evict = (resourceVersion) =>
     call("POST", `${pods}/versioned/eviction`, {

@@ -205,7 +205,7 @@ describe("decodeProtobuf", () => {
     ["no envelope", Buffer.from("{}")],
     ["an unknown kind", envelope("example.org/v1", "Widget", [])],
     ["a length beyond the end", Buffer.concat([Buffer.from("k8s\0"), Buffer.from([0x0a, 0x7f])])],
-    ["an endless number", Buffer.concat([Buffer.from("k8s\0"), Buffer.alloc(20, 0xff)])],
+    ["an unterminated varint", Buffer.concat([Buffer.from("k8s\0"), Buffer.alloc(20, 0xff)])],
   ])("refuses %s", (_what, body) => {
     expect(() => decodeProtobuf(body)).toThrow(WireError);
   });

@@ -30,21 +30,21 @@ const ask = (parts: Partial<ResourceAttributes> = {}): ResourceAttributes => ({
 });
 
 const matches: [what: string, rule: PolicyRule, attributes: Attributes, isAllowed: boolean][] = [
-  ["the same", rule({}), ask(), true],
-  ["another verb", rule({}), ask({ verb: "list" }), false],
-  ["any verb", rule({ verbs: ["*"] }), ask({ verb: "list" }), true],
-  ["another group", rule({}), ask({ group: "apps" }), false],
-  ["any group", rule({ apiGroups: ["*"] }), ask({ group: "apps" }), true],
-  ["a subresource not named", rule({}), ask({ subresource: "log" }), false],
-  ["a subresource named", rule({ resources: ["pods/log"] }), ask({ subresource: "log" }), true],
-  ["a subresource of any", rule({ resources: ["*/scale"] }), ask({ subresource: "scale" }), true],
-  ["any resource", rule({ resources: ["*"] }), ask({ subresource: "log" }), true],
-  ["a name listed", rule({ resourceNames: ["x"] }), ask({ name: "x" }), true],
-  ["a name not listed", rule({ resourceNames: ["x"] }), ask({ name: "y" }), false],
-  ["no name where one is needed", rule({ resourceNames: ["x"] }), ask(), false],
-  ["a path by prefix", { verbs: ["get"], nonResourceURLs: ["/api/*"] }, { verb: "get", path: "/api/v1" }, true],
+  ["allows the same verb, group and resource", rule({}), ask(), true],
+  ["denies another verb", rule({}), ask({ verb: "list" }), false],
+  ["allows any verb with *", rule({ verbs: ["*"] }), ask({ verb: "list" }), true],
+  ["denies another group", rule({}), ask({ group: "apps" }), false],
+  ["allows any group with *", rule({ apiGroups: ["*"] }), ask({ group: "apps" }), true],
+  ["denies an unlisted subresource", rule({}), ask({ subresource: "log" }), false],
+  ["allows a listed subresource", rule({ resources: ["pods/log"] }), ask({ subresource: "log" }), true],
+  ["allows scale with */scale", rule({ resources: ["*/scale"] }), ask({ subresource: "scale" }), true],
+  ["allows a subresource with *", rule({ resources: ["*"] }), ask({ subresource: "log" }), true],
+  ["allows a listed name", rule({ resourceNames: ["x"] }), ask({ name: "x" }), true],
+  ["denies an unlisted name", rule({ resourceNames: ["x"] }), ask({ name: "y" }), false],
+  ["denies a request without a name if names are listed", rule({ resourceNames: ["x"] }), ask(), false],
+  ["allows a subpath", { verbs: ["get"], nonResourceURLs: ["/api/*"] }, { verb: "get", path: "/api/v1" }, true],
   [
-    "a path outside of the prefix",
+    "denies a path outside of the prefix",
     { verbs: ["get"], nonResourceURLs: ["/api/*"] },
     { verb: "get", path: "/apis" },
     false,
@@ -94,7 +94,7 @@ describe("the RBAC authorizer", () => {
     ["true", true],
     ["false", false],
   ])(
-    "adds missing rules to default roles if autoupdate is %s, and keeps their other rules",
+    "with autoupdate=%s, keeps a default role's added rules; restores its missing ones: %s",
     async (text, isUpdated) => {
       const roles = `clusterroles.${rbacGroup}` as const;
       const name = "system:discovery";

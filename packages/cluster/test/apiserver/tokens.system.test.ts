@@ -25,7 +25,7 @@ beforeEach(async () => {
 const account = { namespace: "default", serviceAccount: "robot" };
 
 describe("service-account tokens", () => {
-  it("name the account, its groups and what they are bound to", async () => {
+  it("carry the account's name, uid and groups, and last an hour by default", async () => {
     const { token, expiresAt } = await tokens.issueToken(account);
     expect(expiresAt).toBe("2026-01-01T01:00:00Z");
     expect(tokens.authenticate(token)?.user).toMatchObject({

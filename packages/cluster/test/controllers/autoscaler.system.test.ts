@@ -38,25 +38,25 @@ const memory = (averageValue: string): MetricSpec => ({
 
 describe("the autoscaler's replica count for one metric", () => {
   it.each([
-    ["twice the target doubles", cpu(50), [sample(usage(200)), sample(usage(200))], 2, 4],
-    ["half the target halves", cpu(50), [sample(usage(50)), sample(usage(50))], 2, 1],
+    ["doubles at twice the target", cpu(50), [sample(usage(200)), sample(usage(200))], 2, 4],
+    ["halves at half the target", cpu(50), [sample(usage(50)), sample(usage(50))], 2, 1],
     ["within the tolerance nothing changes", cpu(50), [sample(usage(108))], 1, 1],
-    ["a pod without measurement counts as idle on the way up", cpu(50), [sample(usage(200)), sample(undefined)], 2, 2],
-    ["a pod without measurement counts as busy on the way down", cpu(50), [sample(usage(20)), sample(undefined)], 2, 2],
-    ["a pod that waits for a node holds growth back", cpu(50), [sample(usage(200)), pending], 2, 2],
-    ["a pod that waits for a node holds no shrinking back", cpu(50), [sample(usage(20)), pending], 2, 1],
-    ["the CPU of a pod that starts is no load", cpu(50), [sample(usage(100)), sample(usage(900), false, 60, 60)], 2, 2],
-    ["nor is that from before it was ready", cpu(50), [sample(usage(100)), sample(usage(900), true, 60, 14)], 2, 2],
-    ["a whole window later it is", cpu(50), [sample(usage(100)), sample(usage(900), true, 60, 15)], 2, 10],
+    ["a pod without metrics counts as idle when scaling up", cpu(50), [sample(usage(200)), sample(undefined)], 2, 2],
+    ["a pod without metrics counts as busy when scaling down", cpu(50), [sample(usage(20)), sample(undefined)], 2, 2],
+    ["a pending pod counts as idle when scaling up", cpu(50), [sample(usage(200)), pending], 2, 2],
+    ["a pending pod is ignored when scaling down", cpu(50), [sample(usage(20)), pending], 2, 1],
+    ["ignores the CPU of a starting pod", cpu(50), [sample(usage(100)), sample(usage(900), false, 60, 60)], 2, 2],
+    ["ignores the CPU of a pod ready for 14 s", cpu(50), [sample(usage(100)), sample(usage(900), true, 60, 14)], 2, 2],
+    ["counts the CPU of a pod ready for 15 s", cpu(50), [sample(usage(100)), sample(usage(900), true, 60, 15)], 2, 10],
     [
-      "later also that of a pod that isn't ready",
+      "counts the CPU of a pod that became unready after its startup period",
       cpu(50),
       [sample(usage(100)), sample(usage(900), false, 400, 60)],
       2,
       10,
     ],
-    ["but not if it never was", cpu(50), [sample(usage(100)), sample(usage(900), false, 400, 400)], 2, 2],
-    ["memory by value", memory("50Mi"), [sample(usage(0, 150 * 2 ** 20))], 1, 3],
+    ["ignores the CPU of a never-ready pod", cpu(50), [sample(usage(100)), sample(usage(900), false, 400, 400)], 2, 2],
+    ["triples at three times a memory AverageValue", memory("50Mi"), [sample(usage(0, 150 * 2 ** 20))], 1, 3],
   ])("%s", (_, metric, samples, replicas, expected) => {
     expect(measure(metric, samples, replicas, nowMs)).toMatchObject({ replicas: expected });
   });
@@ -89,9 +89,9 @@ describe("the autoscaler's recommendation", () => {
 
   it.each([
     ["grows at once", spec(), 3, 1, none, 3, "DesiredWithinRange"],
-    ["grows at most by four pods or to the double in 15 s", spec(), 20, 6, none, 12, "ScaleUpLimit"],
+    ["grows by at most four pods or 100% in 15 s", spec(), 20, 6, none, 12, "ScaleUpLimit"],
     [
-      "counts what was added within the period",
+      "counts pods added in the last 15 s towards the scale-up limit",
       spec(),
       20,
       6,
@@ -100,7 +100,7 @@ describe("the autoscaler's recommendation", () => {
       "ScaleUpLimit",
     ],
     [
-      "shrinks only to the highest of five minutes",
+      "shrinks only to the highest recommendation of the last five minutes",
       spec(),
       1,
       5,
@@ -109,7 +109,7 @@ describe("the autoscaler's recommendation", () => {
       "DesiredWithinRange",
     ],
     [
-      "shrinks after that",
+      "ignores recommendations older than five minutes",
       spec(),
       1,
       5,
@@ -117,8 +117,8 @@ describe("the autoscaler's recommendation", () => {
       1,
       "DesiredWithinRange",
     ],
-    ["keeps the maximum", spec({ maxReplicas: 4 }), 5, 3, none, 4, "TooManyReplicas"],
-    ["keeps the minimum", spec({ minReplicas: 2 }), 1, 3, none, 2, "TooFewReplicas"],
+    ["is at most maxReplicas", spec({ maxReplicas: 4 }), 5, 3, none, 4, "TooManyReplicas"],
+    ["is at least minReplicas", spec({ minReplicas: 2 }), 1, 3, none, 2, "TooFewReplicas"],
     [
       "does not shrink where that is disabled",
       spec({ behavior: { scaleDown: { selectPolicy: "Disabled", stabilizationWindowSeconds: 0 } } }),

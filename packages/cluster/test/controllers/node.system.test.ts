@@ -145,14 +145,14 @@ describe("node taints", () => {
   const taint = { key: "node.kubernetes.io/unreachable", effect: "NoExecute", timeAdded: "2026-01-01T00:00:00Z" };
   const cases: [string, Toleration[], number][] = [
     ["no toleration", [], since],
-    ["for ever", [{ operator: "Exists" }], Number.POSITIVE_INFINITY],
+    ["an unlimited toleration", [{ operator: "Exists" }], Number.POSITIVE_INFINITY],
     ["30 s", [{ key: taint.key, operator: "Exists", effect: "NoExecute", tolerationSeconds: 30 }], since + 30_000],
     [
-      "admission's default",
+      "the default toleration that admission adds",
       [{ key: taint.key, operator: "Exists", effect: "NoExecute", tolerationSeconds: 300 }],
       since + 7_000,
     ],
-    ["the shortest of several", [{ operator: "Exists" }, { operator: "Exists", tolerationSeconds: 5 }], since + 5_000],
+    ["two tolerations", [{ operator: "Exists" }, { operator: "Exists", tolerationSeconds: 5 }], since + 5_000],
   ];
   it.each(cases)("set the eviction time of a pod with %s", (_, tolerations, expected) => {
     expect(evictionTime(pod("p", { spec: { tolerations } }), [taint], 7_000, since)).toBe(expected);

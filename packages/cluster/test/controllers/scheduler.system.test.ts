@@ -58,17 +58,17 @@ describe("a host port", () => {
 
 describe("the scheduler's choice of a node", () => {
   const cases: [string, Pod, ClusterView, object][] = [
-    ["the only node", pod("p"), view(node("a")), { node: "a" }],
-    ["the emptier node", pod("p"), view([node("a"), pod("x")], node("b")), { node: "b" }],
-    ["no node at all", pod("p"), view(), { message: "no nodes available to schedule pods" }],
+    ["picks the only node", pod("p"), view(node("a")), { node: "a" }],
+    ["picks the node with fewer pods", pod("p"), view([node("a"), pod("x")], node("b")), { node: "b" }],
+    ["fails without nodes", pod("p"), view(), { message: "no nodes available to schedule pods" }],
     [
-      "a node selector that nothing matches",
+      "fails if no node matches the node selector",
       pod("p", { spec: { nodeSelector: { disk: "ssd" } } }),
       view(node("a")),
       { message: `0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector.${notHelpful(1)}` },
     ],
     [
-      "a cordoned and a tainted node",
+      "fails if the nodes are cordoned or tainted",
       pod("p"),
       view(tainted, node("b", { spec: { unschedulable: true } })),
       {
@@ -76,37 +76,37 @@ describe("the scheduler's choice of a node", () => {
       },
     ],
     [
-      "a tolerated taint",
+      "picks a node whose taint is tolerated",
       pod("p", { spec: { tolerations: [{ key: "team", operator: "Equal", value: "x", effect: "NoSchedule" }] } }),
       view(tainted),
       { node: "a" },
     ],
     [
-      "more CPU than any node has",
+      "fails if the pod requests more CPU than any node has",
       requesting("8"),
       view(node("a")),
       { message: `0/1 nodes are available: 1 Insufficient cpu.${notHelpful(1)}` },
     ],
     [
-      "CPU that other pods hold",
+      "fails if other pods have requested the CPU",
       requesting("3"),
       view([node("a"), requesting("2")]),
       { message: `0/1 nodes are available: 1 Insufficient cpu.${noVictims(1)}` },
     ],
     [
-      "anti-affinity with room elsewhere",
+      "picks the node that satisfies the pod's anti-affinity",
       apart,
       view([node("a"), pod("db-0", { labels: { app: "db" } })], node("b")),
       { node: "b" },
     ],
     [
-      "anti-affinity with no room",
+      "fails if no node satisfies the pod's anti-affinity",
       apart,
       view([node("a"), pod("db-0", { labels: { app: "db" } })]),
       { message: `0/1 nodes are available: 1 node(s) didn't match pod anti-affinity rules.${noVictims(1)}` },
     ],
     [
-      "a neighbour that wants to be alone",
+      "fails if an existing pod's anti-affinity excludes the pod",
       pod("db-2", { labels: { app: "db" } }),
       view([node("a"), apart]),
       {
@@ -114,13 +114,13 @@ describe("the scheduler's choice of a node", () => {
       },
     ],
     [
-      "a claim that does not exist",
+      "fails if a claim does not exist",
       pod("p"),
       { ...view(node("a")), claims: [{ name: "data", claim: undefined, volume: undefined }] },
       { message: `0/1 nodes are available: persistentvolumeclaim "data" not found.${notHelpful(1)}` },
     ],
     [
-      "a claim that is being provisioned",
+      "waits for a claim that is being provisioned",
       pod("p"),
       {
         ...view(node("a")),
@@ -129,13 +129,13 @@ describe("the scheduler's choice of a node", () => {
       { waitsFor: "data" },
     ],
     [
-      "a claim that nothing will bind",
+      "fails if an unbound claim has no StorageClass",
       pod("p"),
       { ...view(node("a")), claims: [{ name: "data", claim: { spec: { storageClassName: "" } }, volume: undefined }] },
       { message: `0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.${notHelpful(1)}` },
     ],
     [
-      "spread over hosts",
+      "picks the fuller node if a topology spread constraint requires it",
       pod("w", {
         labels: { app: "w" },
         spec: {
@@ -196,22 +196,22 @@ describe("topology spread constraints", () => {
   const one = pod("x", { labels: { app: "x" } });
   const closed = { spec: { taints: [{ key: "k", effect: "NoSchedule" }] } };
   it.each([
-    ["a zone that is missing counts as empty", { minDomains: 2 }, view([zoned("a", "1"), one]), undefined],
-    ["a closed zone counts", {}, view([zoned("a", "1"), one], zoned("b", "2", closed)), undefined],
+    ["block a pod with fewer zones than minDomains", { minDomains: 2 }, view([zoned("a", "1"), one]), undefined],
+    ["count a tainted zone by default", {}, view([zoned("a", "1"), one], zoned("b", "2", closed)), undefined],
     [
-      "unless taints are honored",
+      "ignore a tainted zone with nodeTaintsPolicy Honor",
       { nodeTaintsPolicy: "Honor" },
       view([zoned("a", "1"), one], zoned("b", "2", closed)),
       "a",
     ],
     [
-      "a wish decides between nodes",
+      "with ScheduleAnyway prefer the zone with fewer matching pods",
       { whenUnsatisfiable: "ScheduleAnyway" },
       view([zoned("a", "1"), one], zoned("b", "1"), [zoned("c", "2"), pod("y")]),
       "c",
     ],
     [
-      "and takes a node without the label last",
+      "with ScheduleAnyway rank a node without the topology label last",
       { whenUnsatisfiable: "ScheduleAnyway" },
       view(node("a"), [zoned("b", "1"), one]),
       "b",

@@ -52,7 +52,7 @@ describe("validation of faults", () => {
   });
 });
 
-describe("how often a fault takes effect", () => {
+describe("a fault takes effect", () => {
   const strikes = (budget: Parameters<typeof createTrigger>[0], times: number): boolean[] => {
     const strike = createTrigger(budget);
     return Array.from({ length: times }, strike);

@@ -11,7 +11,7 @@ const restrictedOf = (name: string) =>
   `allowPrivilegeEscalation != false (container "${name}" must set securityContext.allowPrivilegeEscalation=false), unrestricted capabilities (container "${name}" must set securityContext.capabilities.drop=["ALL"]), runAsNonRoot != true (pod or container "${name}" must set securityContext.runAsNonRoot=true), seccompProfile (pod or container "${name}" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost")`;
 
 kubectlRows(
-  "what the server adds to objects, and small refusals",
+  "kubectl shows the API server's defaults, and its validation and admission errors",
   {
     "pod.yaml": pod("p", "terminationGracePeriodSeconds: 0, "),
     "no-class.yaml": pod("no-class", "priorityClassName: nosuch, "),

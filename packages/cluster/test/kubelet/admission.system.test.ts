@@ -16,32 +16,32 @@ const tolerations = [{ operator: "Exists" }];
 const port = { ports: [{ containerPort: 80, hostPort: 80 }] };
 
 it.each([
-  ["fits", { resources: { requests: { cpu: "1" } } }, { tolerations }, undefined],
+  ["accepts a pod that fits", { resources: { requests: { cpu: "1" } } }, { tolerations }, undefined],
   [
-    "asks for too much",
+    "rejects a pod that requests too much CPU",
     { resources: { requests: { cpu: "1500m" } } },
     { tolerations },
     "OutOfcpu: Pod was rejected: Node didn't have enough resource: cpu, requested: 1500, used: 1000, capacity: 2000",
   ],
   [
-    "asks for a taken port",
+    "rejects a pod whose host port is in use",
     port,
     { tolerations },
     "NodePorts: Pod was rejected: Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports",
   ],
   [
-    "asks for other nodes",
+    "rejects a pod whose node selector does not match",
     {},
     { tolerations, nodeSelector: { zone: "b" } },
     "NodeAffinity: Pod was rejected: Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector",
   ],
   [
-    "does not tolerate the node",
+    "rejects a pod that does not tolerate the node's taint",
     {},
     {},
     "TaintToleration: Pod was rejected: Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate",
   ],
-])("the kubelet's admission of a pod that %s", (_, container, spec, expected) => {
+])("the kubelet %s", (_, container, spec, expected) => {
   const other = pod({ resources: { requests: { cpu: "1" } }, ...port });
   const refusal = admissionFailureOn(pod(container, spec), { node, pods: [other] });
   expect(refusal && `${refusal.reason}: ${refusal.message}`).toBe(expected);

@@ -77,7 +77,7 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
     expect(withVariable(name)).toEqual([]);
   });
 
-  it("refuses a new exec, and ends a running one", async () => {
+  it("kills a running exec, and leaves no process of an exec requested during the stop", async () => {
     const name = `exec-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);
     await fixture.runReady("pod", { containers: [marked(name, busy)] });

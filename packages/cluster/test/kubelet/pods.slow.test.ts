@@ -263,7 +263,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
     await removed("labelled");
   });
 
-  withNamespaces("gives the container a root of its own", async () => {
+  withNamespaces("gives the container its own root file system, host name and PID namespace", async () => {
     await fixture.runReady("rooted", { containers: [{ ...sh("main", forever) }] });
     const script = "hostname; touch /usr/mine /tmp/mine && ls /tmp /var; cat /etc/hosts /etc/resolv.conf; ps | wc -l";
     const { stdout } = await fixture.exec("rooted", "sh", "-c", script);
@@ -275,7 +275,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
     await removed("rooted");
   });
 
-  withNamespaces("lets process 1 stand for the program, as in any container", async () => {
+  withNamespaces("delivers a SIGTERM for PID 1 to the container's program", async () => {
     await fixture.runReady("first", {
       containers: [sh("main", "trap 'exit 9' TERM; touch /tmp/up; while :; do sleep 0.05; done")],
     });

@@ -374,7 +374,7 @@ describe("a pod's status", () => {
     );
   });
 
-  it("is not ready until its readiness gate is true", () => {
+  it("is not ready while the condition of its readiness gate is missing", () => {
     const machine = new Machine({ readinessGates: [{ conditionType: "example.com/ok" }] }).prepare().start();
     expect(machine.condition("ContainersReady")?.status).toBe("True");
     expect(machine.condition("Ready")).toMatchObject({ status: "False", reason: "ReadinessGatesNotReady" });

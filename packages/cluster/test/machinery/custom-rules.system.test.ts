@@ -21,19 +21,19 @@ describe("CEL validation rules of a custom resource", () => {
       'spec: Invalid value: "object": too many',
     ],
     [
-      "by themselves",
+      "with the rule's text if they have no message",
       { rule: "self.crew <= self.seats" },
       { crew: 3, seats: 2 },
       "failed rule: self.crew <= self.seats",
     ],
     [
-      "with a worked out message",
+      "with the result of their messageExpression",
       { rule: "self.seats > 0", messageExpression: "'seats: ' + string(self.seats)" },
       { seats: 0 },
       "seats: 0",
     ],
     [
-      "at a field",
+      "at the field that their fieldPath names",
       { rule: "self.name.matches('^[a-z]+$')", fieldPath: ".name", message: "bad" },
       { name: "X" },
       "spec.name: Invalid value",
@@ -44,7 +44,7 @@ describe("CEL validation rules of a custom resource", () => {
       { seats: 1 },
       "spec: Required value: name it",
     ],
-    ["that ask for what is not there", { rule: "self.nothing == 1" }, { seats: 1 }, "can't be evaluated"],
+    ["an object if they read a missing field", { rule: "self.nothing == 1" }, { seats: 1 }, "can't be evaluated"],
   ])("refuse %s", async (_, rule, spec, message) => {
     await registry.create(crds, definition([rule]));
     await expect(registry.create("boats.sea.example", boat(spec))).rejects.toThrow(message);

@@ -48,7 +48,7 @@ describe("a registry on disk", () => {
     expect(contents(await reopen(registry))).toEqual(before);
   });
 
-  it("has the same objects after snapshots, and its log does not grow without bound", async () => {
+  it("has the same objects after a restart from a snapshot", async () => {
     const registry = await open(2000);
     await registry.create("configmaps", configMap("text", { k: "ü\u2028\n\t" }));
     for (

@@ -5,15 +5,15 @@ describe("jsonEqual", () => {
   const object = { a: 1, b: [{ c: null }, "d"], e: { f: { g: true } } };
 
   it.each<[string, unknown, unknown, boolean]>([
-    ["copies", object, structuredClone(object), true],
-    ["another value deep down", object, { ...object, e: { f: { g: false } } }, false],
-    ["a key that only the first has", { a: 1, b: 2 }, { a: 1 }, false],
-    ["a key that only the second has", { a: 1 }, { a: 1, b: 2 }, false],
-    ["undefined for absent, either way", { a: 1, b: undefined }, { a: 1, c: undefined }, true],
-    ["null for absent", { a: null }, {}, false],
-    ["keys that every object inherits", {}, { toString: 1, constructor: 2 }, false],
-    ["a list and an object", [], {}, false],
-    ["lists of other lengths", [1], [1, 2], false],
+    ["is true for deep copies", object, structuredClone(object), true],
+    ["is false if a nested value differs", object, { ...object, e: { f: { g: false } } }, false],
+    ["is false for a key that only the first has", { a: 1, b: 2 }, { a: 1 }, false],
+    ["is false for a key that only the second has", { a: 1 }, { a: 1, b: 2 }, false],
+    ["treats undefined as an absent key", { a: 1, b: undefined }, { a: 1, c: undefined }, true],
+    ["distinguishes null from an absent key", { a: null }, {}, false],
+    ["distinguishes own keys from inherited ones", {}, { toString: 1, constructor: 2 }, false],
+    ["is false for a list and an object", [], {}, false],
+    ["is false for lists of different lengths", [1], [1, 2], false],
   ])("%s", (_, a, b, expected) => {
     expect(jsonEqual(a, b)).toBe(expected);
     expect(jsonEqual(b, a)).toBe(expected);

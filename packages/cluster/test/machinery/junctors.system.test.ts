@@ -12,29 +12,29 @@ const one = { oneOf: [{ required: ["a"] }, { required: ["b"] }] };
 const kinds = { oneOf: [{ properties: { t: { enum: ["x"] } } }, { properties: { t: { enum: ["y"] } } }] };
 
 it.each<[string, unknown, JsonObject, string[]]>([
-  ["one of them", { a: 1 }, one, []],
+  ["oneOf accepts exactly one match", { a: 1 }, one, []],
   [
-    "none of one",
+    "oneOf refuses a value that matches no schema",
     {},
     one,
     ['<nil>: Invalid value: "": "spec" must validate one and only one schema (oneOf). Found none valid'],
   ],
   [
-    "two of one",
+    "oneOf refuses a value that matches two schemas",
     { a: 1, b: 1 },
     one,
     ['<nil>: Invalid value: "": "spec" must validate one and only one schema (oneOf). Found 2 valid alternatives'],
   ],
-  ["any", "ab", { anyOf: [{ pattern: "^a" }, { pattern: "^b" }] }, []],
+  ["anyOf accepts one match", "ab", { anyOf: [{ pattern: "^a" }, { pattern: "^b" }] }, []],
   [
-    "none of any",
+    "anyOf refuses a value that matches no schema",
     "c",
     { anyOf: [{ pattern: "^a" }, { pattern: "^b" }] },
     ['<nil>: Invalid value: "": "spec" must validate at least one schema (anyOf)'],
   ],
   ["a number or text", 5, { "x-kubernetes-int-or-string": true, anyOf: [{ type: "integer" }, { type: "string" }] }, []],
   [
-    "not all",
+    "allOf refuses a value that fails one schema",
     "ab",
     { allOf: [{ pattern: "^a" }, { maxLength: 1 }] },
     [
@@ -43,7 +43,7 @@ it.each<[string, unknown, JsonObject, string[]]>([
     ],
   ],
   [
-    "what it must not",
+    "`not` refuses a value that matches its schema",
     "ab",
     { not: { pattern: "b" } },
     ['<nil>: Invalid value: "": "spec" must not validate the schema (not)'],

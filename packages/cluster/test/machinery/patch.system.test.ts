@@ -20,11 +20,11 @@ describe("JSON patch", () => {
       ],
       { b: [2] },
     ],
-    ["replaces the whole", { a: 1 }, [{ op: "replace", path: "", value: { b: 2 } }], { b: 2 }],
+    ["replaces the whole document", { a: 1 }, [{ op: "replace", path: "", value: { b: 2 } }], { b: 2 }],
     ["moves", { a: { b: 1 }, c: {} }, [{ op: "move", from: "/a/b", path: "/c/d" }], { a: {}, c: { d: 1 } }],
     ["copies", { a: { b: 1 } }, [{ op: "copy", from: "/a", path: "/c" }], { a: { b: 1 }, c: { b: 1 } }],
     ["tests", { a: [1] }, [{ op: "test", path: "/a", value: [1] }], { a: [1] }],
-    ["reads escapes", { "x/y~": 1 }, [{ op: "remove", path: "/x~1y~0" }], {}],
+    ["unescapes ~0 and ~1 in a path", { "x/y~": 1 }, [{ op: "remove", path: "/x~1y~0" }], {}],
     ["keeps __proto__ as data", {}, [{ op: "add", path: "/__proto__", value: 1 }], JSON.parse('{"__proto__":1}')],
   ];
   it.each(cases)("%s", (_, document, patch, expected) => {
@@ -36,7 +36,7 @@ describe("JSON patch", () => {
     ["a replaced field that is missing", [{ op: "replace", path: "/x", value: 1 }]],
     ["an index past the end", [{ op: "add", path: "/list/2", value: 1 }]],
     ["a test that fails", [{ op: "test", path: "/list", value: [2] }]],
-    ["a field of a value", [{ op: "add", path: "/list/0/x", value: 1 }]],
+    ["a path into a scalar", [{ op: "add", path: "/list/0/x", value: 1 }]],
     ["a move into itself", [{ op: "move", from: "/list", path: "/list/0" }]],
   ];
   it.each(refusals)("refuses %s", (_, patch) => {

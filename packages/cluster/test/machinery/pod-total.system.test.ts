@@ -6,10 +6,10 @@ const sidecar = (cpu) => ({ ...once(cpu), restartPolicy: "Always" });
 
 describe("a pod's total resources", () => {
   it.each([
-    ["containers run together", [], [once("1"), once("2")], "3"],
-    ["init containers run one by one", [once("5"), once("4")], [once("1"), once("2")], "5"],
-    ["sidecars run beside the containers", [sidecar("1"), sidecar("2")], [once("3")], "6"],
-    ["and beside the init containers that follow them", [once("5"), sidecar("2"), once("4")], [once("1")], "6"],
+    ["are the sum over its containers", [], [once("1"), once("2")], "3"],
+    ["cover the largest init container", [once("5"), once("4")], [once("1"), once("2")], "5"],
+    ["add sidecars to the containers", [sidecar("1"), sidecar("2")], [once("3")], "6"],
+    ["add sidecars to later init containers", [once("5"), sidecar("2"), once("4")], [once("1")], "6"],
   ])("%s", (_, initContainers, containers, cpu) => {
     expect(podTotal({ initContainers, containers }, "requests")).toEqual({ cpu });
   });

@@ -364,7 +364,7 @@ describe("as in Kubernetes, validation accepts", () => {
       of({ addressType: "FQDN", endpoints: [{ addresses: ["example.com."] }] }),
     ],
     [
-      "a preference for a value that no label has, and long names of nodes",
+      "node affinity with an invalid label value in a preference, and a long node name",
       "pods",
       podOf({
         affinity: {

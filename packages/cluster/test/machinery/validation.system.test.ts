@@ -72,7 +72,7 @@ const refusals: [what: string, resource: string, object: ApiObject, message: str
     'Pod "x" is invalid: spec.containers[0].livenessProbe: Required value: must specify a handler type',
   ],
   [
-    "what is not a quantity",
+    "an invalid quantity",
     "pods",
     podWith({ resources: { limits: { memory: "lots" } } }),
     "Pod in version \"v1\" cannot be handled as a Pod: quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",
@@ -114,7 +114,7 @@ const refusals: [what: string, resource: string, object: ApiObject, message: str
     'Deployment.apps "x" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0',
   ],
   [
-    "several at once",
+    "an object with several errors, and lists them all",
     "statefulsets.apps",
     workload({ replicas: -1, podManagementPolicy: "Any" }),
     'StatefulSet.apps "x" is invalid: [spec.podManagementPolicy: Unsupported value: "Any": supported values: "OrderedReady", "Parallel", spec.replicas: Invalid value: -1: must be greater than or equal to 0]',
@@ -145,13 +145,13 @@ const refusals: [what: string, resource: string, object: ApiObject, message: str
     'PersistentVolumeClaim "x" is invalid: spec.resources[storage]: Required value',
   ],
   [
-    "a lease time of three digits",
+    "a Lease time with milliseconds instead of microseconds",
     "leases.coordination.k8s.io",
     named({ renewTime: "2026-01-02T03:04:05.123Z" }),
     'Lease in version "v1" cannot be handled as a Lease: parsing time "2026-01-02T03:04:05.123Z" as "2006-01-02T15:04:05.000000Z07:00": cannot parse',
   ],
   [
-    "a schedule that is none",
+    "an invalid cron schedule",
     "cronjobs.batch",
     named({
       schedule: "often",

@@ -20,7 +20,7 @@ const nothing = () => {};
 test.each([
   ["keep-alive", 5000, nothing, 15_000, "ETIMEDOUT"],
   ["unsent data", 5000, (blackhole) => blackhole.write(Buffer.from("x"), nothing, nothing), 925_000, "ETIMEDOUT"],
-  ["a close to tell", undefined, (blackhole) => blackhole.closeLater("close"), 120_000, "close"],
+  ["a pending close", undefined, (blackhole) => blackhole.closeLater("close"), 120_000, "close"],
 ])("a partitioned connection with %s times out", (_, keepAliveDelayMs, use, afterMs, how) => {
   const { blackhole, done } = blackholed(keepAliveDelayMs);
   use(blackhole);

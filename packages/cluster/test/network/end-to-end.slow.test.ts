@@ -96,7 +96,7 @@ describe.each(isolationLevels)("the cluster's network with isolation %s", (isola
   const running = (name: string) =>
     eventually(() => expect(cluster.registry.get("pods", "default", name)?.status?.phase).toBe("Running"));
 
-  test("a NetworkPolicy stalls open connections and blocks new ones, but not probes, until it is deleted", async () => {
+  test("a NetworkPolicy stalls open connections and blocks new ones until it is deleted", async () => {
     await running("dialer");
     const says = follow();
     await says("connected");

@@ -41,7 +41,7 @@ describe("NetworkPolicy ingress", () => {
   const cases: [string, NetworkPolicy["spec"], Pod | string, number, boolean][] = [
     ["an empty policy denies all", { podSelector: {} }, web, 80, false],
     ["an empty rule permits all", { podSelector: {}, ingress: [{}] }, web, 80, true],
-    ["another's policy does not isolate", { podSelector: { matchLabels: { app: "other" } } }, web, 80, true],
+    ["an unselected pod is not isolated", { podSelector: { matchLabels: { app: "other" } } }, web, 80, true],
     ["an egress policy does not isolate ingress", { podSelector: selectDb, policyTypes: ["Egress"] }, web, 80, true],
     [
       "a pod selector stays in its namespace",
@@ -50,29 +50,29 @@ describe("NetworkPolicy ingress", () => {
       80,
       false,
     ],
-    ["a pod selector selects", { podSelector: {}, ingress: [{ from: [{ podSelector: selectDb }] }] }, db1, 80, true],
-    ["and leaves out", { podSelector: {}, ingress: [{ from: [{ podSelector: selectDb }] }] }, web, 80, false],
+    ["allows a selected pod", { podSelector: {}, ingress: [{ from: [{ podSelector: selectDb }] }] }, db1, 80, true],
+    ["denies other pods", { podSelector: {}, ingress: [{ from: [{ podSelector: selectDb }] }] }, web, 80, false],
     [
-      "a namespace selector selects",
+      "allows a pod of a selected namespace",
       { podSelector: {}, ingress: [{ from: [{ namespaceSelector: { matchLabels: { team: "ops" } } }] }] },
       monitor,
       80,
       true,
     ],
-    ["a port opens", { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] }, web, 80, true],
-    ["another stays shut", { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] }, web, 81, false],
-    ["a named port is the pod's own", { podSelector: {}, ingress: [{ ports: [{ port: "client" }] }] }, web, 5555, true],
-    ["a range of ports", { podSelector: {}, ingress: [{ ports: [{ port: 80, endPort: 90 }] }] }, web, 85, true],
-    ["a protocol", { podSelector: {}, ingress: [{ ports: [{ port: 80, protocol: "UDP" }] }] }, web, 80, false],
+    ["allows a listed port", { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] }, web, 80, true],
+    ["denies an unlisted port", { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] }, web, 81, false],
+    ["allows the pod's named port", { podSelector: {}, ingress: [{ ports: [{ port: "client" }] }] }, web, 5555, true],
+    ["allows a port in a range", { podSelector: {}, ingress: [{ ports: [{ port: 80, endPort: 90 }] }] }, web, 85, true],
+    ["UDP rules deny TCP", { podSelector: {}, ingress: [{ ports: [{ port: 80, protocol: "UDP" }] }] }, web, 80, false],
     [
-      "an address block with a hole",
+      "denies an address in an ipBlock's except list",
       { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr: "127.10.0.0/16", except: ["127.10.16.3/32"] } }] }] },
       web,
       80,
       false,
     ],
     [
-      "an address block",
+      "allows an address in an ipBlock",
       { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr: "127.10.16.0/24" } }] }] },
       web,
       80,
@@ -90,25 +90,31 @@ describe("NetworkPolicy ingress", () => {
   const openTo = (...from: object[]) => [policy({ podSelector: {}, ingress: [{ from }] })];
   const more: [string, readonly NetworkPolicy[], Pod | string, number, boolean][] = [
     ["both selectors in one peer must match", openTo(both), monitor, 80, true],
-    ["and do not where one fails", openTo({ ...both, podSelector: selectDb }), monitor, 80, false],
+    ["denies a pod that matches only one selector", openTo({ ...both, podSelector: selectDb }), monitor, 80, false],
     ["two peers are alternatives", openTo({ podSelector: selectDb }, both), monitor, 80, true],
     ["an empty namespace selector is every namespace", openTo({ namespaceSelector: {} }), monitor, 80, true],
-    ["an empty list of peers is everybody", openTo(), web, 80, true],
+    ["an empty list of peers allows all", openTo(), web, 80, true],
     [
-      "an expression",
+      "allows a pod selected by matchExpressions",
       openTo({ podSelector: { matchExpressions: [{ key: "app", operator: "NotIn", values: ["db"] }] } }),
       web,
       80,
       true,
     ],
     [
-      "a rule is peers and ports together",
+      "denies a listed peer on an unlisted port",
       [policy({ podSelector: {}, ingress: [{ from: [{ podSelector: selectDb }], ports: [{ port: 80 }] }] })],
       db1,
       81,
       false,
     ],
-    ["a range ends", [policy({ podSelector: {}, ingress: [{ ports: [{ port: 80, endPort: 90 }] }] })], web, 91, false],
+    [
+      "denies a port above endPort",
+      [policy({ podSelector: {}, ingress: [{ ports: [{ port: 80, endPort: 90 }] }] })],
+      web,
+      91,
+      false,
+    ],
     [
       "a protocol without a port is all of its ports",
       [policy({ podSelector: {}, ingress: [{ ports: [{ protocol: "TCP" }] }] })],
@@ -117,27 +123,21 @@ describe("NetworkPolicy ingress", () => {
       true,
     ],
     [
-      "a named port that the pod has not",
+      "a named port that the pod lacks allows nothing",
       [policy({ podSelector: {}, ingress: [{ ports: [{ port: "other" }] }] })],
       web,
       5555,
       false,
     ],
-    ["an outside address", openTo({ ipBlock: { cidr: "10.0.0.0/8" } }), "10.1.2.3", 80, true],
+    ["allows an external address in an ipBlock", openTo({ ipBlock: { cidr: "10.0.0.0/8" } }), "10.1.2.3", 80, true],
     [
-      "a policy of another namespace is none of ours",
+      "ignores a policy of another namespace",
       [{ ...policy({ podSelector: {} }), metadata: { name: "p", namespace: "ops" } }],
       web,
       80,
       true,
     ],
-    [
-      "an empty egress list does not make it an egress policy only",
-      [policy({ podSelector: {}, egress: [] })],
-      web,
-      80,
-      false,
-    ],
+    ["is denied by a policy with only an empty egress list", [policy({ podSelector: {}, egress: [] })], web, 80, false],
   ];
   test.each(more)("%s", (_name, policies, peer, port, expected) => {
     expect(judge(db0, policies, flow("ingress", peer, port))).toBe(expected);
@@ -163,17 +163,17 @@ describe("NetworkPolicy egress", () => {
   const egress = (spec: object) => [policy({ podSelector: {}, ...spec })];
   const cases: [string, readonly NetworkPolicy[], Pod | string, number, boolean][] = [
     [
-      "egress rules alone make it an egress policy, too",
+      "is restricted by egress rules, even without policyTypes",
       egress({ egress: [{ to: [{ podSelector: selectDb }] }] }),
       monitor,
       80,
       false,
     ],
-    ["without egress rules it is none", egress({ ingress: [] }), monitor, 80, true],
-    ["nor with an empty list", egress({ egress: [] }), monitor, 80, true],
-    ["unless its type says so", egress({ policyTypes: ["Egress"] }), monitor, 80, false],
+    ["is allowed by a policy without egress rules", egress({ ingress: [] }), monitor, 80, true],
+    ["is allowed by an empty egress list without policyTypes", egress({ egress: [] }), monitor, 80, true],
+    ["is denied by policyTypes Egress without rules", egress({ policyTypes: ["Egress"] }), monitor, 80, false],
     [
-      "an address block with a hole",
+      "is denied to an address in an ipBlock's except list",
       egress({
         policyTypes: ["Egress"],
         egress: [{ to: [{ ipBlock: { cidr: "0.0.0.0/0", except: ["10.0.0.0/8"] } }] }],
@@ -183,7 +183,7 @@ describe("NetworkPolicy egress", () => {
       false,
     ],
     [
-      "and around it",
+      "is allowed to an address outside an ipBlock's except list",
       egress({
         policyTypes: ["Egress"],
         egress: [{ to: [{ ipBlock: { cidr: "0.0.0.0/0", except: ["10.0.0.0/8"] } }] }],
@@ -193,14 +193,14 @@ describe("NetworkPolicy egress", () => {
       true,
     ],
     [
-      "a namespace",
+      "is allowed to a selected namespace",
       egress({ policyTypes: ["Egress"], egress: [{ to: [{ namespaceSelector: { matchLabels: { team: "ops" } } }] }] }),
       monitor,
       80,
       true,
     ],
     [
-      "a range of ports",
+      "is allowed to the last port of a range",
       egress({ policyTypes: ["Egress"], egress: [{ ports: [{ port: 6443, endPort: 6445 }] }] }),
       monitor,
       6445,

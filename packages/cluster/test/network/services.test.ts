@@ -58,18 +58,18 @@ describe("endpoint conditions", () => {
   const last = { ready: false, serving: true, terminating: true };
   const gone = { ready: false, serving: false, terminating: true };
   const cases: [string, EndpointSpec[], Partial<ServiceSpec>, takes: string[], keeps: string[]][] = [
-    ["ready ones take connections", [at("1"), at("2", unready)], {}, ["1"], ["2"]],
-    ["none ready: none takes any", [at("1", unready)], {}, [], ["1"]],
+    ["only ready endpoints get new connections", [at("1"), at("2", unready)], {}, ["1"], ["2"]],
+    ["an unready endpoint gets no new connections, even if it is alone", [at("1", unready)], {}, [], ["1"]],
     [
-      "none ready: those that end but still serve do",
+      "terminating endpoints that still serve get new connections if none is ready",
       [at("1", unready), at("2", last), at("3", gone)],
       {},
       ["2"],
       ["1", "3"],
     ],
-    ["while one is ready, those that end keep what they have", [at("1"), at("2", last)], {}, ["1"], ["2"]],
+    ["terminating endpoints only drain while another is ready", [at("1"), at("2", last)], {}, ["1"], ["2"]],
     [
-      "publishNotReadyAddresses takes all",
+      "with publishNotReadyAddresses, all endpoints get new connections",
       [at("1"), at("2", unready), at("3", last)],
       { publishNotReadyAddresses: true },
       ["1", "2", "3"],

@@ -28,7 +28,7 @@ describe("a chain", () => {
     expect(await importBlocks(copy, chunksOf(stream, 1_000))).toEqual({ added: 0, known: 5 });
   });
 
-  it("decodes a block with the transactions that its pool has, and decodes the others", async () => {
+  it("reuses pooled transactions when it decodes a block, and decodes the others", async () => {
     const [source, node] = [new ChainNode(await openTestChain()), new ChainNode(await openTestChain())];
     const [known, unknown] = [transfer(alice!, 0), transfer(alice!, 1)];
     const { block } = source.build({ transactions: [known, unknown] });
@@ -39,7 +39,7 @@ describe("a chain", () => {
     expect(node.chain.import(decoded)?.receipts).toHaveLength(2);
   });
 
-  it("refuses a legacy transaction within a string of a block, even if its pool has it", async () => {
+  it("refuses a block with a legacy transaction wrapped in an RLP string, even if its pool has it", async () => {
     const node = new ChainNode(await openTestChain());
     const legacy = transfer(alice!, 0, { type: 0 });
     node.submit(legacy.encoded);
@@ -141,7 +141,7 @@ describe("a chain", () => {
   it.each([
     ["prague", 9],
     ["osaka", 6],
-  ] as const)("lets a transaction of %s wait with at most %i blobs", async (fork, max) => {
+  ] as const)("under %s accepts transactions with at most %i blobs into its pool", async (fork, max) => {
     const options = { chainId: 7n, accounts, balance: 10n ** 20n, gasLimit: 30_000_000n, timestamp: 1_000n, fork };
     const node = new ChainNode(await openTestChain({ genesis: developmentGenesis(options) }));
     const add = (length: number) => {

@@ -99,9 +99,9 @@ describe("an invalid copy of a chain", () => {
   it.each([
     ["a changed block", () => flip(itemsOf(), 5), /./],
     ["a changed state", () => flip(itemsOf(), itemsOf().length - 2), /./],
-    ["no end", () => itemsOf().slice(0, -1), /not whole/],
+    ["no end marker", () => itemsOf().slice(0, -1), /not whole/],
     ["no state", () => itemsOf().slice(0, 20), /not whole/],
-    ["something else", () => itemsOf().slice(1), /does not begin like one/],
+    ["no format header", () => itemsOf().slice(1), /does not begin like one/],
     ["a lost block", () => itemsOf().filter((_, n) => n !== 7), /must follow in this copy/],
   ])("is refused, and leaves an empty chain: %s", async (_, items, message) => {
     const chain = await chainAt("copy");

@@ -62,7 +62,7 @@ it("evm_revert and anvil_reset still work after more than 1,000 blocks", async (
   expect([await ask(url, "eth_blockNumber"), await ask(url, "eth_getCode", contract)]).toEqual(["0x0", "0x"]);
 }, 180_000);
 
-it("a chain continues from its state file, which can be exchanged with anvil in both directions", async () => {
+it("a chain continues from its state file, which is also exchanged with anvil if ANVIL is set", async () => {
   const dir = testFolder();
   const ours = () => startChain("--state", dir);
   const theirs = ANVIL ? () => startAnvil("--state", join(dir, "state.json")) : ours;

@@ -78,7 +78,7 @@ describe("a development chain", () => {
     await expect(call("anvil_mine", 1, `0x${"f".repeat(17)}`)).rejects.toThrow("too long");
   });
 
-  it("changes balance, nonce, code and storage, as the next call sees them", async () => {
+  it("sets an account's nonce, code and storage at once, and keeps the nonce in the next block", async () => {
     await call("hardhat_setNonce", bobHex, "0x9");
     await call("hardhat_setCode", bobHex, "0x6001");
     await call("hardhat_setStorageAt", bobHex, "0x1", "0x2a");

@@ -93,7 +93,7 @@ describe("a transaction", () => {
     expect(machine.changes().accounts.flatMap(({ storage }) => storage)).toEqual([]);
   });
 
-  it("lets an account delegate to another one's code, and reports the gas refund", () => {
+  it("lets an account delegate to another one's code (EIP-7702)", () => {
     const { machine } = machineWith({ c0de: counter }, { fork: "prague" });
     const authority = address("a0");
     const authorization = { chainId: 1n, address: contract, nonce: 0n, authority };

@@ -12,20 +12,20 @@ function answerTo(claims, { alg = "HS256", by = secret, scheme = "Bearer" } = {}
   return bearerGuard(secret, () => NOW * 1000)({ headers: { authorization: `${scheme} ${token}` } });
 }
 
-it("the JWT check accepts a token that was issued within the last minute", () => {
+it("the JWT check accepts a token whose iat is within a minute of now", () => {
   for (const iat of [NOW - 59, NOW, NOW + 59]) expect(answerTo({ iat })).toBeUndefined();
   expect(answerTo({ iat: NOW, exp: NOW + 1 })).toBeUndefined();
 });
 
 it.each([
-  ["an old one", { iat: NOW - 61 }, {}, "stale token"],
-  ["one of a clock that is ahead", { iat: NOW + 61 }, {}, "future token"],
-  ["one that does not say when", {}, {}, "missing issued-at"],
-  ["one that is over", { iat: NOW, exp: NOW - 1 }, {}, "token is expired"],
-  ["one by another secret", { iat: NOW }, { by: new Uint8Array(32) }, /not signed/],
-  ["one that claims to need no signature", { iat: NOW }, { alg: "none" }, /not signed/],
-  ["another way to log in", { iat: NOW }, { scheme: "Basic" }, "missing token"],
-  ["claims that are none", null, {}, "missing issued-at"],
+  ["a token issued over a minute ago", { iat: NOW - 61 }, {}, "stale token"],
+  ["a token issued over a minute in the future", { iat: NOW + 61 }, {}, "future token"],
+  ["a token without iat", {}, {}, "missing issued-at"],
+  ["an expired token", { iat: NOW, exp: NOW - 1 }, {}, "token is expired"],
+  ["a token signed with another secret", { iat: NOW }, { by: new Uint8Array(32) }, /not signed/],
+  ["a token with alg none", { iat: NOW }, { alg: "none" }, /not signed/],
+  ["the Basic scheme", { iat: NOW }, { scheme: "Basic" }, "missing token"],
+  ["a token whose claims are null", null, {}, "missing issued-at"],
 ])("the JWT check refuses %s", (_, claims, how, message) => {
   expect(answerTo(claims, how)).toEqual({
     status: 401,

@@ -180,7 +180,7 @@ describe("connections", () => {
     ]);
   });
 
-  it("refuse ambiguous requests", async () => {
+  it("get 400 for conflicting length headers or a NUL in a header name", async () => {
     const server = await start();
     await talk(server, [post("a", "content-length: 1\r\n")], "400 Bad Request");
     await talk(server, [post("a", "transfer-encoding: chunked\r\n")], "400 Bad Request");

@@ -13,12 +13,12 @@ const show = (result: TransactionResult | undefined) =>
 const programs = {
   "writing a warm slot": "5f545f555f54600101600201600301505f5f55600160020150",
   "a log": "60205fa0600160020160030150",
-  "copying what was not returned": "5f515060205f5f3e600160020150",
+  "RETURNDATACOPY out of bounds": "5f515060205f5f3e600160020150",
   "reading the gas": "5a5f525a602052600160020160030160403590505f5160205103605260205ff3",
   "a call": "5f5f5f5f5f61beef5af15f5260205ff3",
   "memory that grows": "60ff8060081b525f5ffd",
   "an unknown instruction": "600160020150600160020150610400510c",
-  "a jump to nowhere": "60016002016103e85156",
+  "an invalid jump destination": "60016002016103e85156",
 };
 
 it.each(Object.entries(programs))("translated code runs out of gas as interpreted code does: %s", (_, code) => {

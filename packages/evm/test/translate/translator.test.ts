@@ -42,7 +42,7 @@ it("a contract is translated in the background once it has used enough gas, with
   expect(run(50_000)).toEqual(first);
 });
 
-it("leaves an adversarial contract to the interpreter", () => {
+it("contracts with thousands of jump targets give the same results with and without translation", () => {
   const codes = {
     // Every byte is a jump destination.
     c0de: "5b".repeat(24_576),

@@ -88,11 +88,11 @@ it.each([
   ["payments", () => [{ value: 3n }, { to: new Uint8Array(20).fill(77), value: 1n }]],
   ["a new contract", () => [{ to: undefined, value: 0n, data: deploying(programs.slots) }]],
   ["a slot that is set", () => [setting(100, 1)]],
-  ["slots that are cleared, so that branches fold", () => Array.from({ length: 13 }, (_, slot) => setting(slot, 0))],
-  ["a contract that ends", () => [{ to: contracts.ends, value: 1n }]],
-  ["a contract that ends where it begins", () => [{ to: undefined, value: 4n, data: code("60015f55 33ff") }]],
+  ["slot deletions that collapse trie branches", () => Array.from({ length: 13 }, (_, slot) => setting(slot, 0))],
+  ["SELFDESTRUCT", () => [{ to: contracts.ends, value: 1n }]],
+  ["SELFDESTRUCT in a constructor", () => [{ to: undefined, value: 4n, data: code("60015f55 33ff") }]],
   ["a precompile", () => [{ to: contracts.precompile, value: 0n }]],
-  ["hashes of blocks", () => [{ to: contracts.hashes, value: 0n, data: toWord(0) }]],
+  ["BLOCKHASH", () => [{ to: contracts.hashes, value: 0n, data: toWord(0) }]],
   ["a call that reverts", () => [{ to: contracts.reverts, value: 0n }], 0],
 ])("executes %s from the witness alone, and nothing in it can be left out or altered", async (_, sent, status = 1) => {
   for (const fields of sent()) rig.send(fields);

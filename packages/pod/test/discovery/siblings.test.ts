@@ -60,7 +60,7 @@ test("a peer is found by its pod name while DNS still denies that SRV records ex
   await discovery.stop();
 });
 
-test("the search for peers skips a pod that starts late, and looks up no name twice in 30 s", async () => {
+test("the search for peers skips a pod that is not in DNS yet, and looks up each pod's name once", async () => {
   const { clock, resolver, asked, publish } = dns();
   const discovery = discover({ env: { ...env("pod-2", "10.0.0.3"), ...byDns }, port: 8090, clock, resolver });
   publish("pod-1", "10.0.0.2");

@@ -111,7 +111,7 @@ describe("scripts without an address", () => {
     ["version 0 of an impossible length", "001000000000000000000000000000000000"],
     ["an empty script", ""],
     ["a program of one byte", "510101"],
-    ["a program with bytes behind it", `5120${"00".repeat(33)}`],
+    ["a witness program with trailing bytes", `5120${"00".repeat(33)}`],
   ])("addressOfScript returns undefined for %s", (_, hex) => {
     expect(addressOfScript(Buffer.from(hex, "hex"), regtest)).toBeUndefined();
   });

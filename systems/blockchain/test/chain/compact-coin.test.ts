@@ -40,11 +40,11 @@ describe("Bitcoin Core's compressed coin format", () => {
   });
 
   it.each([
-    ["a key's hash", `76a914${"ab".repeat(20)}88ac`, `00${"ab".repeat(20)}`],
-    ["a script's hash", `a914${"cd".repeat(20)}87`, `01${"cd".repeat(20)}`],
-    ["a key", `2102${X}ac`, `02${X}`],
+    ["P2PKH", `76a914${"ab".repeat(20)}88ac`, `00${"ab".repeat(20)}`],
+    ["P2SH", `a914${"cd".repeat(20)}87`, `01${"cd".repeat(20)}`],
+    ["P2PK with a compressed key", `2102${X}ac`, `02${X}`],
     ["an uncompressed key", `4104${X}${Y}ac`, `04${X}`],
-    ["an uncompressed key that is no point", `4104${X}${X}ac`, `49${`4104${X}${X}ac`}`],
+    ["an uncompressed key that is not on the curve", `4104${X}${X}ac`, `49${`4104${X}${X}ac`}`],
     ["segwit", `0014${"ef".repeat(20)}`, `1c0014${"ef".repeat(20)}`],
     ["an empty script", "", "06"],
   ])("compresses and restores the script for %s", (_, script, short) => {

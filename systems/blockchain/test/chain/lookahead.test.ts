@@ -103,7 +103,7 @@ test("a block that double-spends an input of its not yet connected parent is rej
 test.each([
   ["valid", undefined],
   ["invalid", rejection("bad-txns-in-belowout")],
-  ["not to be decided", new TypeError("a thread died")],
+  ["an internal error", new TypeError("a thread died")],
 ])("the child of an invalid block is rejected, even if its own validation ended as: %s", async (_, answer) => {
   const [first, second] = line();
   const results = [first, second].map((block) => chain.addBlock(block));

@@ -25,10 +25,10 @@ function withReserved(witness: readonly Buffer[]): Block {
 
 describe("a block", () => {
   test.each([
-    ["of a coinbase", withOthers()],
+    ["with only a coinbase", withOthers()],
     ["with spends", withOthers(spend, second)],
     ["with witnesses", withOthers(witnessed)],
-    ["with a commitment to nothing", blockOn(parent, [committingCoinbase(height, [spend]), spend])],
+    ["with a commitment but no witnesses", blockOn(parent, [committingCoinbase(height, [spend]), spend])],
   ])("%s passes the consensus checks", (_, block) => {
     expect(check(block)).toBeUndefined();
   });
@@ -40,7 +40,7 @@ describe("a block", () => {
 
   test.each([
     [
-      "another root",
+      "a wrong merkle root",
       { ...withOthers(), header: { ...withOthers().header, merkleRoot: Buffer.alloc(32) } },
       "bad-txnmrklroot",
     ],
@@ -51,7 +51,7 @@ describe("a block", () => {
     ],
     ["no transactions", blockOn(parent, []), "bad-blk-length"],
     ["too many bytes", blockOn(parent, [coinbaseOf(height), oversized]), "bad-blk-length"],
-    ["not a coinbase", blockOn(parent, [spend]), "bad-cb-missing"],
+    ["no coinbase", blockOn(parent, [spend]), "bad-cb-missing"],
     ["two coinbases", withOthers(coinbaseOf(9)), "bad-cb-multiple"],
     ["a transaction without outputs", withOthers(transactionOf({ outputs: [] })), "bad-txns-vout-empty"],
     [
@@ -60,23 +60,23 @@ describe("a block", () => {
       "bad-txns-inputs-duplicate",
     ],
     ["too many signature operations", withOthers(sigOps(20_001)), "bad-blk-sigops"],
-    ["as many as may be", withOthers(sigOps(20_000)), undefined],
+    ["exactly the maximum of signature operations", withOthers(sigOps(20_000)), undefined],
     [
-      "a lock time to come",
+      "a lock time in the future",
       withOthers(transactionOf({ lockTime: height, inputs: [inputOf(pointOf(1), { sequence: 0 })] })),
       "bad-txns-nonfinal",
     ],
-    ["another height", blockOn(parent, [coinbaseOf(height + 1)]), "bad-cb-height"],
+    ["a wrong height in its coinbase", blockOn(parent, [coinbaseOf(height + 1)]), "bad-cb-height"],
     ["a witness without a commitment", blockOn(parent, [coinbaseOf(height), witnessed]), "unexpected-witness"],
     [
-      "a commitment to something else",
+      "a wrong witness commitment",
       blockOn(parent, [committingCoinbase(height, [spend]), witnessed]),
       "bad-witness-merkle-match",
     ],
     ["no reserved value", withReserved([]), "bad-witness-nonce-size"],
     ["a short reserved value", withReserved([Buffer.alloc(31)]), "bad-witness-nonce-size"],
     ["two reserved values", withReserved([Buffer.alloc(32), Buffer.alloc(32)]), "bad-witness-nonce-size"],
-  ] as const)("with %s is rejected with the expected reason", (_, block, reason) => {
+  ] as const)("with %s gets the expected reject reason, or none", (_, block, reason) => {
     expect(check(block)).toBe(reason);
   });
 

@@ -21,9 +21,9 @@ describe("checkHeader", () => {
   });
 
   test.each([
-    ["another target", { bits: 0x207ffffe }, "bad-diffbits"],
+    ["a wrong target", { bits: 0x207ffffe }, "bad-diffbits"],
     ["the median time itself", { time: medianTime }, "time-too-old"],
-    ["one second later", { time: medianTime + 1 }, undefined],
+    ["one second after the median time", { time: medianTime + 1 }, undefined],
     ["two hours ahead", { time: now + 7200 }, undefined],
     ["more than two hours ahead", { time: now + 7201 }, "time-too-new"],
     ["an old version", { version: 3 }, "bad-version(0x00000003)"],

@@ -24,21 +24,21 @@ describe("checkTransaction", () => {
   test.each([
     ["no inputs", transactionOf({ inputs: [] }), "bad-txns-vin-empty"],
     ["a negative output", paying(-1), "bad-txns-vout-negative"],
-    ["all the money", paying(MAX_MONEY), undefined],
-    ["more than all the money", paying(MAX_MONEY + 1), "bad-txns-vout-toolarge"],
-    ["more than all the money in sum", paying(MAX_MONEY, 1), "bad-txns-txouttotal-toolarge"],
+    ["an output of MAX_MONEY", paying(MAX_MONEY), undefined],
+    ["an output above MAX_MONEY", paying(MAX_MONEY + 1), "bad-txns-vout-toolarge"],
+    ["outputs that sum to more than MAX_MONEY", paying(MAX_MONEY, 1), "bad-txns-txouttotal-toolarge"],
     [
       "the input of a coinbase among others",
       transactionOf({ inputs: [...coinbaseOf(1).inputs, inputOf(pointOf(1))] }),
       "bad-txns-prevout-null",
     ],
     [
-      "a coinbase of one byte",
+      "a coinbase script of one byte",
       coinbaseOf(1, { inputs: [{ ...coinbaseOf(1).inputs[0]!, script: Buffer.alloc(1) }] }),
       "bad-cb-length",
     ],
     [
-      "a coinbase of 101 bytes",
+      "a coinbase script of 101 bytes",
       coinbaseOf(1, { inputs: [{ ...coinbaseOf(1).inputs[0]!, script: Buffer.alloc(101) }] }),
       "bad-cb-length",
     ],
@@ -63,11 +63,11 @@ describe("checkSpend", () => {
   });
 
   test.each([
-    ["a coinbase of 100 blocks", [coin(2000, { isCoinbase: true, height: 1 })], 1000],
-    ["a coinbase of 99 blocks", [coin(2000, { isCoinbase: true, height: 2 })], "bad-txns-premature-spend-of-coinbase"],
-    ["too little", [coin(999)], "bad-txns-in-belowout"],
-    ["an impossible coin", [coin(MAX_MONEY + 1)], "bad-txns-inputvalues-outofrange"],
-    ["impossible coins in sum", [coin(MAX_MONEY), coin(1)], "bad-txns-inputvalues-outofrange"],
+    ["a coinbase at depth 100", [coin(2000, { isCoinbase: true, height: 1 })], 1000],
+    ["a coinbase at depth 99", [coin(2000, { isCoinbase: true, height: 2 })], "bad-txns-premature-spend-of-coinbase"],
+    ["inputs below the outputs", [coin(999)], "bad-txns-in-belowout"],
+    ["an input above MAX_MONEY", [coin(MAX_MONEY + 1)], "bad-txns-inputvalues-outofrange"],
+    ["inputs that sum to more than MAX_MONEY", [coin(MAX_MONEY), coin(1)], "bad-txns-inputvalues-outofrange"],
   ] as const)("gives the expected reject reason, or none, for %s", (_, spent, expected) => {
     expect(outcome(transactionOf(), ...spent)).toBe(expected);
   });
@@ -96,15 +96,15 @@ describe("lock times", () => {
   const isTime = 0x400000;
 
   test.each([
-    ["ten blocks, nine on top", relative(10), 21, true],
-    ["eleven blocks, nine on top", relative(11), 21, false],
-    ["switched off", relative(0x80000000 + 11), 21, true],
-    ["another version", relative(11, 1), 21, true],
-    ["the highest version", relative(11, 0xffffffff), 21, false],
+    ["a lock of 10 blocks is met at 10 confirmations", relative(10), 21, true],
+    ["a lock of 11 blocks is not met at 10 confirmations", relative(11), 21, false],
+    ["a lock with the disable flag is ignored", relative(0x80000000 + 11), 21, true],
+    ["a lock is ignored in version 1", relative(11, 1), 21, true],
+    ["a lock applies in version 0xffffffff", relative(11, 0xffffffff), 21, false],
     // Counted from the median time before block 11, which is block 5's time, to the tip's median time, which is block
     // 25's.
-    ["time that is over", relative(isTime + Math.floor((20 * 600) / 512)), 11, true],
-    ["time that is not", relative(isTime + Math.floor((20 * 600) / 512) + 1), 11, false],
+    ["an elapsed time lock is met", relative(isTime + Math.floor((20 * 600) / 512)), 11, true],
+    ["a time lock 512 s longer is not met", relative(isTime + Math.floor((20 * 600) / 512) + 1), 11, false],
   ] as const)("relative to the spent output (BIP 68): %s", (_, tx, coinHeight, expected) => {
     const spent = [coin(5000, { height: coinHeight })];
     expect(locksSatisfied(tx, spent, tip)).toBe(expected);
@@ -161,7 +161,7 @@ describe("checkBlockSpends", () => {
     expect(reason([taking(50e8), locked], [coin(1000, { height })])).toBe(expected);
   });
 
-  test("rejects fees that add up to more than all the money", () => {
+  test("rejects fees that add up to more than MAX_MONEY", () => {
     const transactions = [taking(50e8), paying(0), paying(0)];
     expect(reason(transactions, [coin(MAX_MONEY - 1)], [coin(1)])).toBeUndefined();
     expect(reason(transactions, [coin(MAX_MONEY)], [coin(1)])).toBe("bad-txns-accumulated-fee-outofrange");

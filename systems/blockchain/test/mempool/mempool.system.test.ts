@@ -201,7 +201,7 @@ describe("the mempool", () => {
     ]);
   });
 
-  it("also expires them when another transaction arrives", async () => {
+  it("expires transactions after two weeks, when another transaction arrives", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.matureCoins(2);
     node.mempool.accept(pay(a!, 50 * COIN, 1000));

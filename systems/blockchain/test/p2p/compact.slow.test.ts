@@ -203,7 +203,7 @@ describe("a received compact block", () => {
     await until(() => askedForWhole(raw), "getdata of whole blocks");
   });
 
-  it("whose sender stalls is fetched from another peer", async () => {
+  it("whose sender disconnects before blocktxn is fetched from another peer", async () => {
     const { node, block, raw } = await ready(2);
     raw.send(compact(block));
     await raw.expect("getblocktxn");
@@ -217,7 +217,7 @@ describe("a received compact block", () => {
 
   it.each([
     [
-      "places beyond its end",
+      "a prefilled index out of range",
       (block: Block) => ({ ...compact(block), prefilled: [{ index: 9, transaction: block.transactions[0]! }] }),
     ],
     ["a header without work", (block: Block) => ({ ...compact(block), header: { ...block.header, bits: 0x1d00ffff } })],

@@ -183,7 +183,7 @@ describe("transactions from a hostile peer", () => {
     lockTime: 0,
   });
 
-  it("that are orphans are kept up to a limit, with bounded requests for their parents", async () => {
+  it("that are orphans are kept up to a limit of 100, and their sender stays connected", async () => {
     const dir = await newTempDir();
     let mempool: Mempool | undefined;
     const policy = { requireStandard: false };

@@ -47,7 +47,7 @@ describe("a node that was stopped while syncing", () => {
   it.each<[string, number, Stage]>([
     ["with headers only", 0, async () => undefined],
     ["with half of the blocks", 30, (chain, line) => add(chain, line.slice(0, 30))],
-    ["with blocks that wait for one", 9, (chain, line) => add(chain, [...line.slice(0, 9), ...line.slice(10)])],
+    ["with one block missing", 9, (chain, line) => add(chain, [...line.slice(0, 9), ...line.slice(10)])],
     [
       "with every other block",
       1,

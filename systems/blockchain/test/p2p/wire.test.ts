@@ -161,7 +161,7 @@ describe("v1 message frames", () => {
 
   it.each([
     ["another network", (frame: Buffer) => frame.writeUInt32LE(1, 0), "unsuitable"],
-    ["a length beyond the command's", (frame: Buffer) => frame.writeUInt32LE(9, 16), "malformed"],
+    ["a length above the command's limit", (frame: Buffer) => frame.writeUInt32LE(9, 16), "malformed"],
   ])("with %s end the connection", (_, spoil, code) => {
     const frame = encodeMessage(magic, { command: "ping", nonce: 1n });
     spoil(frame);
@@ -170,8 +170,8 @@ describe("v1 message frames", () => {
 
   it.each([
     ["a wrong checksum", (frame: Buffer) => frame.writeUInt32LE(1, 20)],
-    ["a command with something after its zeros", (frame: Buffer) => frame.write("x", 15, "latin1")],
-    ["a command of no letters", (frame: Buffer) => frame.fill(0, 4, 16)],
+    ["a command with bytes after its NUL padding", (frame: Buffer) => frame.write("x", 15, "latin1")],
+    ["an empty command", (frame: Buffer) => frame.fill(0, 4, 16)],
   ])("with %s are reported as invalid, and the next frame is still read", (_, spoil) => {
     const [wrong, right] = [1n, 2n].map((nonce) => encodeMessage(magic, { command: "ping", nonce })) as [
       Buffer,

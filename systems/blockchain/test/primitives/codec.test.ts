@@ -134,8 +134,8 @@ describe("transactions", () => {
   test.each([
     ["more inputs than bytes", `02000000fe${"ffffff01"}${"00".repeat(60)}`],
     ["a script longer than what follows", `0200000001${"11".repeat(36)}fe00000002${"00".repeat(60)}`],
-    ["a length in too many bytes", `0200000001${"11".repeat(36)}fd0500${"00".repeat(60)}`],
-    ["a witness record of nothing", `02000000000101${"11".repeat(36)}00ffffffff0000${"00".repeat(4)}`],
+    ["a non-canonical length", `0200000001${"11".repeat(36)}fd0500${"00".repeat(60)}`],
+    ["a witness flag but no witness", `02000000000101${"11".repeat(36)}00ffffffff0000${"00".repeat(4)}`],
     ["an unknown flag", `02000000000201${"11".repeat(36)}00ffffffff00${"00".repeat(4)}`],
     ["an unknown flag beside witnesses", `02000000000301${"11".repeat(36)}00ffffffff00010151${"00".repeat(4)}`],
   ])("with %s are malformed", (_, hex) => {

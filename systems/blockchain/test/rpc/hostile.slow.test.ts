@@ -100,7 +100,7 @@ describe("JSON-RPC", () => {
     },
   );
 
-  it("refuses a body or a batch above its limit, whether or not the length is declared", async () => {
+  it("refuses an oversized body by its Content-Length, and a batch of more than 1,000 calls", async () => {
     const server = await serve();
     const large = "x".repeat(10 * 1024 * 1024 + 1);
     // The server doesn't read the rest of the body, so the client may lose the connection before it gets the answer.

@@ -72,7 +72,7 @@ describe("decodescript", () => {
     expect(await decode(hex)).toEqual(expected);
   });
 
-  it("refuses what is not hexadecimal with Bitcoin Core's code", async () => {
+  it("refuses non-hexadecimal input with Bitcoin Core's error code", async () => {
     await expect(decode("xyz")).rejects.toMatchObject({ rpcCode: -8 });
   });
 });

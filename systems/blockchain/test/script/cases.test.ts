@@ -123,22 +123,22 @@ const oneHash = "0 0x20 0x4ae81572f06e1b88fd5ced7a1a000945432e83e1551e6f721ee9c0
 
 test.each([
   ["no witness", oneHash, [], consensus, "WITNESS_PROGRAM_WITNESS_EMPTY"],
-  ["its script", oneHash, ["51"], consensus, "OK"],
-  ["another script", oneHash, ["52"], consensus, "WITNESS_PROGRAM_MISMATCH"],
+  ["the matching witness script", oneHash, ["51"], consensus, "OK"],
+  ["a wrong witness script", oneHash, ["52"], consensus, "WITNESS_PROGRAM_MISMATCH"],
   ["an item too many", oneHash, ["01", "51"], consensus, "CLEANSTACK"],
   ["an item too large", oneHash, ["00".repeat(521), "51"], consensus, "PUSH_SIZE"],
   ["a hash of 20 bytes and one item", `0 0x14 0x${"01".repeat(20)}`, ["51"], consensus, "WITNESS_PROGRAM_MISMATCH"],
   ["a program of 21 bytes", `0 0x15 0x${"01".repeat(21)}`, ["51"], consensus, "WITNESS_PROGRAM_WRONG_LENGTH"],
-  ["a version to come", `2 0x02 0x0101`, ["51"], consensus, "OK"],
+  ["a future witness version", `2 0x02 0x0101`, ["51"], consensus, "OK"],
   [
-    "a version to come, by policy",
+    "a future witness version under policy flags",
     `2 0x02 0x0101`,
     ["51"],
     `${consensus},DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM`,
     "DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM",
   ],
-  ["an anchor, by policy", `1 0x02 0x4e73`, [], `${consensus},DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM`, "OK"],
-  ["no program", "1", ["51"], consensus, "WITNESS_UNEXPECTED"],
+  ["pay-to-anchor under policy", `1 0x02 0x4e73`, [], `${consensus},DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM`, "OK"],
+  ["a witness but no witness program", "1", ["51"], consensus, "WITNESS_UNEXPECTED"],
   ["a key of taproot and a short signature", `1 0x20 0x${"01".repeat(32)}`, ["51"], consensus, "SCHNORR_SIG_SIZE"],
   [
     "a key of taproot and a hash type of zero",
@@ -149,13 +149,13 @@ test.each([
   ],
   ["a short control block", `1 0x20 0x${"01".repeat(32)}`, ["51", "c0"], consensus, "TAPROOT_WRONG_CONTROL_SIZE"],
   [
-    "another control block",
+    "a wrong control block",
     `1 0x20 0x${"01".repeat(32)}`,
     ["51", `c0${"02".repeat(32)}`],
     consensus,
     "WITNESS_PROGRAM_MISMATCH",
   ],
-  ["taproot before taproot", `1 0x20 0x${"01".repeat(32)}`, ["51"], "P2SH,WITNESS", "OK"],
+  ["a taproot program without the TAPROOT flag", `1 0x20 0x${"01".repeat(32)}`, ["51"], "P2SH,WITNESS", "OK"],
 ] as const)(
   "spending a segwit output with %s succeeds, or fails with the expected script error",
   (_, spent, witness, flags, expected) => {

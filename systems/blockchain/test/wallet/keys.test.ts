@@ -176,7 +176,7 @@ describe("a wallet's key pool", () => {
     return { keyPool, branch: keyPool.branches[0]! };
   };
 
-  it("never hands out a key twice, nor one that was paid", () => {
+  it("never hands out a key twice, and skips keys that have received a payment", () => {
     const { keyPool, branch } = ringOf();
     const first = keyPool.handOut(branch);
     keyPool.markUsed({ branch, index: 2 });

@@ -171,7 +171,7 @@ describe("the example PSBT of BIP 174", () => {
 
 describe("a PSBT signer", () => {
   it.each(vectors.bip174.notToBeSigned.map((text, at) => [at, text] as const))(
-    "does not sign what must not be signed (case %i of BIP 174)",
+    "leaves an input unsigned that fails BIP 174's signer checks (test vector %i)",
     (number, text) => {
       const psbt = parsePsbt(text);
       // One of the two inputs is in order.

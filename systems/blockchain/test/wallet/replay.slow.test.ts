@@ -154,8 +154,8 @@ describe("a wallet after random payments, reorganisations and restarts", { timeo
   });
 });
 
-describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
-  it("marks an orphaned coinbase and the payments from it as conflicted", async () => {
+describe("a wallet", { timeout: 120_000 }, () => {
+  it("marks a coinbase lost in a reorganisation, and the payments from it, as conflicted", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     node.chain.mine(node.scriptOf(await wallet.newAddress()));
@@ -173,7 +173,7 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     expect(wallet.transaction(sent.txid)?.status.kind).toBe("conflicted");
   });
 
-  it("that undoes a double spend lets the original payment confirm", async () => {
+  it("lets a payment confirm after a reorganisation has undone its double spend", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const payment = foreignPayment([{ value: 5000, script: node.scriptOf(await wallet.newAddress()) }], 1);
@@ -188,7 +188,7 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     expect(wallet.balances().trusted).toBe(5000);
   });
 
-  it("is not lost when a rescan fails", async () => {
+  it("does not miss a block that arrives during a rescan that fails", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     const { historyOf } = node.chain;
@@ -202,7 +202,7 @@ describe("in a wallet, a reorganisation", { timeout: 120_000 }, () => {
     expect(wallet.balances().immature).toBe(50e8);
   });
 
-  it("during a rescan gives the same result as a restore afterwards", async () => {
+  it("equals one restored from its mnemonic after a reorganisation during a rescan", async () => {
     const node = await openNode();
     const wallet = await node.wallets.create("w");
     for (let count = 0; count < 5; count++) node.chain.mine(node.scriptOf(await wallet.newAddress()));

@@ -134,7 +134,7 @@ describe("building a transaction", { timeout: 60_000 }, () => {
     expect(build({ ...options, maySpend: many, avoidPartialSpends }).coins).toHaveLength(100);
   });
 
-  it("pays only once for an ancestor that coins share, and keeps the rest as change", () => {
+  it("pays the fee for an unconfirmed ancestor only once if several inputs share it", () => {
     const ancestorFee = (coins: readonly unknown[]): number => (coins.length > 0 ? 10_000 : 0);
     const built = build({ ...options, maySpend: [coin(61_200), coin(61_200)], ancestorFee });
     expect(built.coins).toHaveLength(2);

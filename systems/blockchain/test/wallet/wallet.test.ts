@@ -395,7 +395,7 @@ describe("restoring a wallet", { timeout: 60_000 }, () => {
     await expect(node.wallets.restore("copy", `${node.path}.backup`)).rejects.toMatchObject({ code: "exists" });
   });
 
-  it("finds payments before its birthday only by a rescan, which then moves the birthday back", async () => {
+  it("finds payments below its birth height only by a rescan, which then lowers that height", async () => {
     const { wallet, ...node } = await richNode();
     const options = { mnemonic: wallet.mnemonic(), birthday: 50 };
     const late = await node.wallets.create("late", options);

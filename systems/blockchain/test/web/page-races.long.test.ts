@@ -132,7 +132,7 @@ describe.skipIf(!executablePath)("the web pages", { timeout: 300_000 }, () => {
     await page.getByText("Confirmed (1)").waitFor();
   });
 
-  it("show what the node says about mining, also after the admin has changed it", async () => {
+  it("keep following the node's mining status after the admin has started mining", async () => {
     const backend = fakeBackend(30);
     const idle = backend.mining();
     const page = await openFake("/node", backend);

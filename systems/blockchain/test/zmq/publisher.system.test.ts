@@ -98,13 +98,13 @@ describe("a ZeroMQ subscriber that does not read", () => {
 it.each([
   ["no greeting", Buffer.from("GET / HTTP/1.1\r\n".padEnd(100))],
   [
-    "another kind of socket",
+    "the socket type REQ",
     Buffer.concat([greeting, encodeCommand("READY", Buffer.from("\x0bSocket-Type\0\0\0\x03REQ"))]),
   ],
-  ["a message before it is ready", Buffer.concat([greeting, SUBSCRIBE])],
-  ["a frame without end", Buffer.concat([greeting, SUBSCRIBER, Buffer.from([2, 0xff, 0, 0, 0, 0, 0, 0, 0])])],
+  ["a message before its READY command", Buffer.concat([greeting, SUBSCRIBE])],
+  ["an oversized frame", Buffer.concat([greeting, SUBSCRIBER, Buffer.from([2, 0xff, 0, 0, 0, 0, 0, 0, 0])])],
   [
-    "endless topics",
+    "more than 100 subscriptions",
     Buffer.concat([greeting, SUBSCRIBER, ...Array.from({ length: 101 }, (_, i) => encodeMessage([Buffer.of(1, i)]))]),
   ],
 ])("the publisher closes a connection that sends %s", async (_what, bytes) => {

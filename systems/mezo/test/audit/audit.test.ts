@@ -94,7 +94,7 @@ it.each([
   ["a credit without a deposit", { deposits: [entry(1, 10)] }, "is not on the chain where it should have begun"],
   ["a payout to somebody else", { payouts: [entry(1, 5, bob)] }, "went to the address with the hash"],
   ["a payout without a withdrawal", { payouts: [entry(1, 5), entry(2, 1)], gifts: 1n }, "is not on the chain"],
-  ["too little in a deleted block", { credits: [entry(1, 9), entry(2, 20)], oldestBlock: 2 }, "were minted for them"],
+  ["a low credit in a pruned block", { credits: [entry(1, 9), entry(2, 20)], oldestBlock: 2 }, "were minted for them"],
 ])("the audit finds %s", async (_, changes, problem) => {
   expect(await auditOf(changes)).toMatchObject({
     isClean: false,
@@ -121,7 +121,7 @@ it("the audit shows withdrawals that a restore has lost as a shortfall, until so
 it.each([
   ["has stopped", { lagSeconds: 86_400 }],
   ["does not have a deposit that was minted yet", { deposits: [entry(1, 10)], lagSeconds: 1800 }],
-  ["does not have it in a final block yet", { deposits: [entry(1, 10)], confirming: 1 }],
+  ["has not finalized a deposit that was minted", { deposits: [entry(1, 10)], confirming: 1 }],
 ])("the audit fails without a verdict if the Ethereum provider %s", async (_, changes) => {
   await expect(auditOf(changes)).rejects.toThrow("lags behind");
 });

@@ -138,7 +138,7 @@ it("restore saves the keys that it replaces in a new Secret, and says so", async
 it.each([
   ["keeps newer settled withdrawals", appOf(1, 2), appOf(1, 2), `were made after the backup: ${entryOf(2)}.`],
   ["names the settled withdrawals of damaged settings", `${appOf(1, 2)}[`, appOf(1), `again: ${entryOf(2)}.`],
-])("%s", async (_title, present, restored, note) => {
+])("restore %s", async (_title, present, restored, note) => {
   await backup([settingsOf(`# saved\n${appOf(1)}`)]);
   const { objects, context } = clusterThat(() => true);
   objects.set(`configmaps/${SETTINGS.map}`, settingsOf(present));

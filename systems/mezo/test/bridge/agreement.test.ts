@@ -41,7 +41,7 @@ describe("deposits are minted", () => {
     expect(agreed(3, { p0: undefined, o0: three, o1: three, o2: three })).toEqual([]);
   });
 
-  it("not at all if no validator has the bridge privilege, and by those that have it alone if there are no others", () => {
+  it("never without bridge validators, and on their votes alone if there are no other validators", () => {
     expect(agreed(3, { o0: three, o1: three })).toEqual([]);
     expect(agreed(3, { p0: three, p1: three, p2: three, p3: undefined })).toEqual([4, 5, 6]);
   });
@@ -110,19 +110,19 @@ describe("a vote extension", () => {
 
   const item = (...parts) => encodeRlp([parts]);
   it.each([
-    ["too many", encodeExtension(locks(1, 11))],
-    ["a gap", encodeExtension([lock(1), lock(3)])],
-    ["one twice", encodeExtension([lock(1), lock(1)])],
-    ["no amount", encodeExtension([lock(1, 0)])],
-    ["number 0", encodeExtension([lock(0)])],
-    ["more than there is", item(1, recipient(1), 2n ** 128n)],
+    ["too many deposits", encodeExtension(locks(1, 11))],
+    ["a gap in the sequence numbers", encodeExtension([lock(1), lock(3)])],
+    ["a duplicate deposit", encodeExtension([lock(1), lock(1)])],
+    ["an amount of 0", encodeExtension([lock(1, 0)])],
+    ["the sequence number 0", encodeExtension([lock(0)])],
+    ["an amount of 2^128", item(1, recipient(1), 2n ** 128n)],
     ["leading zeros", item(1, recipient(1), Uint8Array.of(0, 5))],
     ["a short recipient", item(1, new Uint8Array(19), 5)],
     ["a field too many", item(1, recipient(1), 5, 5)],
     ["an empty list", encodeRlp([])],
-    ["no list", encodeRlp(5n)],
+    ["an RLP value that is not a list", encodeRlp(5n)],
     ["nested lists", encodeRlp([[[[[[]]]]]])],
-    ["no RLP", Uint8Array.of(0xff, 1)],
+    ["invalid RLP", Uint8Array.of(0xff, 1)],
   ])("is refused with %s", (_, extension) => {
     expect(decodeExtension(extension)).toBeUndefined();
   });

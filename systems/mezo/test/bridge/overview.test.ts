@@ -75,10 +75,10 @@ it("bridge health reports a shortfall only after a delay if a payout in flight c
 });
 
 it.each([
-  ["the sidecar is away", ({ locks }) => Object.assign(locks, { failure: "no answer" })],
+  ["the sidecar is unreachable", ({ locks }) => Object.assign(locks, { failure: "no answer" })],
   ["the sidecar can't read Ethereum", ({ report }) => Object.assign(report, { problem: "refused" })],
   ["the sidecar is of an older version", ({ locks }) => Object.assign(locks, { report: undefined })],
-  ["more deposits wait than it was told of", ({ report }) => Object.assign(report, { sequence: "200", held: "99" })],
+  ["some pending deposits are not listed", ({ report }) => Object.assign(report, { sequence: "200", held: "99" })],
   ["withdrawals are not checked", ({ withdrawals }) => Object.assign(withdrawals, { isChecked: false })],
   ["this node lacks blocks", ({ node }) => Object.assign(node, { isBehind: true })],
 ])("bridge health omits the shortfall while %s", (_, change) => {

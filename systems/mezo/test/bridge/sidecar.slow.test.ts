@@ -84,7 +84,7 @@ it.each([
   await expect(runProgram(["ethereum-sidecar", ...args])).rejects.toThrow(message);
 });
 
-it("the bridge is deployed for its token, and never on a public network", async () => {
+it("deployBridge passes the new token's address to the bridge contract, and refuses a public network", async () => {
   const { signal } = new AbortController();
   const node = await connectEthereum({ address: `http://${ethereum.host}`, requestsPerMinute: 1e6 });
   const answer = (result) => JSON.stringify({ jsonrpc: "2.0", id: 1, result });

@@ -81,7 +81,7 @@ it.each(Object.entries(SEARCHES))("%s ends at its deadline", async (name, params
   expect((await ask(name, params)).error.data).toBe("the search took more than 10 s: search fewer heights");
 });
 
-it("searches run one at a time, and a hundred may wait", async () => {
+it("searches run one at a time, and are refused once 100 are pending", async () => {
   const searches = new Searches(() => 0);
   const steps: string[] = [];
   const search = (name: string) =>

@@ -116,7 +116,7 @@ describe("a request is refused with CometBFT's code", () => {
   it.each([
     ["no JSON", "{", 500, { code: -32700 }],
     ["an unknown method", { id: 1, method: "dial_seeds" }, 200, { code: -32601 }],
-    ["one of Object's own", { id: 1, method: "constructor" }, 200, { code: -32601 }],
+    ["a method name inherited from Object.prototype", { id: 1, method: "constructor" }, 200, { code: -32601 }],
     [
       "a subscription without a socket",
       { id: 1, method: "subscribe", params: { query: "a='b'" } },
@@ -195,7 +195,7 @@ describe("over WebSocket", () => {
     return end;
   };
 
-  it("a subscription delivers events until it is cancelled", async () => {
+  it("a subscription delivers events in order, and can be cancelled only once", async () => {
     const { socket, messages, ask } = await connect();
     const query = "tm.event='NewBlockHeader'";
     expect(await ask("subscribe", { query }, 1)).toEqual({ jsonrpc: "2.0", id: 1, result: {} });

@@ -8,7 +8,7 @@ const transfer = (nonce) => transactionOf(members[0], nonce, { to: payee, value:
 const network = new Network(genesisOf(5));
 afterEach(() => network.close());
 
-it("five validators agree on a payment, halt without two of them, and continue when one returns", async () => {
+it("five validators agree on a payment, and commit another after two stop and one of them returns", async () => {
   const { running } = network;
   const balances = () => running.map(({ node }) => node.chain.state.account(payee)?.balance ?? 0n);
   // Three of five validators can't decide on a block, so the payment waits at all of them.

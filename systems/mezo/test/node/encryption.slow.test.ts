@@ -10,7 +10,7 @@ afterEach(async () => {
 
 it.each([
   ["speak TLS", undefined, false],
-  ["speak plainly where told to", false, true],
+  ["speak plaintext if TLS is turned off", false, true],
 ])(
   "validators %s",
   async (_, tls, isReadable) => {

@@ -9,7 +9,7 @@ describe("a node counts as in sync", () => {
   it.each([
     ["with a new block", 100, 3000, [100, 100, 101, 100]],
     ["while the next block is on its way to it", 100, 60_000, [101, 101, 101, 101]],
-    ["where the whole chain stands still: reads go on", 100, 86_400_000, [100, 99, 100]],
+    ["when the whole chain has halted", 100, 86_400_000, [100, 99, 100]],
     ["for a minute without peers, as after a start", 100, 59_000, []],
     ["whatever one peer in four claims", 100, 60_000, [100, 100, 1e9, 100]],
     ["when its clock is an hour fast", 100, 3_600_000, [101, 100, 100, 101]],

@@ -81,7 +81,7 @@ it("mezo_assetsUnlockedEvents is answered by the RPC thread from the database, w
   await expect(chain.ask("mezo_assetsUnlockedEvents", "0x0")).rejects.toThrow("numbers from 0x1 on");
 });
 
-it("the bridge precompile can be paused in each direction, by its owner only", async () => {
+it("only the owner can pause the bridge precompile, which then refuses withdrawals", async () => {
   await chain.call(1, assetsBridge.address, out(5n));
   const lockdown = inputOf(maintenance, "setBridgeLockdown", true, true);
   await expect(chain.call(1, maintenance.address, lockdown)).rejects.toThrow("only the owner");

@@ -96,8 +96,8 @@ it("a sequencer restored from a backup leads a new group, and a member with an e
 });
 
 it.each([
-  ["not a backup", () => [Buffer.from("something else\n")], /not a backup of a rollup/],
-  ["one that was cut off", () => chunks.slice(0, -1), /not whole|cut/],
+  ["a file that is not a backup", () => [Buffer.from("something else\n")], /not a backup of a rollup/],
+  ["a truncated backup", () => chunks.slice(0, -1), /not whole|cut/],
 ])("a restore refuses %s, and leaves the data folder empty", async (_, parts, reason) => {
   const dir = join(work, "refused");
   await expect(restoreBackup({ dir, id: "a", network: await readNetwork() }, stream(parts()))).rejects.toThrow(reason);

@@ -70,7 +70,7 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
     ["its payout", asPayout],
     ["a payout whose coins are long forgotten", asForgotten],
     ["a payout with another fee", (payout) => asForgotten({ ...payout, transaction: withOtherFee(payout) })],
-    ["an advance", asAdvance],
+    ["a payment without a payout record", asAdvance],
   ])("stays paid if Bitcoin has confirmed %s", async ([, recordsOf], { fixture }) => {
     await fixture.credited(500_000n);
     const bitcoin = await payFrom(fixture, await fixture.credited(900_000n), recordsOf);
@@ -87,7 +87,7 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
 
   it.for([
     ["its payout and the deposit that it spent", asPayout, true],
-    ["its advance", asAdvance, false],
+    ["its payment, which had no payout record", asAdvance, false],
   ])("is paid once if a reorg has removed %s", async ([, recordsOf, isDepositLost], { fixture }) => {
     await fixture.credited(500_000n);
     const height = await nextHeight(fixture);
@@ -300,8 +300,8 @@ describe("after a backup of the previous release was restored", () => {
 
 describe("withdrawals recorded by the previous release", () => {
   it.for([
-    ["go on", undefined],
-    ["go on if their payout is too large for Bitcoin", "tx-size"],
+    ["are completed after the upgrade", undefined],
+    ["are completed even if their recorded payout is too large for Bitcoin", "tx-size"],
   ])("%s", async ([, refusal], { fixture }) => {
     // One withdrawal is paid, one returned, and the payout of the third has no tag and was never sent.
     await fixture.credited(900_000n);

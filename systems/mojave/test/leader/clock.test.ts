@@ -66,8 +66,8 @@ it.each([HOUR, -HOUR])(
 );
 
 it.each([
-  ["the other sequencers do", (now) => [now + HOUR]],
-  ["nobody can be asked", () => []],
+  ["the other sequencers' clocks agree", (now) => [now + HOUR]],
+  ["no other sequencer answers", () => []],
 ])("the chain's clock follows a jump of the machine's clock when %s", async (_, clocks) => {
   const chain = world({ others: async () => clocks(chain.real()) });
   await chain.mine(3);

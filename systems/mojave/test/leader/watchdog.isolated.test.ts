@@ -115,7 +115,7 @@ function expectInTime(ms: number): void {
 }
 
 it.each([
-  ["with a standby that has everything", {}],
+  ["with a standby that has caught up", {}],
   ["while transactions are on their way to the standby", { lagEntries: 40 }],
 ])("a leader whose block production hangs is replaced within 13.5 s, %s", async (_, options) => {
   const group = await twoSequencers(options);
@@ -170,7 +170,7 @@ it("a leader whose block waits for a standby that hangs does not hand over to it
   expect(group.b.observed).toMatchObject({ holder: "a" });
 });
 
-it("a leader stays while it is idle, while it is paused, and when a long pause ends", async () => {
+it("a leader keeps the Lease while it is idle, while it is paused, and when a long pause ends", async () => {
   const group = await twoSequencers({ isIdle: true });
   await group.start();
   await vi.advanceTimersByTimeAsync(40_000);

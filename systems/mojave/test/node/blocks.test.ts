@@ -70,18 +70,18 @@ describe("a node", () => {
     ["that contradicts the one it has", 2n, () => blockAt(fork, 2n), /^The sequencers have signed two blocks 2/],
     ["of another height", 4n, () => blockAt(source, 5n), /^Expected block 4, but received block 5/],
     [
-      "that leaves one out",
+      "that skips a height",
       5n,
       () => changed(blockAt(source, 5n), { extraData: Uint8Array.of(5) }),
       /^Block 5 is not valid/,
     ],
     [
-      "whose state is another one",
+      "with a wrong state root",
       4n,
       () => changed(blockAt(source, 4n), { stateRoot: new Uint8Array(32), extraData: Uint8Array.of(5) }),
       /^Block 4 is not valid/,
     ],
-    ["that is none", 4n, () => ({ ...blockAt(source, 4n), block: Uint8Array.of(1) }), /^Block 4 is not/],
+    ["that can't be decoded", 4n, () => ({ ...blockAt(source, 4n), block: Uint8Array.of(1) }), /^Block 4 is not/],
   ])("refuses a block %s", (_, height, offered, reason) => {
     expect(() => blocks.add(height, offered())).toThrow(
       expect.objectContaining({ code: "invalid", message: expect.stringMatching(reason) }),

@@ -27,23 +27,23 @@ describe("a node counts as in sync", () => {
   it.each([
     ["with a new block", {}],
     ["while the next block is on its way", { highest: 101n, time: NOW - 60_000 }],
-    ["where the chain itself stands still: reads go on", { time: 0 }],
+    ["when the whole chain has halted", { time: 0 }],
     [
-      "when nobody is left to follow: reads go on",
+      "when all of its upstream peers are down, so that it still serves reads",
       { time: 0, highest: undefined, silentMs: 1e9, areSourcesDown: true },
     ],
     ["if only a standby is left, which lacks the newest block", { highest: 99n, time: 0 }],
     ["if only a sequencer without a disk is left", { highest: 0n, time: 0 }],
     ["while it grows, although a source has an abandoned branch", { hasOtherBranch: true }],
-    ["between the blocks of an idle rollup, in the same case", { hasOtherBranch: true, time: NOW - 25_000 }],
+    ["between idle blocks, although a peer has an abandoned branch", { hasOtherBranch: true, time: NOW - 25_000 }],
     ["for a moment without an answer", { highest: undefined, silentMs: 10_000 }],
   ])("%s", (_, change) => {
     expect(lagOf({ ...status, ...change }, NOW)).toBeUndefined();
   });
 
   it.each([
-    ["there is none yet", { height: 0n }, /no block yet/],
-    ["others have newer ones", { highest: 102n, time: NOW - 6000 }, /^block 100 is 6 s old, and there are 2 newer/],
+    ["it has no block yet", { height: 0n }, /no block yet/],
+    ["peers have newer blocks", { highest: 102n, time: NOW - 6000 }, /^block 100 is 6 s old, and there are 2 newer/],
     ["it is far behind, whatever clocks say", { highest: 120n, time: NOW + 60_000 }, /20 newer/],
     ["it is ahead of all sources", { highest: 50n, time: NOW - 6000 }, /no source has more than 50 blocks/],
     ["its only valid source is stuck on the same branch", { hasOtherBranch: true, time: 0 }, /another branch/],

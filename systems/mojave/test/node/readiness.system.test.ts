@@ -61,7 +61,7 @@ it("a node of a new rollup is not ready until its first read of Bitcoin has ende
   expect(node.readiness()).toBeUndefined();
 });
 
-it("a node of an older rollup is ready without the checks, and stays ready when they are switched on", async () => {
+it("a node of an older rollup is ready before and after validation against Bitcoin is enabled", async () => {
   const { node, mine } = await fixture({ ageMs: 31_000 });
   expect(node.readiness()).toBeUndefined();
   await mine({ withdrawals });

@@ -26,20 +26,20 @@ describe("a seal (the sequencers' signature)", () => {
   });
 
   it.each([
-    ["by a key that its own key history has replaced", () => opened(b, abc)],
-    ["whose succession an earlier key has signed", () => opened(thief, withRotation(ab, to(thief, 20n), 1n, a))],
-    ["whose succession is for another chain", () => opened(b, ab, 2n)],
-    ["whose heights go down", () => opened(c, withRotation(ab, to(c, 9n), 1n, b))],
-    ["whose key history is cut short", () => opened(b, { ...ab, encoded: ab.encoded.subarray(0, -1) })],
+    ["if its own key history has replaced its signer", () => opened(b, abc)],
+    ["if a retired key signed its rotation", () => opened(thief, withRotation(ab, to(thief, 20n), 1n, a))],
+    ["if its key rotation is for another chain", () => opened(b, ab, 2n)],
+    ["if its rotation heights decrease", () => opened(c, withRotation(ab, to(c, 9n), 1n, b))],
+    ["if its key history is truncated", () => opened(b, { ...ab, encoded: ab.encoded.subarray(0, -1) })],
     [
-      "that somebody has given another past",
+      "if its key history was swapped for another",
       () => {
         const { encoded } = withRotation(undefined, to(b, 10n), 1n, thief);
         return openBlockSeal(HASH, 1n, concat(sealBlock(HASH, 1n, b, ab).subarray(0, 65), encoded));
       },
     ],
     [
-      "with too many successions",
+      "with too many key rotations",
       () => {
         let keyHistory = ab;
         for (let count = 0; count < MAX_ROTATIONS; count++) keyHistory = withRotation(keyHistory, to(b, 10n), 1n, b);

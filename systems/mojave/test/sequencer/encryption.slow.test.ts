@@ -12,7 +12,7 @@ afterEach(async () => {
 
 it.each([
   ["speak TLS", undefined, false],
-  ["speak plainly where told to", false, true],
+  ["speak plaintext if TLS is turned off", false, true],
 ])(
   "sequencers that replicate to each other %s",
   async (_, tls, isReadable) => {

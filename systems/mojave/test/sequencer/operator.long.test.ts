@@ -77,7 +77,7 @@ it("a pause of block production survives a switchover, and ends on request", asy
   await expect.poll(async () => (await callLeader("status")).height, SOON).toBeGreaterThan(height);
 });
 
-it("a switchover goes to the named sequencer, and blocks continue", async () => {
+it("a switchover goes to the named sequencer, and an unknown sequencer, call or folder is refused", async () => {
   await group.settled();
   const otherThan = ({ id }) => ({ to: group.members.find((member) => member.id !== id).id });
   const { from, to, pauseMs } = await callLeader("switchover", otherThan);

@@ -139,7 +139,7 @@ it("a sequencer recovers if its disk lost blocks but kept the key-value records"
   expect(facts(after)).toEqual(facts(leader));
 });
 
-it("a sequencer's snapshot installs on a new member, whatever files were left on its disk", async () => {
+it("a sequencer's snapshot replaces a new member's leftover records, and survives a restart", async () => {
   const leader = await store("leader");
   const entries = await write(leader);
   const other = await store("other");

@@ -31,7 +31,7 @@ it.skipIf(isQuickRun)(
   },
 );
 
-describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on purpose", () => {
+describe.skipIf(isQuickRun)("the simulation detects a deliberately broken committer", () => {
   // The number is the seed at which to begin.
   it.each<[string, string, string, string, number]>([
     ["counts a commitment that lacks parts", "progress", "isComplete: isNext && isLast", "isComplete: isNext", 1],
@@ -50,7 +50,7 @@ describe.skipIf(isQuickRun)("the simulation finds a committer that is broken on 
       "batch.number",
       25,
     ],
-  ])("one that %s", { timeout: 600_000 }, async (_, file, from, to, first) => {
+  ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/settlement/${file}.ts`, from, to }]);
     let seed = first;

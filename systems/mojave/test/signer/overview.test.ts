@@ -35,7 +35,7 @@ it("planCustody appends the new signers and threshold to the CUSTODY setting", (
 });
 
 it.each([
-  ["a key that nobody has shown", [signer(a), signer(b)], 2, [a, b, d], "answers with the key"],
+  ["a key that no signer reports", [signer(a), signer(b)], 2, [a, b, d], "answers with the key"],
   ["all signers while one is silent", [signer(a), signer(b), silent], 2, [], "http://gone"],
   ["more signatures than keys", [signer(a), signer(b)], 3, [], "give 3 signatures"],
   ["the same vault again", [signer(a), signer(b), signer(c)], 2, [], "a vault twice"],

@@ -41,7 +41,7 @@ const message = Buffer.from("00000000021a0001", "hex");
 
 it.each([
   [
-    "that says no",
+    "that returns a gRPC error",
     "refused",
     /refuses: not now/,
     (stream) => stream.respond({ ...trailers, "grpc-status": "13", "grpc-message": "not%20now" }, { endStream: true }),
@@ -56,7 +56,7 @@ it.each([
     },
   ],
   [
-    "that ends in the middle",
+    "that resets the stream mid-response",
     "unreachable",
     /gave no complete answer/,
     (stream) => {
@@ -65,7 +65,7 @@ it.each([
     },
   ],
   [
-    "whose messages have no end",
+    "that announces an oversized message",
     "unreachable",
     /it is not etcd's/,
     (stream) => {
@@ -73,7 +73,7 @@ it.each([
       stream.write(Buffer.alloc(100, 0x7f));
     },
   ],
-  ["that says nothing", "unreachable", /nothing came for 100 ms/, () => undefined, 100],
+  ["that never responds", "unreachable", /nothing came for 100 ms/, () => undefined, 100],
 ])("fetching a snapshot fails with a server %s", async (_, code, text, answer, timeoutMs = 10_000) => {
   const server = createServer().on("stream", (stream) => {
     stream.on("error", () => undefined);

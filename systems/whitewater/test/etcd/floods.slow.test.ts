@@ -37,15 +37,15 @@ describe("a flood of empty HTTP/2 frames", () => {
     ["settings", [], () => frame(4, 0, 0)],
     ["acknowledgements", [], () => frame(4, 1, 0)],
     ["priorities", [], () => frame(2, 0, 3, Buffer.alloc(5))],
-    ["windows", [], () => frame(8, 0, 0, number(1))],
-    ["windows of a call", [open], () => frame(8, 0, 1, number(1))],
+    ["WINDOW_UPDATE frames for the connection", [], () => frame(8, 0, 0, number(1))],
+    ["WINDOW_UPDATE frames for a stream", [open], () => frame(8, 0, 1, number(1))],
     ["frames of no known type", [], () => frame(99, 0, 0)],
     [
       "resets of calls that were never answered",
       [],
       (at) => [frame(1, 4, at * 2 + 1, call), frame(3, 0, at * 2 + 1, number(8))],
     ],
-    ["requests that are not calls", [], (at) => frame(1, 5, at * 2 + 1, Buffer.from([0x82]))],
+    ["requests with only a :method header", [], (at) => frame(1, 5, at * 2 + 1, Buffer.from([0x82]))],
   ])("ends the connection: %s", async (_, before, flood) => {
     const frames = endless((at) => Buffer.concat([flood(at)].flat()));
     expect(goaway(await sendTo(server.port, preface, settings, ...before, ...frames))).toBe(calm);

@@ -63,15 +63,15 @@ describe.skipIf(etcd === undefined)("the JSON gateway, compared with a real etcd
 
   it.each([
     ["put", "/v3/kv/put", { key: b64("a"), value: b64("1") }],
-    ["put, and what was before", "/v3beta/kv/put", { key: b64("a"), value: b64("2"), prev_kv: true }],
-    ["the other style of names", "/v3/kv/range", { key: b64("a"), rangeEnd: b64("b"), keysOnly: true }],
+    ["a put with prev_kv", "/v3beta/kv/put", { key: b64("a"), value: b64("2"), prev_kv: true }],
+    ["camelCase field names", "/v3/kv/range", { key: b64("a"), rangeEnd: b64("b"), keysOnly: true }],
     [
-      "an order by name",
+      "a sort order and target given as enum names",
       "/v3/kv/range",
       { key: b64("a"), range_end: "AA==", sort_order: "DESCEND", sort_target: "MOD" },
     ],
     ["numbers as text and as numbers", "/v3/kv/range", { key: b64("a"), limit: "1", revision: 2 }],
-    ["what is not there", "/v3/kv/range", { key: b64("none") }],
+    ["a range of a missing key", "/v3/kv/range", { key: b64("none") }],
     ["no key", "/v3/kv/range", {}],
     [
       "a compare",
@@ -84,16 +84,16 @@ describe.skipIf(etcd === undefined)("the JSON gateway, compared with a real etcd
     ],
     ["a future revision", "/v3/kv/range", { key: b64("a"), revision: "1000" }],
     ["a lease with an id of 64 bits", "/v3/lease/grant", { ID: "7587862094407049485", TTL: "600" }],
-    ["a key of it", "/v3/kv/put", { key: b64("l"), lease: "7587862094407049485" }],
-    ["its keys", "/v3/kv/lease/timetolive", { ID: "7587862094407049485", keys: true }],
+    ["a put with a lease", "/v3/kv/put", { key: b64("l"), lease: "7587862094407049485" }],
+    ["a lease's TTL and keys", "/v3/kv/lease/timetolive", { ID: "7587862094407049485", keys: true }],
     ["all leases", "/v3/lease/leases", {}],
-    ["a lease that is there", "/v3/lease/grant", { ID: "7587862094407049485", TTL: "600" }],
-    ["a lease that is not", "/v3/kv/lease/revoke", { ID: "1" }],
+    ["granting an existing lease", "/v3/lease/grant", { ID: "7587862094407049485", TTL: "600" }],
+    ["revoking an unknown lease", "/v3/kv/lease/revoke", { ID: "1" }],
     ["a renewal", "/v3/lease/keepalive", { ID: "7587862094407049485" }],
-    ["a renewal of nothing", "/v3/lease/keepalive", { ID: "5" }],
+    ["renewing an unknown lease", "/v3/lease/keepalive", { ID: "5" }],
     ["a deletion", "/v3/kv/deleterange", { key: b64("a"), range_end: b64("c"), prev_kv: true }],
     ["a compaction", "/v3/kv/compaction", { revision: "3" }],
-    ["the past of it", "/v3/kv/range", { key: b64("a"), revision: "2" }],
+    ["a range at a compacted revision", "/v3/kv/range", { key: b64("a"), revision: "2" }],
     ["an unknown member", "/v3/cluster/member/remove", { ID: "5" }],
   ])("answers identically: %s", async (_, path, body) => {
     const [expected, actual] = await Promise.all(
@@ -150,7 +150,7 @@ describe("the gateway", () => {
     await expect.poll(() => ours.kv.status().watchers).toBe(0);
   });
 
-  it("sends a response with very many keys over several event-loop turns", async () => {
+  it("returns all keys and values of a range with 3,000 keys", async () => {
     const { kv } = ours;
     for (let at = 0; at < 3000; at += 100)
       await kv.txn({

@@ -24,10 +24,10 @@ const send = (...parts: Buffer[]): Promise<Buffer> => sendTo(server.port, ...par
 describe("a client that breaks the protocol", () => {
   const rows: readonly (readonly [string, number, Buffer])[] = [
     ["a frame that is too long", 6, frame(0, 0, 1, Buffer.alloc(16_385))],
-    ["data of no call", 1, frame(0, 0, 5, "x")],
+    ["DATA on an idle stream", 1, frame(0, 0, 5, "x")],
     ["data of stream 0", 1, frame(0, 0, 0, "x")],
     ["headers on an even stream", 1, frame(1, 4, 2, call)],
-    ["a continuation of nothing", 1, frame(9, 4, 1, call)],
+    ["CONTINUATION without HEADERS", 1, frame(9, 4, 1, call)],
     ["another frame in the middle of headers", 1, Buffer.concat([frame(1, 0, 1, call), frame(6, 0, 0, "12345678")])],
     [
       "headers that never end",
@@ -36,13 +36,13 @@ describe("a client that breaks the protocol", () => {
     ],
     ["headers that cannot be read", 9, frame(1, 4, 1, Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff, 0xff]))],
     ["padding longer than its frame", 1, frame(1, 12, 1, Buffer.from([200, 1, 2]))],
-    ["a window of no bytes", 1, frame(8, 0, 0, Buffer.alloc(4))],
-    ["a window beyond all bounds", 3, frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff]))],
-    ["settings of half a row", 6, frame(4, 0, 0, "12345")],
+    ["a WINDOW_UPDATE of zero", 1, frame(8, 0, 0, Buffer.alloc(4))],
+    ["a WINDOW_UPDATE that overflows the window", 3, frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff]))],
+    ["a truncated SETTINGS parameter", 6, frame(4, 0, 0, "12345")],
     ["a ping of the wrong length", 6, frame(6, 0, 0, "1")],
-    ["a push", 1, frame(5, 0, 1, "1234")],
+    ["a PUSH_PROMISE", 1, frame(5, 0, 1, "1234")],
     [
-      "data after its end",
+      "DATA after END_STREAM",
       5,
       Buffer.concat([frame(1, 4, 1, call), frame(0, 1, 1, "\0\0\0\0\x03\n\x01a"), frame(0, 0, 1, "x")]),
     ],
@@ -133,7 +133,7 @@ describe("Node's own HTTP/2 client", () => {
     expect(await request(grpc, Buffer.from([0, 0, 0, 0, 3, 0x0a, 1, 0x61]))).toMatchObject({ status: 200, grpc: "0" });
   });
 
-  it("may open no more calls at once than is allowed", async () => {
+  it("receives the stream limit in SETTINGS_MAX_CONCURRENT_STREAMS", async () => {
     const session = connectHttp2(`http://127.0.0.1:${server.port}`);
     await new Promise<void>((resolve) => session.once("remoteSettings", () => resolve()));
     expect(session.remoteSettings.maxConcurrentStreams).toBe(20);

@@ -125,7 +125,7 @@ describe("invalid input is refused", () => {
     expect(answer.body.error?.message).toContain(message);
   });
 
-  it("a body that is too long, and the connection continues", async () => {
+  it("a body that is too long, and the next request succeeds", async () => {
     const answer = await call("PUT", "/v1/kv/large", Buffer.alloc(70 * 1024));
     expect(answer).toMatchObject({ status: 413, body: { error: { code: "too-large" } } });
     expect((await call("PUT", "/v1/kv/small", "fits")).status).toBe(200);
@@ -134,7 +134,7 @@ describe("invalid input is refused", () => {
   it.each([
     ["a million levels deep", "[".repeat(1_000_000), 413],
     ["of very many empty lists", `[${"[],".repeat(300_000)}0]`, 413],
-    ["as deep as it may be long", `{"to":${"[".repeat(8000)}${"]".repeat(8000)}}`, 400],
+    ["nested 8,000 levels deep, within the size limit", `{"to":${"[".repeat(8000)}${"]".repeat(8000)}}`, 400],
     ["broken off", `{"to":${"[".repeat(8000)}`, 400],
   ])("JSON that is %s", async (_, body, status) => {
     for (const path of ["/v1/members", "/v1/leader", "/peer/membership", "/v1/restore/0123456789abcdef"]) {

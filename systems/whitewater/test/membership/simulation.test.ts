@@ -99,7 +99,7 @@ describe("first boot under faults", () => {
     [4, 1],
     [7, 5],
   ])(
-    "of %i pods, the first %i forming: one cluster, never two, never stuck",
+    "of %i pods with an initial cluster size of %i always forms exactly one cluster",
     (pods, size) => {
       let wipes = 0;
       const count = pods > 5 ? SEEDS / 3 : SEEDS;

@@ -100,11 +100,11 @@ describe("a restored backup", () => {
 
   it.each([
     ["its revisions are out of order", [{ versions: [rowOf("a", 5), rowOf("b", 5)], totals: totalsOf(9) }]],
-    ["a later part goes back", [{ versions: [rowOf("a", 5)] }, { versions: [rowOf("b", 4)], totals: totalsOf(9) }]],
+    ["its parts are out of order", [{ versions: [rowOf("a", 5)] }, { versions: [rowOf("b", 4)], totals: totalsOf(9) }]],
     ["a key is empty", [{ versions: [rowOf("", 5)], totals: totalsOf(9) }]],
-    ["it is younger than it says", [{ versions: [rowOf("a", 5)], totals: totalsOf(4) }]],
+    ["a key is newer than the backup's revision", [{ versions: [rowOf("a", 5)], totals: totalsOf(4) }]],
     ["it is compacted beyond its end", [{ totals: totalsOf(4, 5) }]],
-    ["nobody could administer it", [{ accounts: { isEnabled: true }, users: [{ name: "ann" }], totals: totalsOf(4) }]],
+    ["auth is on without root", [{ accounts: { isEnabled: true }, users: [{ name: "ann" }], totals: totalsOf(4) }]],
     ["a lease has no id", [{ leases: [{ ttl: 5 }], totals: totalsOf(4) }]],
   ])("is refused whole when %s", async (_, parts) => {
     const { kv } = localKv();

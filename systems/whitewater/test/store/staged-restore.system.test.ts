@@ -57,9 +57,9 @@ describe("a staged restore", () => {
   });
 
   it.each([
-    ["another one began", { id: "f".repeat(16), parts: 0, sum: 0 }, "replacement-gone"],
+    ["its id is not that of the current restore", { id: "f".repeat(16), parts: 0, sum: 0 }, "replacement-gone"],
     ["a part is missing", { id, parts: 2, sum: 0 }, "replacement-incomplete"],
-    ["a part is another", { id, parts: 1, sum: 1 }, "replacement-incomplete"],
+    ["the checksum does not match", { id, parts: 1, sum: 1 }, "replacement-incomplete"],
     ["there are keys, and none were expected", { id, parts: 1, sum: sumOf(partOf("b")), isFirst: true }, "not-empty"],
   ])("is refused whole when %s", async (_, finish, refusal) => {
     const store = createStore();

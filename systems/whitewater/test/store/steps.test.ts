@@ -47,7 +47,7 @@ const countOf = (store: Store): Promise<number> =>
 
 const removals: readonly (readonly [string, (apply: ReturnType<typeof filled>["apply"]) => unknown])[] = [
   ["a deletion", (apply) => apply("deleteRange", { key: "\0", rangeEnd: "\0" })],
-  ["a lease's end", (apply) => apply("leaseRevoke", { id: 7n })],
+  ["a lease revocation", (apply) => apply("leaseRevoke", { id: 7n })],
   ["a lease's expiry", (apply) => apply("leaseExpire", { leases: [{ id: 7n, renewals: 0 }] })],
   [
     "a transaction",
