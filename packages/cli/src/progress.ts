@@ -10,9 +10,12 @@ export interface Step {
   readonly handlesInterrupt?: boolean;
 }
 
-/** Runs the steps in order, and rejects with the first error. All output goes to stderr. */
+/** Whether each detail replaces the last one. listr2 draws on stdout, so that must be a terminal too. */
+export const isLive = (): boolean => process.stdout.isTTY && process.stderr.isTTY;
+
+/** Runs the steps in order, and rejects with the first error. Writes nothing to a redirected stdout. */
 export async function runSteps(steps: readonly Step[]): Promise<void> {
-  if (process.stderr.isTTY) await runLive(steps);
+  if (isLive()) await runLive(steps);
   else await runPlain(steps);
 }
 
@@ -41,7 +44,6 @@ async function runLive(steps: readonly Step[]): Promise<void> {
   const list = new Listr(tasks, {
     rendererOptions: { collapseErrors: false, showErrorMessage: false, suffixSkips: true },
     fallbackRendererCondition: () => false,
-    forceTTY: true,
     // Its listener restores the terminal on Ctrl-C, and exits at once.
     registerSignalListeners: exitsOnInterrupt,
   });

@@ -32,7 +32,7 @@ import { folderOf } from "../generated-manifests.ts";
 import type { ClusterRef } from "../hints.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { numberOption } from "../options.ts";
-import { runStep } from "../progress.ts";
+import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -164,7 +164,7 @@ async function runInterruptibly<T>(
           record.log(line);
         };
         const show = (details: string): void => {
-          if (process.stderr.isTTY) log(`${last} (${details})`);
+          if (isLive()) log(`${last} (${details})`);
         };
         return run(logAll, show);
       },
