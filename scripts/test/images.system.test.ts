@@ -32,11 +32,12 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const digestOf = (bytes: Uint8Array): string => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 
-async function archive(name: string): Promise<string> {
+async function archive(name: string, modifiedSeconds = 0): Promise<string> {
   const tree = join(dir, name, "tree");
   mkdirSync(join(tree, "app"), { recursive: true });
   for (const file of ["b", "a"]) writeFileSync(join(tree, "app", file), file);
   chmodSync(join(tree, "app", "a"), 0o755);
+  utimesSync(join(tree, "app", "a"), modifiedSeconds, modifiedSeconds);
   symlinkSync("a", join(tree, "app", "link"));
   const layout = join(dir, name, "layout");
   const layers = [await layerOf(tree, emptyLayout(layout), 10001)];
@@ -47,9 +48,8 @@ async function archive(name: string): Promise<string> {
 }
 
 it.runIf(isGnu)("an image archive is reproducible, whatever the files' modification times", async () => {
-  await archive("one");
-  utimesSync(join(dir, "one", "tree", "app", "a"), 1, 1);
-  await archive("two");
+  await archive("one", 1);
+  await archive("two", 1_000_000);
   expect(digestOf(readFileSync(join(dir, "one.tar")))).toBe(digestOf(readFileSync(join(dir, "two.tar"))));
 });
 

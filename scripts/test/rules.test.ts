@@ -101,6 +101,7 @@ describe("imports", () => {
 
   it("keep clocks, sockets, disks, timers and randomness out of the deterministic cores", () => {
     const pure = sources.filter(({ path }) => pureParts.some((part) => path.startsWith(part)));
+    expect(pureParts.filter((part) => !pure.some(({ path }) => path.startsWith(part)))).toEqual([]);
     expect(pure.filter(({ text }) => impure.test(text)).map(({ path }) => path)).toEqual([]);
   });
 });

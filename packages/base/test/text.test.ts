@@ -21,6 +21,8 @@ it.each([
 it.each([
   ['{\n  "a": 1\n  "b": 2\n}', "no valid JSON at line 3, column 3"],
   ['{"key": "secret"', "no valid JSON"],
+  // JSON.parse quotes this text in its own message.
+  ['{"key": secret}', "no valid JSON"],
   ["", "no valid JSON: it ends too early"],
   ["[1,,2]", "no valid JSON"],
 ])("the JSON parser refuses %j with a message that does not quote the content", (json, message) => {

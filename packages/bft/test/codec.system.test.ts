@@ -74,7 +74,7 @@ describe("consensus messages", () => {
       { type: "vote", vote: { ...vote, hash: "a\nb" } },
     ],
     ["a string in place of a number", { type: "ask-decided", height: "4" }],
-    ["too many votes", { type: "proposal", proposal: {}, block, proof: Array(1001).fill(vote) }],
+    ["too many votes", { ...messages[1], proof: Array(1001).fill(vote) }],
     ["a type that is a property of Object.prototype", { type: "constructor" }],
   ])("are refused with %s", (_, message) => {
     expect(() => decodeMessage(encodeMessage(message as never))).toThrow(expect.objectContaining({ code: "protocol" }));

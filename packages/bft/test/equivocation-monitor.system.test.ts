@@ -44,7 +44,9 @@ async function start(name: string): Promise<Bft> {
 it("the monitor sees every signature, and reports two by one key for the same height, round and type", async () => {
   const first = await start("first");
   await expect.poll(() => witness.heard.get(validatorKey.publicKey) ?? 0).toBeGreaterThan(5);
-  const blocks = await witness.decided(peer, 1, first.status().height);
+  const { height } = first.status();
+  const blocks = await witness.decided(peer, 1, height);
+  expect(blocks).toHaveLength(height);
   expect(blocks.map(({ commit }) => commit.height)).toEqual(blocks.map((_, n) => n + 1));
   expect(witness.contradictions).toEqual([]);
   await first.stop();

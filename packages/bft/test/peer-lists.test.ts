@@ -19,6 +19,7 @@ it("a sender reaches all peers only if each of them lists it, whatever the sende
 it("a peer's list is forgotten when it connects again", () => {
   const lists = new PeerLists();
   lists.onList(first, listOf(sender));
+  expect(lists.reachesAll(sender, [sender, first])).toBe(true);
   lists.onConnectionChange(first);
   expect(lists.reachesAll(sender, [sender, first])).toBe(false);
 });

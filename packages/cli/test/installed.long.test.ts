@@ -106,10 +106,10 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
   );
 
   it.each([
-    ["wal", ""],
+    ["wal", /^$/],
     ["wire", "hello bob\n"],
     ["sim", /^\[.*\]\nfalse\n$/],
-    ["cluster", ""],
+    ["cluster", /^$/],
   ])(
     "runs the example of %s",
     async (name, expected) => {

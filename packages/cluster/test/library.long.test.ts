@@ -123,7 +123,7 @@ describe("several clusters in one process", () => {
     const [first, second] = await Promise.all([addressOf(one), addressOf(two)]);
     expect(await textAt(`http://${first}:5678/`)).toBe("one\n");
     await one.stop();
-    await expect(fetch(`http://${first}:5678/`)).rejects.toThrow();
+    await expect(fetch(`http://${first}:5678/`)).rejects.toThrow("fetch failed");
     expect(await textAt(`http://${second}:5678/`)).toBe("two\n");
     const ip = two.registry.get("services", "default", "web")?.spec?.clusterIP;
     await expect.poll(() => textAt(`http://${ip}:5678/`).catch(() => ""), { timeout: 10_000 }).toBe("two\n");

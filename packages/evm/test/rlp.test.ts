@@ -83,6 +83,7 @@ describe("RLP", () => {
     const large = new Uint8Array(100_000).fill(7);
     const [first, second] = decodeRlp(encodeRlp([[large, 5n], large])) as [Uint8Array[], Uint8Array];
     expect([first[0]?.length, first[1]?.[0], second.every((byte) => byte === 7)]).toEqual([100_000, 5, true]);
+    expect(second).toHaveLength(100_000);
     expect(() => encodeRlp(-1)).toThrow("negative");
   });
 

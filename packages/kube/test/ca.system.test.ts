@@ -34,6 +34,9 @@ it.skipIf(!program("openssl"))(
       await expect(ask()).rejects.toThrow("self-signed");
       ca = second.cert;
       expect(await ask()).toBe("ok");
+      server.setSecureContext(first);
+      server.closeAllConnections();
+      await expect(ask()).rejects.toThrow("self-signed");
     } finally {
       transport.close();
       await new Promise((resolve) => {

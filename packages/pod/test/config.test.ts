@@ -48,7 +48,7 @@ test("flags win over environment, environment over file, file over defaults", ()
 
 test.each([
   [["--data-dir=x", "--verbose"], { verbose: true }],
-  [["--data-dir=x", "--no-verbose"], { verbose: false }],
+  [["--data-dir=x", "--verbose", "--no-verbose"], { verbose: false }],
   [["--data-dir", "x=y"], { dataDir: "x=y" }],
 ])("parses the setting in %j", (argv, expected) => expect(load(argv)).toMatchObject(expected));
 

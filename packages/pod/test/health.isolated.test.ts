@@ -86,7 +86,7 @@ test("the health server reports a port in use or an invalid one, and stops liste
   });
   await server.stop();
   await server.stop();
-  await expect(fetch(`http://127.0.0.1:${port}/healthz/live`)).rejects.toThrow();
+  await expect(fetch(`http://127.0.0.1:${port}/healthz/live`)).rejects.toHaveProperty("cause.code", "ECONNREFUSED");
   await expect(serveHealth({ env: { HEALTH_PORT: "many" } })).rejects.toMatchObject({ code: "config" });
 });
 

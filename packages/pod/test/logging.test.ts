@@ -26,6 +26,7 @@ describe("a log line", () => {
   const logged = (fields: Record<string, unknown>): unknown => {
     const { logger, lines } = captureLog();
     logger.info("x", fields);
+    expect(lines).toHaveLength(1);
     const { time: _, level: __, msg: ___, ...rest } = lines[0] ?? {};
     return rest;
   };

@@ -78,6 +78,8 @@ it("stopping the applier waits for the running apply, and a failed apply is repo
   const { machine, applier, failures } = open([command(1, "a")]);
   applier.advance(1);
   const stopped = applier.stop();
+  const nextTurn = new Promise((resolve) => setImmediate(resolve, "still waiting"));
+  expect(await Promise.race([stopped, nextTurn])).toBe("still waiting");
   await machine.finish();
   await stopped;
   expect(applier.applied).toBe(1);

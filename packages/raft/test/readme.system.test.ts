@@ -11,6 +11,7 @@ const read = (path: string): Promise<string> => readFile(new URL(path, import.me
 it("the README's example is the one that is compiled", async () => {
   const [, shown] = /```ts\n([\s\S]*?)```/.exec(await read("../README.md")) ?? [];
   const [, compiled] = /\n\n([\s\S]+)$/.exec(await read("./example.ts")) ?? [];
+  expect(shown).toContain("@coracle/raft");
   expect(shown).toBe(compiled?.replace("../src/index.ts", "@coracle/raft"));
 });
 

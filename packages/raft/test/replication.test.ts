@@ -51,6 +51,7 @@ describe("5.3: log replication", () => {
     group.add("c", logOf(...other), 3);
     group.elect("a");
     const rejections = group.transcript.filter((line) => line.startsWith("c ") && line.includes("a <- not"));
+    expect(rejections.length).toBeGreaterThan(0);
     expect(rejections.length).toBeLessThanOrEqual(3);
     expect(group.get("c").last).toBe(501);
   });

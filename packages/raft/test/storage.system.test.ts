@@ -102,7 +102,8 @@ describe("a snapshot", () => {
       const damaged = Buffer.from(whole);
       damaged[at] = (damaged[at] as number) ^ 0x10;
       await writeFile(stored.path, damaged);
-      await expect(read(), `byte ${at}`).rejects.toMatchObject({ code: "corrupt" });
+      const message = expect.stringMatching(/damaged before byte \d+/);
+      await expect(read(), `byte ${at}`).rejects.toMatchObject({ code: "corrupt", message });
     }
     for (const wrong of [whole.subarray(0, -1), Buffer.concat([whole, Buffer.of(0)])]) {
       await writeFile(stored.path, wrong);

@@ -43,16 +43,19 @@ describe("Network", () => {
   it("drops and duplicates messages, and partitions in one direction", () => {
     const scheduler = new Scheduler();
     const network = new Network(scheduler, new Random(3), { loss: 0.2, duplicate: 0.2, minDelayMs: 1, maxDelayMs: 50 });
-    let toB = 0;
+    const toB: number[] = [];
     let toA = 0;
     network.cut("b", "a");
     for (let i = 0; i < 1000; i++) {
-      network.send("a", "b", () => toB++);
+      network.send("a", "b", () => toB.push(i));
       network.send("b", "a", () => toA++);
     }
     scheduler.runUntil(100);
     expect(toA).toBe(0);
-    expect(Math.abs(toB - 960)).toBeLessThan(60);
+    expect(Math.abs(toB.length - 960)).toBeLessThan(60);
+    const distinct = new Set(toB).size;
+    expect(distinct).toBeLessThan(900);
+    expect(toB.length - distinct).toBeGreaterThan(80);
   });
 
   it("replays a session's messages in order from its first one, even across a partition", () => {

@@ -280,6 +280,7 @@ describe("the acceptor", () => {
     await listen(slow);
     const dialled = await dialChannel(connect({ port: portOf(slow), host: HOST }), new AbortController().signal);
     await expect.poll(() => channels.length).toBe(1);
+    expect(dialled?.binding).toHaveLength(32);
     expect(dialled?.binding).toEqual(channels[0]?.binding);
     dialled?.socket.destroy();
   });

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { WireError } from "../src/errors.ts";
 import { type Frame, FrameParser, FrameType, frameHeader } from "../src/frame.ts";
 import { type Answer, beginAccepting, beginDialling, type Step } from "../src/handshake.ts";
 import { readSecrets, type WireEndpoint, type WireHandlers, type WireIdentity, type WireProof } from "../src/index.ts";
@@ -124,7 +125,7 @@ describe("the handshake", () => {
           if (how === "flip") payload[place] = (payload[place] as number) ^ bits;
           return { type: sent.type, payload: how === "cut" ? payload.subarray(0, place) : payload };
         };
-        expect(() => shake(knows(OLD), knows(OLD), tampered)).toThrow();
+        expect(() => shake(knows(OLD), knows(OLD), tampered)).toThrow(WireError);
       }),
       { numRuns: 500 },
     );
@@ -133,7 +134,9 @@ describe("the handshake", () => {
   it("rejects a replayed or reflected proof", () => {
     const earlier = shake(knows(OLD), knows(OLD)).sent;
     for (const n of [1, 2, 3])
-      expect(() => shake(knows(OLD), knows(OLD), (sent, at) => (at === n ? (earlier[n] as Answer) : sent))).toThrow();
+      expect(() => shake(knows(OLD), knows(OLD), (sent, at) => (at === n ? (earlier[n] as Answer) : sent))).toThrow(
+        /other side has a different secret/,
+      );
     const dialler = beginDialling(helloOf("a"), "b", knows(OLD));
     const challenge = { type: FrameType.challenge, payload: dialler.first.payload };
     expect(() => dialler.onReply(frame(challenge))).toThrow(/leads to a/);

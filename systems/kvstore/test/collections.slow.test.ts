@@ -125,6 +125,7 @@ describe("a large hash", () => {
     for (const end of ends) {
       run(store, operation("remove", "h"));
       fill(store, "h", 700);
+      expect(partsOf(store)).toHaveLength(700);
       end();
       expect(fields(store, "gone")).toEqual([]);
       for (let i = 0; i < 20 && store.nextReap() !== undefined; i++) run(store, operation("reap", "100"));

@@ -169,6 +169,7 @@ describe("while a member may be of an older version", () => {
     const answers = await run(own.server.port, "set k v | copy k l db 0 | swapdb 0 0 | flushdb | select 1 | get k");
     expect(answers).toEqual(["+OK", ":1", "+OK", "+OK", "+OK", "$-1"]);
     const logged = propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
+    expect(logged).not.toEqual([]);
     expect(logged.filter(({ code, database }) => code > 19 || database !== undefined)).toEqual([]);
   });
 

@@ -107,6 +107,7 @@ describe.each(SERVERS)("the data of %s", (_, path, rdbFor) => {
       // The form of these answers differs between versions.
       const commands = READ_COMMANDS.filter(([name = ""]) => !["xinfo", "function", "zrange"].includes(name));
       await expectSame(port, redis, [...commands, ...MORE_ASKED]);
+      expect((await groupsIn(port))[0]).toMatch(/^last-generated-id.*,groups, /);
       expect(await groupsIn(port)).toEqual(await groupsIn(redis.port));
     };
     expect(await copy(redis)).toMatchObject({ keys: 20, verified: 20, skipped: [] });

@@ -113,6 +113,7 @@ describe("eviction", () => {
     expect(await send(port, ["exists", ...hot])).toEqual([":200"]);
     // The bound, and one batch of writes.
     expect(peakBytes).toBeLessThan((512 + 128) * KIB);
+    expect(peakBytes).toBeGreaterThan(0);
     await until(() => usedBy(solo) <= 512 * KIB);
     expect(usedBy(solo)).toBeGreaterThan(500 * KIB);
   });

@@ -64,6 +64,8 @@ it("a read in a write transaction accepts a group name or range bound longer tha
   const long = "n".repeat(9000);
   const inTransaction = async (line: string) =>
     (await send(port, ["multi"], ["del", "none"], wordsOf(line), ["exec"])).at(-1);
+  expect(await inTransaction("readrange a nn")).toBe("*2 [:0, *4 [$1 a, $1 1, $1 n, $1 2]]");
+  expect(await inTransaction("readrange nn z")).toBe("*2 [:0, *2 [$1 z, $1 3]]");
   expect(await inTransaction(`readrange a ${long}`)).toBe(await inTransaction("readrange a nn"));
   expect(await inTransaction(`readrange ${long} z`)).toBe(await inTransaction("readrange nn z"));
   expect(await inTransaction(`xpending A ${long}`)).toContain("NOGROUP");

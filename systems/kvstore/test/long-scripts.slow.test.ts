@@ -93,6 +93,7 @@ describe("an endless script", () => {
     await asker.config("SET", "busy-reply-threshold", "1");
     const ended = runner.eval("while true do redis.log(redis.LOG_WARNING, 'again') end", 0).catch(failure);
     await busy(asker);
+    await expect.poll(() => lines, { timeout: 60_000 }).toBeGreaterThan(0);
     expect(await asker.call("SCRIPT", "KILL")).toBe("OK");
     expect(await ended).toContain("killed by user");
     expect(lines).toBeLessThanOrEqual(200);

@@ -182,6 +182,6 @@ describe("the command line", () => {
     expect([status, stdout]).toEqual([0, expect.stringContaining("10 keys")]);
     const kept = (await readdir(folder)).filter((name) => name.endsWith(".kvbackup"));
     expect(kept).toHaveLength(2);
-    expect(kept.join()).not.toContain("2020");
+    expect(kept.join()).not.toMatch(/kvstore-2020/);
   });
 });

@@ -62,6 +62,7 @@ it.each([
     }
   });
   await reapAll(100);
+  expect(passed).toBeGreaterThan(0);
   expect(passed).toBeLessThan(1.1 * stored);
   expect(partsLeft()).toHaveLength(600 - count);
 });

@@ -43,6 +43,7 @@ it("a long list is not parsed again for each chunk", () => {
   const searches = indexOf.mock.calls.length;
   indexOf.mockRestore();
   expect(list).toHaveLength(1000);
+  expect(searches).toBeGreaterThan(0);
   expect(searches).toBeLessThan(1200);
 });
 

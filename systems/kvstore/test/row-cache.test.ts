@@ -205,7 +205,7 @@ describe("the LMDB table behind the row cache", () => {
           put("4", 6000);
           throw new RangeError("in the middle");
         }),
-      ).toThrow();
+      ).toThrow("in the middle");
       space.recount();
       expect(value()).toBe("2");
       lmdb.transact(() => space.remove(key));

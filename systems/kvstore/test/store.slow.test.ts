@@ -246,7 +246,9 @@ describe("snapshots", () => {
     fill(1000);
     const { at, chunks } = await store.snapshot();
     const bytes = await drain(chunks);
-    await expect(store.restore(at, chunked(damage(bytes), 777))).rejects.toBeInstanceOf(KvStoreError);
+    const restored = store.restore(at, chunked(damage(bytes), 777));
+    await expect(restored).rejects.toBeInstanceOf(KvStoreError);
+    await expect(restored).rejects.toMatchObject({ code: "bad-snapshot" });
     expect(store.applied()).toEqual({ epoch: 0, index: 0 });
     expect(store.reader().size).toBe(0);
     apply(set("a", "1"));

@@ -166,7 +166,7 @@ describe("CLIENT PAUSE", () => {
     expect(await client.sendLine(`eval "#!lua flags=no-writes\nreturn 7" 0`)).toEqual([":7"]);
     expect(await client.sendLine("fcall f 0")).toEqual([":8"]);
     expect(await client.sendLine(`evalsha ${sha?.split(" ")[1]} 0`)).toEqual([":9"]);
-    expect(await client.sendLine("eval_ro 'return 1' 0")).toHaveLength(1);
+    expect(await client.sendLine(`eval_ro "return 1" 0`)).toEqual([":1"]);
     other.send(`eval "return 1" 0`);
     await expect.poll(() => client.sendLine("info clients")).toEqual([expect.stringContaining("blocked_clients:1\r")]);
     await client.sendLine("client unpause");

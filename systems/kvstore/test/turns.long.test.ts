@@ -127,7 +127,7 @@ it("a client that is disconnected during its long transaction keeps no subscript
   for (const line of ["multi", "subscribe first", ...pings, "subscribe kept", "publish c done", "exec"])
     client.send(line);
   await expect.poll(() => seen, { timeout: 20_000 }).toContain("done");
-  expect(await sendLines("pubsub channels kept")).toEqual([expect.not.stringContaining("kept")]);
+  expect(await sendLines("pubsub channels kept")).toEqual(["*0"]);
 });
 
 it("RESET ends very many subscriptions in time slices, and all of them before it replies", async () => {
@@ -189,6 +189,7 @@ it.each([
   expect(await replyTo("setuser large ~last")).toContain("+OK");
   expect(await replyTo("getuser large")).toContain(`${patterns} ~last`);
   expect(await replyTo("list")).toContain(`${patterns} ~last`);
+  expect(most).toBeGreaterThan(0);
   expect(most).toBeLessThan(500);
 });
 
@@ -264,6 +265,7 @@ it("all TTLs of a transaction count from the same time, even if it yields betwee
   afterPlanningFirst(({ server }) => vi.spyOn(server.backend.store, "timeMs", "get").mockReturnValueOnce(later));
   await sendLines("multi", "set first 1 px 500000", "set last 1 px 500000", "exec");
   const [first, last] = await sendLines("pexpiretime first", "pexpiretime last");
+  expect(first).toMatch(/^:\d{13}$/);
   expect(last).toBe(first);
 });
 

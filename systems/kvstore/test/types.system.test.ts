@@ -53,7 +53,7 @@ const TYPES: readonly Type[] = [
     changes: [
       (key, pick) => ["sadd", key, pick(), pick()],
       (key, pick) => ["srem", key, pick(), pick()],
-      (key) => ["sunionstore", key, key, "none"],
+      (key) => ["sunionstore", "union", key, "none"],
     ],
     reads: [(key, pick) => ["smismember", key, pick(), pick()], (key) => ["sintercard", 2, key, key]],
     isUnordered: true,
@@ -181,8 +181,11 @@ describe.each(TYPES)("a $name", (type) => {
     const replies = await send(
       ...[["flushall"], add("small", "base"), add("large", "base")],
       ...[add("large", ...members), remove("large", ...members)],
+      // With these, the first removals do not empty the keys.
+      ...["small", "large"].map((key) => add(key, ...members.slice(0, 10))),
       ...commands,
     );
+    expect((await send(["object", "encoding", "large"]))[0]).toMatch(/ (hashtable|quicklist|skiplist)$/);
     const answers = replies.slice(-commands.length);
     for (let i = 0; i < commands.length; i += 2) {
       const [small, large] = [answers[i], answers[i + 1]];

@@ -57,7 +57,7 @@ describe("Pub/Sub channels", () => {
     await listener.psubscribe("__keyevent@0__:*");
     await writer.set("silent", "1");
     expect(await writer.config("SET", "notify-keyspace-events", "AE")).toBe("OK");
-    await writer.set("a", "1", "PX", 30);
+    await writer.set("a", "1", "PX", 600_000);
     await writer.hset("h", "f", "1");
     await writer.hdel("h", "f");
     await writer.set("b", "1");

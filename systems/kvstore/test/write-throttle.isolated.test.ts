@@ -35,6 +35,7 @@ async function latenciesDuring({ flushMs, fill, addedFill }) {
 
 it("write throttling spreads the wait for a slow flush over many writes", async () => {
   const latencies = await latenciesDuring({ flushMs: 8000, fill: 0, addedFill: 0.005 });
+  expect(latencies.length).toBeGreaterThan(5);
   expect(Math.max(...latencies)).toBeLessThan(1100);
 });
 

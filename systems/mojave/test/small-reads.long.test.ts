@@ -85,6 +85,7 @@ it.each(["sequencer", "node"])(
       eth_syncing: expect.toBeOneOf([false, expect.objectContaining({ highestBlock: expect.any(String) })]),
       net_peerCount: expect.stringMatching(/^0x[01]$/),
     });
+    expect(others.txpool_contentFrom.queued).toEqual({});
     if (role === "node") return;
 
     const deposit = "d0".repeat(32);

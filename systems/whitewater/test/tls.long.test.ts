@@ -60,7 +60,8 @@ it.runIf(hasOpenssl)(
     expect(await stranger(address)).toBe(403);
     expect(await stranger(address, makeOther(dir, "other", "IP:127.0.0.1"))).toBe(403);
     expect(await stranger(address, { cert: env.TLS_CERT_FILE, key: env.TLS_KEY_FILE })).toBe(400);
-    await expect(sendRequest({ endpoints: [address], timeoutMs: 2000 }, { path: "/v1/kv/a" })).rejects.toThrow();
+    const plain = sendRequest({ endpoints: [address], timeoutMs: 2000 }, { path: "/v1/kv/a" });
+    await expect(plain).rejects.toThrow("did not answer");
 
     const [member] = group.members;
     if (etcdctl !== undefined) await speakToEtcdPort(member?.etcdAddress ?? "", caFile);
@@ -80,10 +81,10 @@ async function speakToEtcdPort(address: string, caFile: string): Promise<void> {
   expect(await etcdctlOutput(...trusted, "get", "by-tls", "--print-value-only")).toBe("yes\n");
   await expect(
     etcdctlOutput(`--endpoints=https://${address}`, "--command-timeout=2s", "get", "by-tls"),
-  ).rejects.toThrow();
-  await expect(
-    etcdctlOutput(`--endpoints=http://${address}`, "--command-timeout=2s", "get", "by-tls"),
-  ).rejects.toThrow();
+  ).rejects.toThrow("deadline exceeded");
+  await expect(etcdctlOutput(`--endpoints=http://${address}`, "--command-timeout=2s", "get", "by-tls")).rejects.toThrow(
+    "deadline exceeded",
+  );
 }
 
 /** Sends a malformed request that only members may make. Returns the status of the answer. */

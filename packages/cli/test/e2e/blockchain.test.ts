@@ -65,6 +65,7 @@ describe("coracle up blockchain", () => {
     const { host, port } = addresses.find(({ port }) => port === 8080) ?? { host: "", port: 0 };
     const response = await fetch(`http://${host}:${port}/api/v1/blockchain`);
     expect([response.status, response.headers.get("ratelimit-mode")]).toEqual([200, "local"]);
+    expect(pods.map(({ role }) => role)).toContain("webserver");
     expect(pods.filter(({ role }) => role === "webserver").every(({ ready }) => ready)).toBe(true);
   });
 });

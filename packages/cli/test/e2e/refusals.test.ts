@@ -50,6 +50,7 @@ describe("coracle up", () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/deployment\/typo would be refused: .*\.spec\.replicaz: field not declared/);
     expect(stderr).toContain("Nothing was applied.");
+    if (kubectl) expect((await coracle.sh("kubectl get configmap first")).stderr).toContain("NotFound");
     expect((await coracle.sh("coracle status")).code).toBe(0);
   });
 

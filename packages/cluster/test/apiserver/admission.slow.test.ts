@@ -161,6 +161,7 @@ describe("a validating webhook", () => {
       });
     };
     await Promise.all(Array.from({ length: 5 }, adding));
+    expect(new Set(asked.map(({ object }) => object.data.n))).toEqual(new Set(["0", "1", "2", "3", "4", "5"]));
     expect(fixture.registry.get("configmaps", "default", "a")?.data).toEqual({ n: "5" });
   });
 

@@ -50,7 +50,7 @@ it("lists the cluster IPs of Services as IPAddresses, and their range as a Servi
   expect(columns).toEqual(["Name", "ParentRef"]);
   expect(rows).toContainEqual(["127.77.128.9", "services/default/s"]);
   expect((await table("/apis/networking.k8s.io/v1/servicecidrs")).rows).toMatchObject([
-    ["kubernetes", "127.77.128.0/17", {}],
+    ["kubernetes", "127.77.128.0/17", expect.stringMatching(/^\d+[sm]/)],
   ]);
 });
 

@@ -103,6 +103,7 @@ describe("eviction", () => {
     const object = budget(1);
     consumeDisruption(object, "p", 0);
     expect(object.status).toMatchObject({ disruptionsAllowed: 0, disruptedPods: { p: "1970-01-01T00:00:00Z" } });
+    expect(() => consumeDisruption(budget(0), "p", 0)).toThrow("would violate the pod's disruption budget");
     expect(() => consumeDisruption(budget(1, 0), "p", 0)).toThrow(
       "Cannot evict pod as it would violate the pod's disruption budget.",
     );

@@ -130,6 +130,7 @@ describe("decodeProtobuf", () => {
     ];
     const pod = envelope("v1", "Pod", [[2, [[1, volume]]]]);
     expect(decodeProtobuf(pod)).toMatchObject({ spec: { volumes: [{ name: "v", emptyDir: {} }] } });
+    expect(decodeProtobuf(pod)).toHaveProperty("spec.volumes.0.emptyDir", {});
   });
 
   it("reads ports by number and by name, quantities and times", () => {

@@ -36,8 +36,8 @@ it("a second ServiceCIDR gives Services addresses, and stays until those Service
 });
 
 it("a ServiceCIDR in use can be deleted if another one contains its addresses", async () => {
-  await add("small", "127.77.2.16/30");
-  await serve("two", { clusterIP: "127.77.2.17" });
+  expect((await add("small", "127.77.2.16/30")).status).toBe(201);
+  expect((await serve("two", { clusterIP: "127.77.2.17" })).status).toBe(201);
   await add("large", "127.77.2.0/25");
   await client("DELETE", `${ranges}/small`);
   await expect.poll(async () => (await client("GET", `${ranges}/small`)).status).toBe(404);

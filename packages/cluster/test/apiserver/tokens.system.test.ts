@@ -94,6 +94,9 @@ describe("forged tokens", () => {
     expect(tokens.authenticate(`${body}.`)).toBeUndefined();
     const der = createSign("sha256").update(body).sign(pki.tokenKey).toString("base64url");
     expect(tokens.authenticate(`${body}.${der}`)).toBeUndefined();
+    // This signature is valid for ES256, so only the header is a reason to refuse the token.
+    const valid = createSign("sha256").update(body).sign({ key: pki.tokenKey, dsaEncoding: "ieee-p1363" }, "base64url");
+    expect(tokens.authenticate(`${body}.${valid}`)).toBeUndefined();
   });
 
   it("a prefix of the administrator's token is refused", () => {

@@ -128,7 +128,7 @@ describe("cron schedules", () => {
   });
 
   it.each(["every day", "61 * * * *", "* * * *"])("refuse the invalid schedule %s", (schedule) => {
-    expect(() => parseSchedule(schedule, undefined)).toThrow();
+    expect(() => parseSchedule(schedule, undefined)).toThrow(/^CronPattern: /);
   });
 
   it("yield the latest of very many missed times that were followed by a long pause", () => {

@@ -135,6 +135,7 @@ describe("the endpoints controllers", () => {
 
   it("delete the Endpoints and EndpointSlices of a deleted Service", async () => {
     const world = await worldWith(service("web", selecting), web("a"));
+    expect([addresses(world, "web"), slices(world, "web").length]).toEqual([["a"], 1]);
     await world.delete("services", "default", "web");
     expect(world.registry.get("endpoints", "default", "web")).toBeUndefined();
     expect(slices(world, "web")).toEqual([]);
@@ -149,7 +150,7 @@ describe("the endpoints controllers", () => {
       metadata: { name: "own", namespace: "default" },
       subsets,
     });
-    expect(world.registry.get("endpoints", "default", "own")).toBeDefined();
+    expect(world.registry.get("endpoints", "default", "own")).toMatchObject({ subsets });
   });
 
   it("keep the kubernetes Service pointing at the API server", async () => {

@@ -62,6 +62,7 @@ describe("Job", () => {
       completionTime: "2026-01-01T00:00:03Z",
       uncountedTerminatedPods: {},
     });
+    expect(statusOf(world).uncountedTerminatedPods).toEqual({});
     expect(statusOf(world).active).toBeUndefined();
     expect(conditions(world)).toEqual(["SuccessCriteriaMet CompletionsReached", "Complete CompletionsReached"]);
     expect(world.events("work")).toEqual([`SuccessfulCreate: Created pod: ${name}`, "Completed: Job completed"]);
@@ -176,6 +177,7 @@ describe("Job", () => {
 
   it("leaves no pod held by its finalizer when deleted", async () => {
     const world = await worldWith(job());
+    expect(world.podNames()).toHaveLength(1);
     await world.delete("jobs.batch", "default", "work", { propagationPolicy: "Background" });
     expect(world.podNames()).toEqual([]);
   });

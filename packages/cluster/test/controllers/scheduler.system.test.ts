@@ -243,6 +243,7 @@ it("the scheduler counts the pods of all domains once per decision, not once per
     whenUnsatisfiable: each,
   }));
   decideNode({ metadata: {}, spec: { containers: [], topologySpreadConstraints } }, { nodes, claims: [] });
+  expect(reads).toBeGreaterThan(0);
   expect(reads).toBeLessThanOrEqual(4 * nodes.length);
 });
 

@@ -234,6 +234,7 @@ describe("StatefulSet", () => {
     const world = await worldWith(statefulSet("web"));
     const uids = () => world.registry.list("pods").map(({ metadata }) => metadata.uid);
     const before = uids();
+    expect(before).toHaveLength(3);
     await world.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Orphan" });
     expect(world.registry.get("statefulsets.apps", "default", "web")).toBeUndefined();
     expect(uids()).toEqual(before);

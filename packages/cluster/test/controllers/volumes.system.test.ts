@@ -155,7 +155,7 @@ describe("the volume controllers", () => {
 
   it("refuse to delete a folder outside the volumes folder", async () => {
     const world = await openWorld();
-    for (const path of ["/etc", world.volumesDir, join(world.volumesDir, "..", "other")])
+    for (const path of [`${world.volumesDir}-sibling`, world.volumesDir, join(world.volumesDir, "..", "other")])
       await expect(removeFolder(world.volumesDir, path)).rejects.toThrow("is not under");
   });
 });

@@ -106,6 +106,7 @@ test("a stopped node loses its processes and its pods are evicted; its restart r
   await deploy("web", 3, { affinity: apart("web") });
   expect(pods().map(nodeOf).sort()).toEqual(names);
   const lost = pods().find((pod) => nodeOf(pod) === "node-2") as Stored<Pod>;
+  if (hasProc) await expect.poll(() => processesIn(lost)).not.toEqual([]);
   await cluster.nodes.stop("node-2");
   expect(processesIn(lost)).toEqual([]);
   await until(cluster, "nodes", () => readiness("node-2") === "Unknown");

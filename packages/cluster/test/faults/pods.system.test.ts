@@ -204,6 +204,8 @@ test("the fault clock-skew shifts Date, also through saved references, but not m
   for (const way of ["made", "kept", "said"])
     expect(Math.abs((seen[way] as number) - (seen.now as number))).toBeLessThan(10_000);
   expect(seen.passed).toBeLessThan(hourMs);
+  // An offset cancels out in a difference, so check the reading itself too.
+  expect(await first.run("return performance.now()")).toBeLessThan(hourMs);
   expect(seen).toMatchObject({ isDate: true, given: 5 });
   await cluster.faults.clear(id);
   await poll(

@@ -73,12 +73,10 @@ async function call<T>(
 async function write(cluster: Running, prefix: string, acknowledged: Set<string>, onWrite: () => void): Promise<void> {
   for (let count = 0; ; count++) {
     const name = `${prefix}-${count}`;
-    try {
-      const { status } = await call(cluster, "POST", "configmaps", { metadata: { name }, data: { name } });
-      expect(status).toBe(201);
-    } catch {
-      return;
-    }
+    const object = { metadata: { name }, data: { name } };
+    const answer = await call(cluster, "POST", "configmaps", object).catch(() => undefined);
+    if (answer === undefined) return;
+    expect(answer.status).toBe(201);
     acknowledged.add(name);
     onWrite();
   }

@@ -8,5 +8,6 @@ describe("the pattern for kubectl's expected output", () => {
     expect("NAME  AGE\nweb-x7k2p  old").not.toMatch(pattern);
     expect("NAME  AGE\nweb-x7k2p  5s\nmore").not.toMatch(pattern);
     expect("a.b").not.toMatch(patternOf("axb"));
+    expect("axb").not.toMatch(patternOf("a.b"));
   });
 });

@@ -119,6 +119,7 @@ describe("readLog", () => {
     const kept = await read({});
     expect(kept.length).toBeLessThanOrEqual(2 * 130);
     expect(lines.join("").endsWith(kept)).toBe(true);
+    expect(kept).toContain(lines.at(-1));
   });
 
   it("keeps timestamps across a restart of the cluster", async () => {

@@ -102,6 +102,7 @@ it("Services are described in environment variables, except headless ones", () =
     ],
   };
   const headless = { metadata: { name: "none" }, spec: { clusterIP: "None", ports: [{ port: 1 }] } };
+  expect(serviceVariables([headless])).toEqual({});
   expect(serviceVariables([{ metadata: { name: "my-web" }, spec }, headless])).toMatchObject({
     MY_WEB_SERVICE_HOST: "127.77.128.1",
     MY_WEB_SERVICE_PORT: "80",
@@ -287,7 +288,7 @@ describe("volumes", () => {
     await expect(mounts("/a/../etc")).rejects.toThrow("invalid mount path");
     await expect(
       containerMounts({ name: "c", volumeMounts: [{ name: "w", mountPath: "/w" }] }, volumes, {}),
-    ).rejects.toThrow("w");
+    ).rejects.toThrow("name w is not among the pod's volumes");
   });
 });
 

@@ -89,7 +89,7 @@ describe.each(isolationLevels)("the kubelet with isolation %s", (isolation) => {
       ],
     });
     const pod = await fixture.until("variables", (each) => statusOf(each)?.state?.terminated !== undefined);
-    const lines = (await fixture.logs("variables", "main")).split("\n");
+    const lines = (await fixture.logs("variables", { container: "main" })).split("\n");
     expect(lines).toEqual(expect.arrayContaining(["DB=a b", "spring.url=v1", "A-B=v2"]));
     expect(lines.filter((line) => line.startsWith("NO="))).toEqual([]);
     expect(statusOf(pod, 1)?.state?.waiting).toMatchObject({

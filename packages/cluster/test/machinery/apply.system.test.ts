@@ -186,6 +186,7 @@ describe("server-side apply on lists with merge keys", () => {
       "deployments.apps",
       deployment([{ name: "a", image: "a:1", ports: [{ containerPort: 80 }] }]),
     );
+    expect(owners(object)["alice Apply"]).toHaveProperty(["f:spec", "f:selector"], {});
     expect(owners(object)["alice Apply"]).toMatchObject({
       "f:spec": {
         "f:selector": {},

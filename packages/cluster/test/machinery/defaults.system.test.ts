@@ -120,7 +120,7 @@ describe("a new pod", () => {
         sources: [
           { serviceAccountToken: { expirationSeconds: 3607 } },
           { configMap: { name: "kube-root-ca.crt" } },
-          {},
+          { downwardAPI: { items: [{ path: "namespace" }] } },
         ],
       },
     });

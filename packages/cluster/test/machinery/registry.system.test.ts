@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { configMap, descriptor, pod, registry, useRegistry } from "./support.ts";
+import { configMap, descriptor, fixedClock, plan, pod, registry, useRegistry } from "./support.ts";
 
 useRegistry();
 
@@ -76,7 +77,10 @@ describe("registry.update", () => {
   });
 
   it("preserves uid and creationTimestamp", async () => {
+    const clock = fixedClock();
+    const registry = await openRegistry({ plan, clock });
     const first = await registry.create("configmaps", configMap("a"));
+    clock.advance(60_000);
     const { metadata } = await registry.update("configmaps", configMap("a", { k: "1" }));
     expect(metadata).toMatchObject({ uid: first.metadata.uid, creationTimestamp: first.metadata.creationTimestamp });
   });

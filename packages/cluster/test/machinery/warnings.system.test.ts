@@ -51,7 +51,7 @@ it("the API server warns about a pod template, and not again while it is unchang
 
 it("the API server warns about duplicate ports, up to a limit", () => {
   const ports = Array.from({ length: 100_000 }, () => ({ containerPort: 80 }));
-  expect(warningsOf("pods", { spec: { containers: [{ name: "a", ports }] } }).length).toBeLessThan(20_000);
+  expect(warningsOf("pods", { spec: { containers: [{ name: "a", ports }] } }).length).toBe((200 * 199) / 2);
 });
 
 it("the API server warns about volumes that this cluster can't mount", () => {

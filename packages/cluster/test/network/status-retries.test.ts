@@ -32,6 +32,7 @@ test("a LoadBalancer Service gets its address a second after a failed write", as
 
 test("a failed write of a Service's address is not retried once the controller has stopped", async () => {
   const { clock, balancers } = await failedLoadBalancer();
+  expect(clock.pending).toBe(1);
   await balancers.stop();
   expect(clock.pending).toBe(0);
 });

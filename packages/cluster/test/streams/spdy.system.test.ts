@@ -264,12 +264,17 @@ describe("SPDY connections", () => {
     server.close();
   });
 
-  test("stream ids out of order close the connection", async () => {
+  test.each([
+    ["is even", 4],
+    ["is lower than its last one", 1],
+  ])("a client's stream id that %s closes the connection", async (_, streamId) => {
     const [near, far] = await pair();
     const server = new SpdyConnection(far, "server");
     const codec = new HeaderCodec();
     const closed = once(server, "close");
-    near.write(encodeFrame({ type: "synStream", streamId: 2, fin: false, headers: await codec.encode({}) }));
+    near.write(encodeFrame({ type: "synStream", streamId: 3, fin: false, headers: await codec.encode({}) }));
+    await once(near, "data");
+    near.write(encodeFrame({ type: "synStream", streamId, fin: false, headers: await codec.encode({}) }));
     await closed;
   });
 });

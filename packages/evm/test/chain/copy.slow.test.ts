@@ -93,12 +93,14 @@ it("a worker thread copies the newest blocks and the state while the chain grows
 });
 
 describe("an invalid copy of a chain", () => {
-  const flip = (items: readonly Uint8Array[], at: number): readonly Uint8Array[] =>
-    items.map((item, n) => (n === at ? item.with(item.length - 3, (item[item.length - 3] as number) ^ 1) : item));
+  const flip = (items: readonly Uint8Array[], at: number, byte = -3): readonly Uint8Array[] =>
+    items.map((item, n) => (n === at ? item.with(byte, (item.at(byte) as number) ^ 1) : item));
 
   it.each([
-    ["a changed block", () => flip(itemsOf(), 5), /./],
-    ["a changed state", () => flip(itemsOf(), itemsOf().length - 2), /./],
+    ["a changed block", () => flip(itemsOf(), 5), /its receiptsRoot is/],
+    ["invalid RLP", () => flip(itemsOf(), itemsOf().length - 2), expect.objectContaining({ code: "malformed" })],
+    // Byte 30 is in the hashed address of the first account.
+    ["a changed state", () => flip(itemsOf(), itemsOf().length - 2, 30), /does not lead from the state's root/],
     ["no end marker", () => itemsOf().slice(0, -1), /not whole/],
     ["no state", () => itemsOf().slice(0, 20), /not whole/],
     ["no format header", () => itemsOf().slice(1), /does not begin like one/],

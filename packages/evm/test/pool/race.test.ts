@@ -1,6 +1,7 @@
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
+import { PoolError } from "../../src/pool/errors.ts";
 import { Pool } from "../../src/pool/pool.ts";
 import { accounts, address, head, transfer } from "./support.ts";
 import { NaivePool } from "./twin.ts";
@@ -25,7 +26,7 @@ function race(seed: number): void {
     const size = 50 + random.int(200);
     const isTaken = twin.add(transaction, size, baseFee);
     if (isTaken) pool.add(transaction, size, 0);
-    else expect(() => pool.add(transaction, size, 0), `seed ${seed}`).toThrow();
+    else expect(() => pool.add(transaction, size, 0), `seed ${seed}`).toThrow(PoolError);
   };
   const mine = () => {
     const touched = [0, 1, 2].map(() => address(random.int(7)));

@@ -27,7 +27,9 @@ it("log queries with more addresses than logFilterAddressCap are refused", async
 it("eth_getProof with more keys than proofKeysCap is refused", async () => {
   const keys = [addresses[0], ["0x1", "0x2"], "latest"];
   await expect(async () => call({ proofKeysCap: 1 }, "eth_getProof", keys)).rejects.toThrow("max 1, got 2");
-  expect(await call({ proofKeysCap: 0 }, "eth_getProof", keys)).toMatchObject({ storageProof: [{}, {}] });
+  expect(await call({ proofKeysCap: 0 }, "eth_getProof", keys)).toMatchObject({
+    storageProof: [{ key: "0x1" }, { key: "0x2" }],
+  });
 });
 
 it("eth_simulateV1 can be switched off", async () => {

@@ -126,7 +126,7 @@ describe("calls", () => {
     const run = (part) =>
       ask("eth_call", { from: sender, to: greedy, gas: `0x${Math.floor(gas * part).toString(16)}` });
     expect(await run(1)).toBe("0x");
-    await expect(run(0.98)).rejects.toThrow();
+    await expect(run(0.98)).rejects.toThrow("invalid opcode");
     await expect(ask("eth_estimateGas", { to: endless })).rejects.toThrow("gas required exceeds allowance");
     await expect(ask("eth_estimateGas", { to: reverter })).rejects.toMatchObject({ code: 3 });
   });

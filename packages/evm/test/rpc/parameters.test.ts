@@ -81,6 +81,7 @@ describe("parameters", () => {
       key: Uint8Array.from({ length: 32 }, (_, i) => (i === 31 ? 1 : 0)),
       length: 1,
     });
+    expect(readStorageKey(`0x${"1".padStart(64, "0")}`)).toEqual({ key: readStorageKey("0x1").key, length: 32 });
     expect(() => readStorageKey("0xasdf")).toThrow('invalid hex in storage key: "0xasdf"');
     expect(() => readStorageKey(`${word("0")}0`)).toThrow("storage key too long (want at most 32 bytes)");
   });

@@ -9,7 +9,7 @@ import { decodeRlp } from "../../src/rlp/decode.ts";
 import { encodeRlp } from "../../src/rlp/encode.ts";
 import { signAuthorization } from "../../src/transaction/authorization.ts";
 import { checkTransaction } from "../../src/transaction/check.ts";
-import { decodeTransaction, encodeWithSidecar, signTransaction } from "../../src/transaction/codec.ts";
+import { decodeTransaction, encodeWithSidecar, signTransaction, withSignature } from "../../src/transaction/codec.ts";
 import { signed } from "./signed.ts";
 
 const key = new Uint8Array(32).fill(0x46);
@@ -111,7 +111,9 @@ describe("any transaction", () => {
   function outcome(bytes) {
     try {
       const transaction = decodeTransaction(bytes);
-      return toHex(encodeWithSidecar(transaction)) === toHex(bytes) ? "fine" : "altered";
+      // A decoded transaction keeps its input bytes, so encode it from its fields too.
+      const both = [transaction, withSignature(transaction, transaction.signature)];
+      return both.every((each) => areEqual(encodeWithSidecar(each), bytes)) ? "fine" : "altered";
     } catch (error) {
       return error instanceof EvmError && ["malformed", "too-large"].includes(error.code) ? "fine" : error;
     }

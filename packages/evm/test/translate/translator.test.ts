@@ -38,7 +38,9 @@ it("a contract is translated in the background once it has used enough gas, with
   await expect.poll(() => core.exports.table.length).toBeGreaterThan(1);
   expect(run(50_000)).toEqual(first);
   // Translations contain the gas costs of one fork, so they are dropped when the fork changes.
+  expect(core.exports.table.get(1)).not.toBeNull();
   begin("cancun");
+  expect(core.exports.table.get(1)).toBeNull();
   expect(run(50_000)).toEqual(first);
 });
 

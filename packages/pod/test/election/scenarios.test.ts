@@ -113,6 +113,7 @@ test("a process that was paused finds its term expired at its first check, and s
   expect(term?.signal.aborted).toBe(true);
   old?.process.resume();
   await run(20_000);
+  expect(leader()).toBeDefined();
   expect(leader()?.name).not.toBe(old?.name);
   expect(term?.isValid()).toBe(false);
 });
@@ -171,6 +172,7 @@ test("a Lease restored from an older copy ends the term if another pod may have 
   await run(5_000);
   const copy = server.lease;
   await run(5_000);
+  expect(leader()?.name).toBe("a");
   leader()?.election.takeEarly({ mayTake: () => false, isUndisputed: () => false });
   if (copy) server.putBack(copy);
   await run(5_000);

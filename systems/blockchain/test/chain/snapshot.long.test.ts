@@ -375,7 +375,9 @@ it("writing a snapshot leaves no truncated file after a short write", async () =
   const args = [join(here, "support/limited-writer.mjs"), join(here, "../../dist"), path];
   // The system then takes only the first part of a write, as on a full disk.
   const limited = ["-c", 'ulimit -f 2 && exec "$0" "$@"', process.execPath, ...args];
-  const child = spawn("bash", limited, { stdio: "ignore" });
+  const child = spawn("bash", limited, { stdio: ["ignore", "ignore", "pipe"] });
+  const errors = child.stderr.toArray();
   expect((await once(child, "close"))[0]).toBe(1);
+  expect((await errors).join("")).toContain("EFBIG");
   expect((await readdir(home)).filter((name) => name.startsWith("short"))).toEqual([]);
 });

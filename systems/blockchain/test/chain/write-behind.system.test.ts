@@ -111,6 +111,7 @@ describe("a deferred write in the write-behind buffer", () => {
   it("stays readable during a flush, and a newer write to its key wins", async () => {
     await database.write([put("a", "1")], later);
     const flushed = database.flush();
+    expect(text(database.getSync(key("a")))).toBe("1");
     await database.write([put("a", "2")], later);
     expect(await seen("a")).toEqual(["2"]);
     await flushed;

@@ -143,7 +143,7 @@ describe("replace-by-fee", () => {
       await using node = await TestNode.open({ policy: { replacement } });
       const [a] = await node.matureCoins(1);
       const sequence = replacement === "all" ? 0xffffffff : 0xfffffffd;
-      node.mempool.accept(pay({ ...a!, sequence }, 50 * COIN, 1000));
+      expect(node.mempool.accept(pay({ ...a!, sequence }, 50 * COIN, 1000)).ok).toBe(true);
       expect(reasonOf(node.mempool.accept(pay(a!, 50 * COIN, 9000)))).toBe(expected);
     }
   });
@@ -204,7 +204,7 @@ describe("the mempool", () => {
   it("expires transactions after two weeks, when another transaction arrives", async () => {
     await using node = await TestNode.open();
     const [a, b] = await node.matureCoins(2);
-    node.mempool.accept(pay(a!, 50 * COIN, 1000));
+    expect(node.mempool.accept(pay(a!, 50 * COIN, 1000)).ok).toBe(true);
     node.clock.advance(336 * 3600 * 1000);
     const next = pay(b!, 50 * COIN, 1000);
     node.mempool.accept(next);
@@ -342,7 +342,7 @@ describe("mempool.dat", () => {
   it("is ignored if it is corrupted", async () => {
     await using node = await TestNode.open();
     const [a] = await node.matureCoins(1);
-    node.mempool.accept(pay(a!, 50 * COIN, 1000));
+    expect(node.mempool.accept(pay(a!, 50 * COIN, 1000)).ok).toBe(true);
     await node.stop();
     const path = join(node.dir, "pool", "mempool.dat");
     const bytes = await readFile(path);
@@ -366,9 +366,10 @@ describe("fee estimates", () => {
     }
     const { feeRate, blocks } = node.mempool.estimateFee(1);
     expect(blocks).toBe(2);
-    const paid = (10_000 * 1000) / (await node.miner.template()).coinbase(scriptOf(0), 0).outputs.length;
-    expect(feeRate).toBeGreaterThan(50_000);
-    expect(feeRate).toBeLessThan(paid);
+    // Each payment has 96 virtual bytes.
+    const paid = (10_000 * 1000) / 96;
+    expect(feeRate).toBeGreaterThan(paid - 1);
+    expect(feeRate).toBeLessThan(paid + 1);
     const { rate, pass, fail } = node.mempool.explainFee(2, 0.85);
     expect(rate).toBe(feeRate);
     expect(pass).toMatchObject({ waiting: 0, failed: 0 });

@@ -128,7 +128,7 @@ describe("a miner", () => {
   ])("applies its minimum fee rate to the modified fee: $options", async ({ options, feeDelta, isMined }) => {
     await using node = await TestNode.open(options);
     const tx = spend(await node.matureCoins(1), [{ value: 50e8 - 1_000, owner: 1 }]);
-    node.mempool.accept(tx);
+    expect(node.mempool.accept(tx).ok).toBe(true);
     node.mempool.prioritise(txid(tx), feeDelta);
     await node.mine(1);
     expect(node.mempool.has(txid(tx))).toBe(!isMined);

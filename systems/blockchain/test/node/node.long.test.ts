@@ -160,6 +160,7 @@ describe("a node", { timeout: 120_000 }, () => {
     const script = witnessScript(0, hash160(Buffer.from(key.publicKey!)));
     expect(addressOfScript(script, regtest)).toBe(address);
     const secret = await node.call<{ descriptors: readonly Descriptor[] }>("listdescriptors", true);
+    expect(secret.descriptors).toHaveLength(4);
     expect(secret.descriptors.every(({ desc }) => desc.includes("]tprv"))).toBe(true);
   });
 

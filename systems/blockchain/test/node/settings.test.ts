@@ -21,7 +21,7 @@ describe("startnode", () => {
   it.each([[["yes", "yes", "local"]], [["maybe", "no"]], [[]], [["no", "no", "--", "a", "b"]]])(
     "refuses %j",
     (argv) => {
-      expect(() => startNodeFlags(argv)).toThrow();
+      expect(() => startNodeFlags(argv)).toThrow(expect.objectContaining({ code: "config" }));
     },
   );
 });

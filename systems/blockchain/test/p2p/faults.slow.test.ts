@@ -38,4 +38,5 @@ it.each([1, 2, 3])("nodes converge without bans after random restarts and partit
   const areReady = () => running.every(({ chain, network }) => readiness(chain, network)() === undefined);
   await until(areReady, "all ready");
   expect(running.flatMap(({ network }) => network.bans())).toEqual([]);
+  expect(nodes.punishments).toEqual([]);
 });

@@ -120,8 +120,18 @@ describe("JSON-RPC", () => {
 
   it("refuses deep nesting, and keeps serving", async () => {
     const server = await serve();
-    for (const body of ["[".repeat(100_000), `{"a":`.repeat(50_000), "[[[[]]]]", "null", '"x"', "\u0000", ""])
-      expect((await server.ask(body)).status).toBeGreaterThanOrEqual(200);
+    for (const [body, status, message] of [
+      ["[".repeat(100_000), 500, "at most 512 levels"],
+      [`{"a":`.repeat(50_000), 500, "at most 512 levels"],
+      ["[[[[]]]]", 200, "Invalid Request object"],
+      ["null", 400, "Invalid Request object"],
+      ['"x"', 400, "Invalid Request object"],
+      ["\u0000", 500, "Parse error"],
+      ["", 500, "Parse error"],
+    ] as const) {
+      const response = await server.ask(body);
+      expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(message)]);
+    }
     expect(await (await server.ask(call("a"))).json()).toMatchObject({ result: "a" });
   });
 

@@ -33,7 +33,7 @@ describe("an encrypted wallet secret", { timeout: 60_000 }, () => {
       await seal(Buffer.from(secret), "caf\u00e9", "", cheap),
       await seal(Buffer.from(secret), "caf\u00e9", "", cheap),
     ];
-    expect([a.salt, a.nonce, a.ciphertext]).not.toEqual([b.salt, b.nonce, b.ciphertext]);
+    for (const field of ["salt", "nonce", "ciphertext"] as const) expect(a[field], field).not.toEqual(b[field]);
     expect((await unseal(a, "cafe\u0301", "")).toString()).toBe(secret);
   });
 
@@ -65,6 +65,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     expect((await stat(node.path)).mode & 0o777).toBe(0o600);
     expect((await stat(dirname(node.path))).mode & 0o777).toBe(0o700);
     const text = await readFile(node.path, "utf8");
+    expect(text).not.toContain(abandon);
     expect(text).not.toContain(encodeSecret(Buffer.alloc(16), "").toString("hex"));
     expect(await readdir(dirname(node.path))).toEqual(["wallets.dat", "wallets.dat.lock"]);
   });
@@ -138,7 +139,7 @@ describe("the wallet file", { timeout: 60_000 }, () => {
     // A folder in place of the file makes writing fail for root too, which ignores file modes.
     await rename(node.path, `${node.path}.kept`);
     await mkdir(join(node.path, "in the way"), { recursive: true });
-    await expect(wallet.newAddress()).rejects.toThrow();
+    await expect(wallet.newAddress()).rejects.toMatchObject({ syscall: "rename" });
     expect((await readdir(dirname(node.path))).filter((name) => name.endsWith(".partial"))).toEqual([]);
     expect(await readFile(`${node.path}.kept`, "utf8")).toBe(before);
     await rm(node.path, { recursive: true });

@@ -46,7 +46,7 @@ describe("importing descriptors", { timeout: 60_000 }, () => {
     // A folder in place of the file makes writing fail for root too, which ignores file modes.
     await rename(node.path, `${node.path}.kept`);
     await mkdir(join(node.path, "in the way"), { recursive: true });
-    await expect(load(node, `wpkh(${xprv(2)}/0/*)`)).rejects.toThrow();
+    await expect(load(node, `wpkh(${xprv(2)}/0/*)`)).rejects.toMatchObject({ syscall: "rename" });
     await rm(node.path, { recursive: true });
     expect(await node.call("listdescriptors", true)).toEqual(before);
     expect(await withRpc(await node.reopen()).call("listdescriptors", true)).toEqual(before);

@@ -4,7 +4,7 @@ import { decodeTransaction, encodeTransaction, type Transaction, txid } from "..
 import { inputField } from "../../src/psbt/fields.ts";
 import { formatPsbt, parsePsbt } from "../../src/psbt/psbt.ts";
 import { foreignPayment } from "./support/chain.ts";
-import { type Answer, code, openRpc } from "./support/rpc.ts";
+import { type Answer, code, openRpc, withRpc } from "./support/rpc.ts";
 import { strangersAddress } from "./support/wallets.ts";
 
 describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
@@ -21,7 +21,10 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
       comment: "bread",
       details: [{ category: "send", address: strangersAddress, amount: -1.5, abandoned: false }],
     });
-    expect((await call("gettransaction", id, true, true)).decoded).toMatchObject({ txid: id, vout: [{}, {}] });
+    expect((await call("gettransaction", id, true, true)).decoded).toMatchObject({
+      txid: id,
+      vout: [{ n: 0 }, { n: 1 }],
+    });
     const bumped = await call("bumpfee", id, { fee_rate: 20 });
     expect(bumped.fee).toBeGreaterThan(bumped.origfee);
     chain.mine(Buffer.of(0x6a), [...pool.transactions()], pool);
@@ -91,12 +94,13 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
   });
 
   it("can make a coin's existing lock persistent, but refuses to lock it twice otherwise", async () => {
-    const { call } = await openRpc({ locksLast: false });
+    const { call, reopen } = await openRpc({ locksLast: false });
     const [{ txid: id, vout }] = await call("listunspent");
     await call("lockunspent", false, [{ txid: id, vout }]);
     const again = call("lockunspent", false, [{ txid: id, vout }]);
     await expect(again).rejects.toThrow("Invalid parameter, output already locked");
     await call("lockunspent", false, [{ txid: id, vout }], true);
+    expect(await withRpc(await reopen()).call("listlockunspent")).toEqual([{ txid: id, vout }]);
   });
 
   it("lists change as a payment once it has a label", async () => {

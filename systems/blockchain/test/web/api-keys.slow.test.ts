@@ -90,6 +90,7 @@ it("`api-keys` creates the key file before the node's first start, and keeps exi
   const run = () => spawnSync(process.execPath, [program, "api-keys"], { cwd: dir, env: {}, encoding: "utf8" });
   expect(run().stdout).toContain(join(dir, "wallets", "api-keys.env"));
   const keys = await readKeys(join(dir, "wallets", "api-keys.env"));
+  expect(keys).toEqual({ admin: expect.any(String), wallet: expect.any(String) });
   expect(run().status).toBe(0);
   expect(await readKeys(join(dir, "wallets", "api-keys.env"))).toEqual(keys);
 });

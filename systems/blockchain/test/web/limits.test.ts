@@ -128,6 +128,7 @@ describe("rate limit keys", () => {
     expect(capacities("url", both, {})).toEqual([3]);
     expect(capacities("url", both, { path: "/api/v1/wallet/x", route: "/api/v1/wallet/:address" })).toEqual([1]);
     const invented = ["/a", "/b"].map((path) => keys("url", global, { path, route: undefined }));
+    expect(invented[0]).toHaveLength(1);
     expect(invented[0]).toEqual(invented[1]);
   });
 
@@ -143,6 +144,7 @@ describe("rate limit keys", () => {
 
   it("have a bounded length", () => {
     const [key = ""] = keys("header", perValue("x-key"), { headers: { "x-key": "y".repeat(10_000) } });
+    expect(key).toMatch(/^header0:/);
     expect(key.length).toBeLessThan(64);
   });
 });

@@ -107,7 +107,7 @@ describe("the sidecar's reader of Ethereum deposits", () => {
     Object.assign(ethereum, { hidden: new Set([5]) });
     const follower = await follow();
     await follower.step(signal);
-    follower.notReady(5n);
+    expect(follower.notReady(5n)).toBeDefined();
     await steps(follower, 10);
     ethereum.requests = [];
     await follower.step(signal);

@@ -114,6 +114,6 @@ it("a request may be nested 10,000 levels deep, as in CometBFT, and no deeper", 
     const body = `{"id":1,"method":"health","extra":${"[".repeat(depth - 1)}${"]".repeat(depth - 1)}}`;
     return JSON.parse((await new Dispatch({} as never, 0).byBody(body)).text!);
   };
-  expect(await answerAt(10_000)).toMatchObject({ result: {} });
+  expect(await answerAt(10_000)).toHaveProperty("result", {});
   expect(await answerAt(10_001)).toMatchObject({ error: { code: -32700 } });
 });

@@ -93,6 +93,7 @@ describe("a CometBFT RPC route", () => {
     const { status, body } = await byUrl(name + query);
     expect([status, body]).toEqual([200, { jsonrpc: "2.0", id: -1, result: expect.anything() }]);
     expect(body.result).toMatchObject(result);
+    if (name === "health") expect(body.result).toEqual({});
     expect((await call(name, params, 7)).body).toMatchObject({ id: 7, result });
   });
 

@@ -69,6 +69,6 @@ describe("Solidity's ABI", () => {
       word("20") + word("64") + word("c80").repeat(100) + word("20") + "61".repeat(32),
     ],
   ])("refuses %s", (_, types, digits) => {
-    expect(() => decodeValues(types, from(digits))).toThrow();
+    expect(() => decodeValues(types, from(digits))).toThrow(expect.objectContaining({ code: "invalid" }));
   });
 });

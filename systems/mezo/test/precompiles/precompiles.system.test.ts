@@ -58,6 +58,7 @@ describe("the BTC precompile", () => {
     const { logs } = chain.send(0, btc.address, inputOf(btc, "approve", purse, 10n));
     expect(toHex(logs[0]!.topics[0]!)).toBe("0x8c5be1e5ebec7d5bd14f71427d1e84f3dd0314c0f7b2291e5b200ac8c7c3b925");
     expect(chain.send(0, purse, take(4n)).status).toBe(1);
+    await expect(chain.call(0, purse, take(7n))).rejects.toThrow("may take 6");
     expect(await chain.view(btc, "allowance", owner, purse)).toEqual([6n]);
     expect(chain.balance(purse)).toBe(4n);
     // If the calling contract fails, the precompile's changes are undone too.

@@ -35,6 +35,7 @@ describe("withdrawals", () => {
     ]) {
       const receipts = withdraw(node, payer, satoshis, to);
       expect(receipts).toHaveLength(1);
+      expect(receipts[0].status).toBe(0);
       expect(withdrawalsIn(receipts)).toEqual([]);
     }
     expect(node.chain.state.account(WITHDRAWALS_ADDRESS).balance).toBe(before);

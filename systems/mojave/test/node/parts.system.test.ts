@@ -15,8 +15,8 @@ describe("bootnodes", () => {
     );
   });
 
-  it.each(["", "enr:-abc", "host", "host:0", "host:70000", "http://host:1", "a b:1"])("can't be %j", (text) => {
-    expect(() => parseBootnodes([`${text} `.trim() || "x"])).toThrow("is not a bootnode");
+  it.each(["x", "enr:-abc", "host", "host:0", "host:70000", "http://host:1", "a b:1"])("can't be %j", (text) => {
+    expect(() => parseBootnodes([text])).toThrow("is not a bootnode");
   });
 });
 

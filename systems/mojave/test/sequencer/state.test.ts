@@ -158,8 +158,10 @@ it("a sequencer's snapshot replaces a new member's leftover records, and survive
 
 it("a sequencer's state counts as empty after an interrupted snapshot transfer", async () => {
   const leader = await store("leader");
-  await write(leader);
+  const entries = await write(leader);
   const other = await store("other");
+  other.state.apply(entries.slice(0, 1));
+  expect(other.state.applied().index).toBe(1);
   const { at, chunks } = await leader.state.snapshot();
   async function* cut() {
     for await (const chunk of chunks) {

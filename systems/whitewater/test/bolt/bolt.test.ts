@@ -33,6 +33,10 @@ describe("a bbolt file", () => {
       const entries = Array.from({ length: count }, (_, at) => [String(at).padStart(17, "0"), "value".repeat(8)]);
       const file = written(sorted(entries));
       expect(treeOf(opened(file)).size).toBe(count);
+      const isBranch = (page) => file.readUInt16LE(page * pageBytes + 8) === 1;
+      const root = readNumber(file, 32);
+      const firstChild = () => readNumber(file, root * pageBytes + 16 + 8);
+      if (count === 20_000) expect([root, firstChild()].map(isBranch)).toEqual([true, true]);
       for (let at = 3 * pageBytes; at < file.length; at += pageBytes)
         if (file.readUInt16LE(at + 8) === 1) expect(file.readUInt16LE(at + 10)).toBeGreaterThan(1);
     }

@@ -19,7 +19,7 @@ it("the connection gate admits waiting connections once the member is ready, exc
   open();
   await ready;
   gate.arrive(late);
-  expect(entered).toEqual([patient, late]);
+  expect(entered.map((socket) => [patient, gone, late].indexOf(socket))).toEqual([0, 2]);
 });
 
 it("the connection gate disconnects waiting clients when the member stops", () => {

@@ -53,7 +53,7 @@ describe("the npm client etcd3", () => {
   it("acquires a lock that excludes a second holder", async () => {
     const lock = client.lock("mutex");
     await lock.acquire();
-    await expect(client.lock("mutex").acquire()).rejects.toThrow();
+    await expect(client.lock("mutex").acquire()).rejects.toThrow("Failed to acquire a lock");
     await lock.release();
     expect(await client.lock("mutex").do(async () => "mine")).toBe("mine");
   });

@@ -60,7 +60,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
     const target = followers[0]!;
     expect(await run([leader], "move-leader", target.id)).toContain("Leadership transferred");
     expect((await leadership()).leader).toBe(target.endpoint);
-    await expect(run([leader], "move-leader", target.id)).rejects.toThrow();
+    await expect(run([leader], "move-leader", target.id)).rejects.toThrow("no leader endpoint given");
     expect(await run(all(), "put", "after", "move")).toBe("OK\n");
   });
 

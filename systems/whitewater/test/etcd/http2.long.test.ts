@@ -246,7 +246,7 @@ describe("the Huffman code", () => {
     expect(read("f1e3c2e5f23a6ba0ab90f4ff")).toBe("www.example.com");
     expect(read("a8eb10649cbf")).toBe("no-cache");
     expect(read("9d29ad171863c78f0b97c8e9ae82ae43d3")).toBe("https://www.example.com");
-    expect(() => read("ffffffff")).toThrow();
-    expect(() => read("0000")).toThrow();
+    expect(() => read("ffffffff")).toThrow("holds the end");
+    expect(() => read("0000")).toThrow("badly padded");
   });
 });

@@ -66,13 +66,15 @@ describe("the key-value service", () => {
     const one = localKv();
     const kvs = [one.kv, localKv().kv];
     for (const kv of kvs) {
-      for (let count = 0; count < 100; count++) await kv.put({ key: `k${count % 7}`, value: Buffer.from(`${count}`) });
-      await kv.compact(50);
+      // A short history would be freed at once.
+      for (let count = 0; count < 5000; count++) await kv.put({ key: `k${count % 7}`, value: Buffer.from(`${count}`) });
+      await kv.compact(4950);
+      await one.store.settled();
     }
-    await one.store.settled();
-    const before = await kvs[0]!.hash(70);
-    expect(before).toEqual(await kvs[1]!.hash(70));
-    expect(before.hash).not.toBe((await kvs[0]!.hash(71)).hash);
+    expect(kvs[1]!.status().sizeBytes).toBeGreaterThan(kvs[0]!.status().sizeBytes);
+    const before = await kvs[1]!.hash(4970);
+    expect(before).toEqual(await kvs[0]!.hash(4970));
+    expect(before.hash).not.toBe((await kvs[0]!.hash(4971)).hash);
     await expect(kvs[0]!.hash(40)).rejects.toThrow(/compacted/);
   });
 });

@@ -99,7 +99,7 @@ it("a store frees its keys for a snapshot that would not fit beside them, and re
   await localRaft(store).raft.propose(encodeCommand("put", { key: "old" }));
   const restoring = store.restore(10, source.store.snapshot().chunks);
   expect([store.footprint.heapBytes, store.revision]).toEqual([0, 2]);
-  expect(() => store.capture()).toThrow();
+  expect(() => store.capture()).toThrow(expect.objectContaining({ refusal: "loading" }));
   const reading = store.range({ ...rangeRequest.decode(Buffer.alloc(0)), ...everything });
   await restoring;
   expect((await reading).count).toBe(10);

@@ -39,7 +39,8 @@ it("auto-compaction runs only on the leader, and keeps the history within the re
   advance(54_000);
   expect(store.compactRevision).toBe(-1);
   status.role = "leader";
+  await kv.put({ key: "a", value: Buffer.from("recent") });
   advance(6000);
-  expect([store.compactRevision, store.revision]).toEqual([3, 3]);
+  expect([store.compactRevision, store.revision]).toEqual([3, 4]);
   kv.stop();
 });

@@ -170,9 +170,8 @@ describe("a watch", () => {
     reader.accepts = false;
     await kv.put({ key: "k" });
     for (let count = 0; count < 3; count++) {
-      await kv
-        .txn({ success: Array.from({ length: 700 }, (_, at) => ({ requestPut: { key: `k${at % 100}${at}` } })) })
-        .catch((error: unknown) => expect(error).toMatchObject({ code: "too-many-ops" }));
+      const success = Array.from({ length: 700 }, (_, at) => ({ requestPut: { key: `k${at % 100}${at}` } }));
+      await expect(kv.txn({ success })).rejects.toMatchObject({ code: "too-many-ops" });
       await kv.txn({ success: Array.from({ length: 120 }, (_, at) => ({ requestPut: { key: `k${at}` } })) });
     }
     expect(reader.batches).toEqual([[2]]);

@@ -141,6 +141,9 @@ describe("shrinking", () => {
   it("never treats the first pod as scaled down", () => {
     const all = view({ self: "d1", absentSince: absent("w-0", "w-1", "w-2"), away: ["d0", "d2"] });
     expect(nextAction(all)).toBeUndefined();
+    // The set now starts at w-2, and the two members below it would keep a majority without it.
+    const ordinalOf = (name: string): number => Number(name.slice(2)) - 2;
+    expect(nextAction(view({ ordinalOf, absentSince: absent("w-2"), away: ["d2"] }))).toBeUndefined();
   });
 });
 

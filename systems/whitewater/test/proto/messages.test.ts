@@ -70,7 +70,7 @@ describe("the Protocol Buffers message definitions", () => {
   );
 
   it.each(documented.map(({ name }) => name))("proto/rpc.proto has %s as etcd's own clients do", (name) => {
-    if (name === "mvccpb.KeyValue" || name === "mvccpb.Event") return expect(theirs[name]).toBeDefined();
+    if (name === "mvccpb.KeyValue" || name === "mvccpb.Event") expect(theirs[name]).toBeDefined();
     // This client belongs to etcd 3.5. It knows neither later additions nor the services for locks and elections.
     const known = theirs[name] === undefined ? [] : fieldsOf(theirs, name);
     const numbers = known.map(({ number }) => number);

@@ -36,6 +36,7 @@ describe("a compaction", () => {
     for (const key of keys) apply("deleteRange", { key });
     const alone = await store.hash(0);
     const beside = store.hash(0);
+    expect(beside).toBeInstanceOf(Promise);
     apply("compact", { revision: store.revision });
     await store.settled();
     expect(await beside).toBe(alone);

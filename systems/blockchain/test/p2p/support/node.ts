@@ -62,6 +62,8 @@ export function provideTestNodes(): TestNodes {
 class TestNodes {
   net = new MemoryNet();
   readonly nodes: TestNode[] = [];
+  /** The reasons for which any node has punished a peer. */
+  punishments: unknown[] = [];
 
   async add(dials: readonly string[] = [], options: TestNodeOptions = {}): Promise<TestNode> {
     return this.#open(`10.0.0.${this.nodes.length + 1}`, await newTempDir(), dials, options);
@@ -104,7 +106,10 @@ class TestNodes {
       filters,
       mempool: (await mempoolOf?.(chain)) ?? emptyMempool(),
       transports: this.net.transports(host),
-      logger: silentLogger,
+      logger: {
+        ...silentLogger,
+        warn: (message, fields) => void (message === "peer misbehaves" && this.punishments.push(fields?.reason)),
+      },
       host,
       port: PORT,
       externalHost: host,
@@ -126,6 +131,7 @@ class TestNodes {
   async reset(): Promise<void> {
     for (const node of this.nodes.splice(0)) await node.stop();
     this.net = new MemoryNet();
+    this.punishments = [];
   }
 }
 
