@@ -12,7 +12,7 @@ const run = (...commands: Words[]) => send(solo.server.port, ...commands);
 const times = (count: number, ...words: string[]): string[] => Array.from({ length: count }, () => words).flat();
 const FULL = Array.from({ length: 511 }, (_, n) => [String(n).padEnd(64, "f"), "v".repeat(64)]).flat();
 
-beforeAll(() => run(["hset", "h", ...FULL, "a", "1"]));
+beforeAll(async () => void expect(await run(["hset", "h", ...FULL, "a", "1"])).toEqual([":512"]));
 afterEach(() => void vi.restoreAllMocks());
 
 it.each([
