@@ -44,7 +44,7 @@ const kinds = {
 
 export default defineConfig(({ mode }) => ({
   test: {
-    globalSetup: ["packages/testing/vitest/announce.ts", "packages/testing/vitest/leaks.ts"],
+    globalSetup: ["announce", "leaks", "crashes"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
     projects: Object.entries(kinds).map(([name, kind]) => ({
       plugins: mode === "compiled" ? [compiledSources()] : [],
