@@ -65,6 +65,10 @@ export const refusals = {
     grpc.exhausted,
     "whitewater: the ranges of this transaction span too many keys in all, so nothing was done; narrow them, or split it",
   ],
+  "several-requests": [
+    grpc.invalid,
+    "whitewater: an operation of this transaction has several requests, so nothing was done; list each by itself",
+  ],
   "accounts-too-large": [grpc.exhausted, "whitewater: users and roles take 16 MiB already; delete some first"],
   "answers-unread": [
     grpc.exhausted,

@@ -47,6 +47,9 @@ function checkOps({ compare, success, failure }: TxnRequest, maxOps: number): nu
 }
 
 function checkOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, maxOps: number): number {
+  // The decoder keeps every field of a `oneof`. A put beside a range would count as a read, and so bypass the log.
+  if ([requestRange, requestPut, requestDeleteRange, requestTxn].filter(Boolean).length > 1)
+    throw refuse("several-requests");
   if (requestRange !== undefined) checkRange(requestRange);
   else if (requestPut !== undefined) checkPut(requestPut);
   else if (requestDeleteRange !== undefined) checkDelete(requestDeleteRange);
