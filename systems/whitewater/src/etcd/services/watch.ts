@@ -24,6 +24,7 @@ const filter = { noPut: 0, noDelete: 1 } as const;
 
 interface OpenWatch {
   readonly watcher: Watcher;
+  readonly startRevision: number;
   readonly isFragmented: boolean;
   readonly wantsProgress: boolean;
   /** Whether events were sent since progress was last reported. */
@@ -139,6 +140,7 @@ class WatchStream implements CallHandler {
     });
     return {
       watcher,
+      startRevision,
       isFragmented: request.fragment,
       wantsProgress: request.progressNotify,
       hasSent: false,
@@ -181,7 +183,7 @@ class WatchStream implements CallHandler {
   /** Reports progress for the whole stream, once every watch is up to date. Several requests are answered together. */
   #sendStreamProgress(): void {
     if (this.#progressRetry !== undefined) return;
-    const isCurrent = [...this.#watches.values()].every(({ watcher }) => watcher.isCurrent());
+    const isCurrent = [...this.#watches.values()].every((watch) => this.#isCurrent(watch));
     if (isCurrent) this.#send({ watchId: NO_WATCH });
     else
       this.#progressRetry = setTimeout(() => {
@@ -190,10 +192,15 @@ class WatchStream implements CallHandler {
       }, PROGRESS_RETRY_MS);
   }
 
+  /** Clients resume after the last reported revision. One from before a watch's start would make them repeat events. */
+  #isCurrent({ watcher, startRevision }: OpenWatch): boolean {
+    return watcher.isCurrent() && startRevision <= this.#context.kv.status().revision + 1;
+  }
+
   #startProgress(): NodeJS.Timeout {
     return setInterval(() => {
       for (const [watchId, watch] of this.#watches) {
-        if (watch.wantsProgress && !watch.hasSent && watch.watcher.isCurrent()) this.#send({ watchId });
+        if (watch.wantsProgress && !watch.hasSent && this.#isCurrent(watch)) this.#send({ watchId });
         watch.hasSent = false;
       }
     }, this.#context.progressIntervalMs).unref();
