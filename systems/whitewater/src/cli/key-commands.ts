@@ -1,5 +1,6 @@
 /** Defines the commands `whitewater get`, `put`, `del` and `watch`. */
 
+import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { requestJson, sendRequest } from "./client.ts";
@@ -31,6 +32,19 @@ function pathOf(base: string, key: string, query: Readonly<Record<string, string
   return `/v1/${base}/${encodeURIComponent(key)}${text && `?${text}`}`;
 }
 
+/** The server sends key and value in base64 if either is not UTF-8. Decodes one that is, and else warns. */
+function printable(line: KeyLine, part: "key" | "value"): string {
+  if (line.encoding !== "base64") return line[part];
+  const bytes = Buffer.from(line[part], "base64");
+  if (isUtf8(bytes)) return bytes.toString();
+  const key = Buffer.from(line.key, "base64");
+  const name = JSON.stringify(isUtf8(key) ? key.toString() : line.key);
+  process.stderr.write(`The ${part === "key" ? "key" : "value of"} ${name} is not UTF-8, and is shown in base64.\n`);
+  return line[part];
+}
+
+const keyAndValue = (line: KeyLine): string => `${printable(line, "key")}\n${printable(line, "value")}`;
+
 async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOptions): Promise<number> {
   const { prefix, limit, revision, keysOnly: keys, stale, raw } = options;
   if (raw) {
@@ -43,8 +57,8 @@ async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOp
   const path = pathOf("kv", key, { prefix, limit, revision, keys, stale });
   const answer = await requestJson<KeyLine & Partial<KeyList>>(globals.target, { path });
   if (globals.json) print(JSON.stringify(answer));
-  else if (answer.kvs) for (const each of answer.kvs) print(keys ? each.key : `${each.key}\n${each.value}`);
-  else print(keys ? answer.key : answer.value);
+  else if (answer.kvs) for (const each of answer.kvs) print(keys ? printable(each, "key") : keyAndValue(each));
+  else print(printable(answer, keys ? "key" : "value"));
   if (answer.more && limit === undefined && !globals.json)
     process.stderr.write(`Only ${answer.kvs?.length} of ${answer.count} keys are shown. For all of them: --limit 0\n`);
   return 0;
@@ -65,8 +79,8 @@ async function del(globals: GlobalOptions, [key = ""]: Arguments, { prefix, ifRe
   return answer.deleted > 0 ? 0 : 1;
 }
 
-const textOf = ({ type, key, value }: WatchLine): string =>
-  [type.toUpperCase(), key, type === "put" ? value : ""].join("\n").trimEnd();
+const textOf = (event: WatchLine): string =>
+  [event.type.toUpperCase(), event.type === "put" ? keyAndValue(event) : printable(event, "key")].join("\n").trimEnd();
 
 /** Prints changes until it is stopped. */
 async function watch(
