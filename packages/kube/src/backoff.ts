@@ -15,7 +15,7 @@ export class Backoff {
   #attempt = 0;
 
   constructor(options: BackoffOptions) {
-    this.#options = { random: Math.random, ...options };
+    this.#options = { ...options, random: options.random ?? Math.random };
   }
 
   /** Milliseconds to wait before the next attempt. */

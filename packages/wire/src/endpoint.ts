@@ -85,7 +85,8 @@ class Endpoint implements WireEndpoint {
 
   constructor(options: WireOptions) {
     this.#options = options;
-    this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
+    const givenLimits = Object.entries(options.limits ?? {}).filter(([, value]) => value !== undefined);
+    this.#limits = { ...DEFAULT_LIMITS, ...Object.fromEntries(givenLimits) };
     this.#accepted = new AcceptedSockets(this.#limits);
     this.#busySignal = options.busy && new BusySignal(options, options.busy);
   }

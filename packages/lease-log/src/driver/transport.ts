@@ -11,7 +11,7 @@ type Submit = (input: Input, payload?: InputPayload) => void;
 type StreamHandler = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
 
 export function createTransport(settings: Settings, submit: Submit, stream: StreamHandler): WireEndpoint {
-  const { id, cluster, listen, host, port, tls, proof, random, limits, timing, logger } = settings;
+  const { id, cluster, listen, host, port, tls, proof, random, limits, wire, timing, logger } = settings;
   return createEndpoint({
     protocol: "lease-log/1",
     cluster,
@@ -23,7 +23,7 @@ export function createTransport(settings: Settings, submit: Submit, stream: Stre
     proof,
     random,
     busy: { everyMs: timing.heartbeatMs, maxMs: timing.maxBusyMs },
-    limits: { maxFrameBytes: limits.maxCommandBytes + limits.batchBytes + 4096, ...settings.wire },
+    limits: { ...wire, maxFrameBytes: wire.maxFrameBytes ?? limits.maxCommandBytes + limits.batchBytes + 4096 },
     handlers: {
       stream,
       message: (from, payload) => receive(from, payload, submit),

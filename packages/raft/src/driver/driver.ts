@@ -249,7 +249,7 @@ export class RaftDriver implements OpenRaft {
       busy: connect && !busyConnect ? undefined : busy,
       random,
       flush: "turn",
-      limits: { maxFrameBytes: limits.maxCommandBytes + limits.maxAppendBytes + 65_536, ...wire },
+      limits: { ...wire, maxFrameBytes: wire.maxFrameBytes ?? limits.maxCommandBytes + limits.maxAppendBytes + 65_536 },
       handlers: {
         message: (from, payload) => this.#submit({ type: "message", from, message: decodeMessage(payload) }),
         request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
