@@ -81,6 +81,8 @@ class Endpoint implements WireEndpoint {
   #refusalReportedAt = Number.NEGATIVE_INFINITY;
   #server: Server | TlsServer | undefined;
   #tlsReloadTimer: NodeJS.Timeout | undefined;
+  #starting: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
   #isStopped = false;
 
   constructor(options: WireOptions) {
@@ -96,8 +98,13 @@ class Endpoint implements WireEndpoint {
     return typeof address === "object" && address ? address.port : 0;
   }
 
-  async start(): Promise<void> {
-    if (this.#server || this.#isStopped || this.#options.listen === false) return;
+  start(): Promise<void> {
+    this.#starting ??= this.#start();
+    return this.#starting;
+  }
+
+  async #start(): Promise<void> {
+    if (this.#isStopped || this.#options.listen === false) return;
     const server = this.#createServer();
     this.#server = server;
     await new Promise<void>((resolve, reject) => {
@@ -110,8 +117,12 @@ class Endpoint implements WireEndpoint {
     server.on("error", () => {}); // A failed accept, for example for lack of file descriptors, concerns only that connection.
   }
 
-  async stop(): Promise<void> {
-    if (this.#isStopped) return;
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  async #stop(): Promise<void> {
     this.#isStopped = true;
     clearInterval(this.#tlsReloadTimer);
     for (const dialer of this.#dialers.values()) dialer.stop();
@@ -119,6 +130,8 @@ class Endpoint implements WireEndpoint {
     for (const connection of [...this.#connections.values()].flat()) connection.close(reason);
     this.#accepted.destroy();
     const server = this.#server;
+    // A listener can be closed only once it is open. The caller of `start` gets its error.
+    if (server?.listening === false) await this.#starting?.catch(() => undefined);
     if (server?.listening) await new Promise<void>((resolve) => server.close(() => resolve()));
     await this.#busySignal?.stop();
   }

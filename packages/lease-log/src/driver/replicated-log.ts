@@ -118,6 +118,7 @@ export class LogDriver implements OpenReplicatedLog {
   async #start(): Promise<void> {
     const { election, peers, clock, timing } = this.#settings;
     await this.#endpoint.start();
+    if (this.#stopped) return;
     const connect = () => {
       this.#endpoint.setPeers(peers.peers());
       this.#stepper.submit({ type: "peers", ids: peers.peers().map((peer) => peer.id) });
@@ -161,7 +162,6 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #leave(): Promise<void> {
-    const { clock, logger, timing } = this.#settings;
     const node = {
       status: () => this.status(),
       isLeading: () => this.#core.isLeading,
@@ -171,8 +171,8 @@ export class LogDriver implements OpenReplicatedLog {
       announce: () => this.#stepper.submit({ type: "leave" }),
       stepDown: () => this.#stepDown("stopping"),
     };
-    const problem = await leaveGroup(node, clock, timing.tickMs);
-    if (problem !== undefined) logger.warn({ error: problem }, "stopping without a hand-over");
+    const problem = await leaveGroup(node, this.#settings.clock, this.#settings.timing.tickMs);
+    if (problem !== undefined) this.#settings.logger.warn({ error: problem }, "stopping without a hand-over");
   }
 
   async propose(command: Uint8Array, { isGathered = false }: ProposeOptions = {}): Promise<unknown> {

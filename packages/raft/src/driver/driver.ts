@@ -115,6 +115,7 @@ export class RaftDriver implements OpenRaft {
 
   async #start(): Promise<void> {
     await this.#endpoint.start();
+    if (this.#stopping) return;
     this.#peers.set(this.#core.membership.members);
     const { tickMs } = this.#settings.timing;
     this.#ticker = setInterval(() => this.#tick(), tickMs);
