@@ -75,6 +75,8 @@ class Endpoint implements WireEndpoint {
   /** Open connections per peer. Only the first is used for sending, so that messages stay in order. */
   readonly #connections = new Map<string, Connection[]>();
   readonly #accepted: AcceptedSockets;
+  /** The TCP sockets of the TLS listener, which passes them to `accept` only after its own handshake. */
+  readonly #tcpSockets = new Set<Duplex>();
   readonly #busySignal: BusySignal | undefined;
   /** When each connected peer last said that it is busy. */
   readonly #busyAt = new Map<string, number>();
@@ -129,6 +131,7 @@ class Endpoint implements WireEndpoint {
     const reason = new WireError("closed", "this endpoint was stopped");
     for (const connection of [...this.#connections.values()].flat()) connection.close(reason);
     this.#accepted.destroy();
+    for (const socket of this.#tcpSockets) socket.destroy();
     const server = this.#server;
     // A listener can be closed only once it is open. The caller of `start` gets its error.
     if (server?.listening === false) await this.#starting?.catch(() => undefined);
@@ -213,7 +216,15 @@ class Endpoint implements WireEndpoint {
     const accept = (socket: Duplex) => this.accept(socket);
     if (!tls) return createServer(accept);
     let version = tlsVersion(tls);
-    const server = createTlsServer({ ...readTls(tls), requestCert: true, rejectUnauthorized: true }, accept);
+    const server = createTlsServer(
+      { ...readTls(tls), requestCert: true, rejectUnauthorized: true, handshakeTimeout: this.#limits.handshakeMs },
+      accept,
+    );
+    server.on("tlsClientError", (_error, socket) => socket.destroy());
+    server.on("connection", (socket) => {
+      this.#tcpSockets.add(socket);
+      socket.once("close", () => this.#tcpSockets.delete(socket));
+    });
     const reload = () => {
       try {
         const current = tlsVersion(tls);

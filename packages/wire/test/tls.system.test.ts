@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { makeCertificate, program, tempDir, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -27,6 +29,20 @@ describe.skipIf(!hasOpenssl)("mutual TLS", () => {
     a.setPeers([{ id: "b", host: "127.0.0.1", port: b.port }]);
     await until(() => a.isConnected("b"));
     expect((await a.request("b", "echo", Buffer.from("secret"))).toString()).toBe("secret");
+  });
+
+  it("closes a connection that stays silent for handshakeMs", async () => {
+    const b = await startEndpoint("b", { tls: tlsOf("ours", "b"), limits: { handshakeMs: 20 } });
+    await once(connect(b.port, "127.0.0.1"), "close");
+  });
+
+  it("stops although a connection has not begun its handshake", async () => {
+    const b = await startEndpoint("b", { tls: tlsOf("ours", "b"), limits: { handshakeMs: 3_600_000 } });
+    const silent = connect(b.port, "127.0.0.1");
+    await once(silent, "connect");
+    // Connections are accepted in order, so the silent one is accepted once a later one is refused.
+    await once(connect(b.port, "127.0.0.1").end("no TLS").resume(), "close");
+    await Promise.all([b.stop(), once(silent, "close")]);
   });
 
   it.each([
