@@ -6,6 +6,8 @@
  * says what would be lost), `invalid` (the request can't be right), `not-transferred`, `removed` (this member no longer
  * belongs to the group), `stopped`.
  *
+ * Read barriers: `lagging` (this member has not applied enough of the log in time; retry, or ask another member).
+ *
  * Proposals that may still take effect: `indeterminate` (read before you retry).
  *
  * Disks: `corrupt` (remove this member, empty its folder, and let it join under a new id), `wrong-cluster` (mount the
@@ -21,6 +23,7 @@ export type RaftErrorCode =
   | "not-transferred"
   | "removed"
   | "stopped"
+  | "lagging"
   | "indeterminate"
   | "corrupt"
   | "wrong-cluster"

@@ -100,7 +100,10 @@ export interface Raft {
    * effect; `indeterminate` if it may still have one.
    */
   propose(command: Uint8Array, signal?: AbortSignal): Promise<unknown>;
-  /** Resolves when a local read is linearizable (ReadIndex, asked of the leader; concurrent calls share a round). */
+  /**
+   * Resolves when a local read is linearizable (ReadIndex, asked of the leader; concurrent calls share a round). After
+   * `timing.requestMs`, rejects with `no-leader`, or with `lagging` if this member is still behind the leader's answer.
+   */
   readBarrier(signal?: AbortSignal): Promise<void>;
   /**
    * Changes the membership. Only one change at a time, and only if it can't cost the quorum: `unsafe` says what would

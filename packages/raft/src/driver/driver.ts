@@ -168,9 +168,8 @@ export class RaftDriver implements OpenRaft {
     return this.#reads.barrier(signal);
   }
 
-  async changeMembers(change: MemberChange, signal?: AbortSignal): Promise<void> {
-    const index = await this.#calls.change(change, signal);
-    await this.#calls.unlessEnded(this.#applier.waitFor(index));
+  changeMembers(change: MemberChange, signal?: AbortSignal): Promise<void> {
+    return this.#calls.change(change, signal);
   }
 
   transferLeadership(to?: string, signal?: AbortSignal): Promise<void> {
@@ -294,6 +293,7 @@ export class RaftDriver implements OpenRaft {
 
   #expire(): void {
     this.#proposals.expire(performance.now() - this.#settings.timing.requestMs);
+    this.#reads.expire();
   }
 
   /** A new term, vote or snapshot must be durable before the batch is performed. Entries alone need not be. */

@@ -60,8 +60,14 @@ export class LeaderCalls {
     for (const id of lost) this.#reads.get(id)?.reject(new RaftError("no-leader", "leadership was lost"));
   }
 
+  /** Resolves once this member has applied the change. */
+  async change(change: MemberChange, signal?: AbortSignal): Promise<void> {
+    const applied = this.#applier.waitFor(await this.#changeAtLeader(change, signal));
+    await this.#withTimeout(applied, "indeterminate", "the change was made, but not applied here in time", signal);
+  }
+
   /** Resolves with the index of the change once the leader has applied it. */
-  async change(change: MemberChange, signal?: AbortSignal): Promise<number> {
+  async #changeAtLeader(change: MemberChange, signal?: AbortSignal): Promise<number> {
     checkChange(change);
     await this.#waitForLeader(signal);
     if (this.#core.isLeading) return this.changeAsLeader(change);

@@ -47,6 +47,15 @@ export class ReadBarriers {
     return unlessAborted(barrier, signal, () => giveUp(new RaftError("no-leader", "the caller gave up")));
   }
 
+  /** Rejects reads whose index is not applied in time. They count as waiting until it is, which bounds their memory. */
+  expire(): void {
+    const oldest = this.#source.now() - this.#timeoutMs;
+    const overdue = [...this.#confirmed].filter(({ at }) => at < oldest);
+    if (overdue.length === 0) return;
+    const error = new RaftError("lagging", "this member has not caught up in time; retry, or ask another one");
+    for (const { reject } of overdue) reject(error);
+  }
+
   end(error: RaftError): void {
     this.#ended = error;
     for (const { reject } of [...this.#waiting.splice(0), ...this.#confirmed]) reject(error);

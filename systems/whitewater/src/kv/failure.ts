@@ -10,6 +10,7 @@ const refusalByRaftCode: Readonly<Partial<Record<RaftErrorCode, Refusal>>> = {
   removed: "stopped",
   stopped: "stopped",
   indeterminate: "timeout",
+  lagging: "timeout",
   unsafe: "unhealthy",
   busy: "too-many-requests",
   "not-transferred": "timeout",

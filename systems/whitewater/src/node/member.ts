@@ -27,6 +27,7 @@ import type { InitialCluster, MemberIdentity } from "../membership/types.ts";
 import { refuse } from "../refusals.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
+import { catchUp } from "./catch-up.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
@@ -140,7 +141,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     ],
     ...options.web,
     // After the timeout it serves even without a leader, so that its data can still be backed up.
-    ready: raft.readBarrier(AbortSignal.timeout(CATCH_UP_MS)).catch(() => undefined),
+    ready: catchUp(raft, AbortSignal.timeout(CATCH_UP_MS)),
     onFault: (error) => logger.error("an etcd call failed unexpectedly", { error }),
     clientCertAuth: settings.clientCertAuth,
     ...(clientTls && { tls: clientTls.adapt(readTls(clientTls.files)) }),
