@@ -15,7 +15,7 @@ import { PoolError } from "../pool/errors.ts";
 import type { CallArguments } from "../rpc/call/arguments.ts";
 import { fieldsOf, requireSignable } from "../rpc/call/transaction.ts";
 import { failed, invalidParameters } from "../rpc/errors.ts";
-import { signTransaction, withSignature } from "../transaction/codec.ts";
+import { decodeTransaction, signTransaction, withSignature } from "../transaction/codec.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Account, AccountChange, Address, Bytes, Hash } from "../types.ts";
 import type { DevelopmentAccount } from "./accounts.ts";
@@ -290,15 +290,20 @@ export class DevelopmentNode {
     this.#reinject(waiting);
   }
 
-  /** Replaces the last `depth` blocks. The new ones have only these transactions, each in the block at its `index`. */
+  /**
+   * Replaces the last `depth` blocks. The new ones have only these transactions, each in the block at its `index`. As in
+   * anvil, those that can't be executed are left out.
+   */
   reorganize(depth: bigint, transactions: readonly (readonly [raw: Bytes, index: bigint])[]): void {
     if (transactions.some(([, index]) => index >= depth))
       throw invalidParameters(`a transaction's block must be one of the ${depth} new ones, the first of which is 0`);
+    // Undone blocks can't be brought back, so a wrong encoding or signature must throw first.
+    for (const [raw] of transactions) decodeTransaction(raw).sender;
     const waiting = this.#pooled;
     this.#undo(depth);
     try {
       for (let block = 0n; block < depth; block++) {
-        for (const [raw, index] of transactions) if (index === block) this.#node.submit(raw);
+        for (const [raw, index] of transactions) if (index === block) ignoringRefusal(() => this.#node.submit(raw));
         // Without a new random value, empty blocks with the same time would be identical to the old ones.
         this.setNext({ prevRandao: randomBytes(32) });
         this.#mineOne();
@@ -320,11 +325,7 @@ export class DevelopmentNode {
 
   #reinject(transactions: readonly Transaction[]): void {
     for (const transaction of transactions)
-      try {
-        this.#node.add(transaction, transaction.encoded.length);
-      } catch (error) {
-        if (!(error instanceof PoolError)) throw error;
-      }
+      ignoringRefusal(() => this.#node.add(transaction, transaction.encoded.length));
   }
 
   #rewindTo(position: ChainPosition, waiting: readonly Transaction[]): void {
@@ -377,6 +378,14 @@ export class DevelopmentNode {
 
   info() {
     return infoOf(this.#node);
+  }
+}
+
+function ignoringRefusal(addToPool: () => void): void {
+  try {
+    addToPool();
+  } catch (error) {
+    if (!(error instanceof PoolError)) throw error;
   }
 }
 

@@ -3,6 +3,7 @@ import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import type { Chain } from "../../src/chain/chain.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { DevelopmentNode } from "../../src/dev/node.ts";
+import { withSignature } from "../../src/transaction/codec.ts";
 import { accounts, genesis, openTestChain, transfer } from "../chain/support.ts";
 
 const [alice, bob] = accounts;
@@ -148,6 +149,30 @@ describe("a development chain", () => {
     expect([toHex(chain.headHash) === old, chain.reader.position(first)]).toEqual([false, undefined]);
     await expect(call("anvil_rollback", 3)).rejects.toThrow("the chain has 2");
     await expect(call("anvil_reorg", 1, [["0x", 1]])).rejects.toThrow("one of the 1 new ones");
+  });
+
+  it.each([
+    ["that can't be decoded", "0x1234"],
+    ["without a valid signature", toHex(withSignature(transfer(alice!, 0), { r: 0n, s: 1n, yParity: 0 }).encoded)],
+  ])("keeps its blocks if a reorg has a transaction %s", async (_, raw) => {
+    await send(0);
+    const head = toHex(chain.headHash);
+    await expect(call("anvil_reorg", 1, [[raw, 0]])).rejects.toThrow();
+    expect(toHex(chain.headHash)).toBe(head);
+  });
+
+  it("leaves transactions that can't be executed out of a reorg, as anvil does", async () => {
+    await send(0);
+    await call("anvil_mine", 2);
+    const valid = transfer(alice!, 1);
+    const invalid = [transfer(alice!, 0), transfer(alice!, 9), transfer(bob!, 0, { value: 10n ** 30n })];
+    await call(
+      "anvil_reorg",
+      2,
+      [...invalid, valid].map(({ encoded }) => [toHex(encoded), 1]),
+    );
+    const { header, transactions } = chain.reader.block(chain.headHash)!;
+    expect([header.number, transactions.map(({ hash }) => toHex(hash))]).toEqual([3n, [toHex(valid.hash)]]);
   });
 
   it("sends unsigned transactions for any account", async () => {
