@@ -23,10 +23,13 @@ interface GenvalOptions {
   readonly outputDocument?: string;
 }
 
+/** Matches a mistyped address too, so that it is reported as one, but not a key's name such as `mezo1`. */
+const ADDRESS_LIKE = /^(mezo1|0x)[0-9a-zA-Z]{30}/;
+
 export function addGenesisCommands(program: Command, { home, print, withPrompter }: CommandContext): void {
   const genesis = program.command("genesis").description("create and check the chain's genesis");
   const addressFor = async (nameOrAddress: string): Promise<Uint8Array> =>
-    /^(mezo1|0x)/.test(nameOrAddress)
+    ADDRESS_LIKE.test(nameOrAddress)
       ? addressOf(nameOrAddress)
       : (await withPrompter(async (prompter) => (await unlockKeyring(home().keyring, prompter)).get(nameOrAddress)))
           .address;

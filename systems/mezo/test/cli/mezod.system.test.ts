@@ -99,6 +99,21 @@ describe("a genesis made by hand", () => {
     // Trying a password is slow on purpose.
   }, 60_000);
 
+  it.each(["mezo1", "0xa"])(
+    "takes %s for a key's name, and a clipped address for a mistake",
+    async (name) => {
+      const password = "correct horse";
+      const step = (args, answers) => runMezod([...args, "--home", join(dir, name)], answers);
+      await step(["init", "alice", "--chain-id", "mezo_7-1"]);
+      const { address } = JSON.parse(await step(["keys", "add", name, "--output", "json"], [password, password]));
+      expect(await step(["genesis", "add-account", name, "5abtc"], [password])).toBe(`${address} begins with 5abtc`);
+      await expect(step(["genesis", "add-account", address.slice(0, -1), "5abtc"])).rejects.toThrow(
+        "copied completely",
+      );
+    },
+    60_000,
+  );
+
   it("asks for no password where there is no keyring, and makes none", async () => {
     const home = join(dir, "nowhere");
     await expect(runMezod(["keys", "list", "--home", home])).rejects.toThrow("There is no keyring");
