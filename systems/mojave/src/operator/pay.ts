@@ -28,7 +28,10 @@ const TIMEOUT_MS = 20_000;
 /** Two payments that are made at the same time would get the same nonce. */
 const serially = createSerialQueue();
 
-/** Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid. */
+/**
+ * Resolves once the payment is in a block. Rejects with `usage` if the address or the amount is invalid, and with
+ * `refused` if the recipient is a contract that does not take it.
+ */
 export async function pay({ node, records, service }: Sources, to = "", coins = ""): Promise<Payment> {
   const transfer = { to: addressOf(to), value: unitsOf(coins) };
   const key = newestKey(records);
@@ -54,16 +57,22 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
     );
     return service.pool.add(signed.encoded);
   });
-  const height = await heightOf(chain, hash);
+  const { block, index } = await positionOf(chain, hash);
+  const height = Number(chain.reader.header(block)?.number);
+  if (chain.reader.receipts(block)?.[index]?.status === 0)
+    throw new MojaveError(
+      "refused",
+      `Payment ${toHex(hash)} has failed in block ${height}: the contract at ${to} refuses it, or needs more than ${GAS_LIMIT} gas. Only the fee was spent.`,
+    );
   return { hash: toHex(hash), from: toHex(from), to, coins, height };
 }
 
 /** Rejects with `unreachable` if no block contains the payment for a long time. A later one may still contain it. */
-async function heightOf(chain: Chain, hash: Hash): Promise<number> {
+async function positionOf(chain: Chain, hash: Hash) {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   for (;;) {
     const found = chain.reader.position(hash);
-    if (found) return Number(chain.reader.header(found.block)?.number);
+    if (found) return found;
     if (signal.aborted)
       throw new MojaveError(
         "unreachable",

@@ -1,7 +1,8 @@
 /** Payments from the sequencers' account. */
 
-import { fromHex } from "@coracle/evm";
+import { fromHex, toHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
@@ -30,6 +31,12 @@ it("an operator's concurrent payments are all included in blocks", async () => {
   const receiver = `0x${"20".repeat(20)}`;
   await Promise.all(["1", "2", "3"].map((coins) => pay(leader, receiver, coins)));
   expect(leader.node.chain.state.account(fromHex(receiver))?.balance).toBe(6n * 10n ** 18n);
+});
+
+it("an operator's payment that the recipient's contract reverts is reported as failed", async () => {
+  const leader = await sequencers.settled();
+  await expect(pay(leader, toHex(WITHDRAWALS_ADDRESS), "1")).rejects.toThrow(/has failed in block \d+/);
+  expect(leader.node.chain.state.account(WITHDRAWALS_ADDRESS)?.balance).toBe(0n);
 });
 
 it("an operator's invalid payments are refused with the reason", async () => {
