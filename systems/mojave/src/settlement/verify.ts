@@ -101,9 +101,11 @@ async function firstDifference(
   let before: MinedCommitment | undefined;
   for (const commitment of commitments) {
     const { number: batch } = commitment.batch;
-    // The last one is always compared. Its hashes lead to all blocks before it.
-    const isPruned = spanOf(commitment).first < firstHeight && commitment !== commitments.at(-1);
-    for (const [what, onBitcoin, expected] of await comparisons(commitment, before, isPruned ? undefined : node))
+    const isPruned = spanOf(commitment).first < firstHeight;
+    const comparisons = await startComparisons(commitment, before, isPruned ? undefined : node);
+    // The last committed block is always compared. Its hash leads to all blocks before it.
+    if (!isPruned || commitment === commitments.at(-1)) comparisons.push(...(await endComparisons(commitment, node)));
+    for (const [what, onBitcoin, expected] of comparisons)
       if (onBitcoin !== expected) return { batch, what, onBitcoin, expected };
     before = commitment;
   }
@@ -112,25 +114,27 @@ async function firstDifference(
 
 type Comparison = readonly [what: string, onBitcoin: string, expected: string];
 
-/** The values in a commitment, each with the value expected from the previous commitment and the node. */
-async function comparisons(
+const noBlock = (height: bigint): string => `the node has no block ${height}`;
+
+/** Where a commitment begins, with the values expected from the previous commitment and the node. */
+async function startComparisons(
   commitment: MinedCommitment,
   before: MinedCommitment | undefined,
   node: RollupNode | undefined,
-): Promise<readonly Comparison[]> {
+): Promise<Comparison[]> {
   const { after, first, parentHash } = spanOf(commitment);
-  const { last, hash, stateRoot } = commitment.batch;
-  const order: Comparison[] = [
+  const parent = node ? (await node.block(first))?.parentHash : toHex(before?.batch.hash ?? parentHash);
+  return [
     ["number of the batch", String(after + 1n), String((before?.batch.number ?? 0n) + 1n)],
     ["height of its first block", String(first), String((before?.batch.last ?? 0n) + 1n)],
+    [`parent of block ${first}`, toHex(parentHash), parent ?? noBlock(first)],
   ];
-  if (!node)
-    return [...order, [`parent of block ${first}`, toHex(parentHash), toHex(before?.batch.hash ?? parentHash)]];
-  const [start, end] = [await node.block(first), await node.block(last)];
-  const noBlock = (height: bigint) => `the node has no block ${height}`;
+}
+
+async function endComparisons({ batch }: MinedCommitment, node: RollupNode): Promise<Comparison[]> {
+  const { last, hash, stateRoot } = batch;
+  const end = await node.block(last);
   return [
-    ...order,
-    [`parent of block ${first}`, toHex(parentHash), start?.parentHash ?? noBlock(first)],
     [`hash of block ${last}`, toHex(hash), end?.hash ?? noBlock(last)],
     [`state root of block ${last}`, toHex(stateRoot), end?.stateRoot ?? noBlock(last)],
   ];

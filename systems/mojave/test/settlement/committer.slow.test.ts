@@ -163,12 +163,16 @@ describe("the committer", { timeout: 120_000 }, () => {
       const claiming = await verifyCommitments({ ...sources, node: { ...sources.node, finalized: async () => 80n } });
       expect(claiming.difference).toMatchObject({ batch: 8n, what: "last committed block", onBitcoin: "70" });
 
-      const block = (height) => (height < 45n ? Promise.reject(new RangeError("pruned")) : sources.node.block(height));
-      const pruned = await verifyCommitments({
-        ...sources,
-        node: { ...sources.node, block, firstHeight: async () => 45n },
-      });
-      expect([pruned.commitments.length, pruned.difference]).toEqual([7, undefined]);
+      const verifyPruned = (first) => {
+        const block = (height) =>
+          height < first ? Promise.reject(new RangeError("pruned")) : sources.node.block(height);
+        return verifyCommitments({ ...sources, node: { ...sources.node, block, firstHeight: async () => first } });
+      };
+      // The last commitment covers blocks 61 to 70.
+      for (const first of [45n, 65n])
+        expect(await verifyPruned(first)).toMatchObject({ commitments: { length: 7 }, difference: undefined });
+      served.hashes.set(70n, new Uint8Array(32));
+      expect((await verifyPruned(65n)).difference).toMatchObject({ what: "hash of block 70" });
 
       served.hashes.set(40n, new Uint8Array(32));
       const { "bitcoin.url": url, "bitcoin.cookie": cookie } = node.settings;
