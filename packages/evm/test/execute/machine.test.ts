@@ -103,6 +103,22 @@ describe("a transaction", () => {
     expect(change).toMatchObject({ account: { nonce: 1n }, storage: [{ value: Uint8Array.of(1) }] });
     expect(machine.changes().codes.map(({ code }) => toHex(code))).toEqual([`0xef0100${toHex(contract).slice(2)}`]);
   });
+
+  it.each([
+    ["an existing account", "a1", 1n, 12_500n],
+    ["a new account", "a0", 0n, 0n],
+    ["an existing account with a wrong nonce", "a1", 0n, 0n],
+  ])("gets EIP-7702's refund, if any, for the authorization of %s", (_, digits, nonce, gasRefunded) => {
+    // The counter uses enough gas to raise the cap on refunds above 12,500.
+    const { machine } = machineWith({ c0de: counter, a1: "" }, { fork: "prague" });
+    const authorization = { chainId: 1n, address: contract, nonce, authority: address(digits) };
+    const gasUsed = 21_000n + 25_000n + 22_113n - gasRefunded;
+    expect(machine.transact(transaction({ authorizationList: [authorization] }))).toMatchObject({
+      gasUsed,
+      gasRefunded,
+    });
+    expect(machine.account(sender)?.balance).toBe(wealth - gasUsed * 12n);
+  });
 });
 
 describe("a block", () => {
