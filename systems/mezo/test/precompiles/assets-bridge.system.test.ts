@@ -1,6 +1,7 @@
 import { concat, fromHex, keccak256, toHex, toWord } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { bridgeAfter } from "../../src/node/minting.ts";
+import { encodeExtension } from "../../src/bridge/extension.ts";
+import { bridgeAfter, bridgeValidators, systemCallAfter } from "../../src/node/minting.ts";
 import { assetsBridge, mintingInput, revisionInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../../src/precompiles/assets-bridge/state.ts";
 import { btc } from "../../src/precompiles/btc.ts";
@@ -88,6 +89,19 @@ it("only the owner can pause the bridge precompile, which then refuses withdrawa
   expect(chain.send(0, maintenance.address, lockdown).status).toBe(1);
   expect(await chain.view(maintenance, "getBridgeLockdown")).toEqual([true, true]);
   await refused(out(5n)).toThrow("withdrawals are paused");
+});
+
+it("a confirmed deposit is not minted while deposits are paused, but afterwards", () => {
+  const next = lock(state().lastDeposit.number + 1n);
+  const voters = bridgeValidators(chain.node.chain.state).map(({ publicKey }) => ({ publicKey, power: 1 }));
+  const votes = { voters, extensions: voters.map((validator) => ({ validator, data: encodeExtension([next]) })) };
+  const mintedUnder = (...lockdown) => {
+    expect(chain.send(0, maintenance.address, inputOf(maintenance, "setBridgeLockdown", ...lockdown)).status).toBe(1);
+    const before = chain.balance(friend);
+    chain.node.mine({ systemCall: systemCallAfter(chain.node.chain.state, votes, 1n) });
+    return chain.balance(friend) - before;
+  };
+  expect([mintedUnder(true, false), mintedUnder(false, true)]).toEqual([0n, ETHER]);
 });
 
 it("the bridge precompile uses new withdrawal sequence numbers after a restore, and finds the old ones", async () => {
