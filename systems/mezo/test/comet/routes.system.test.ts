@@ -214,6 +214,21 @@ describe("over WebSocket", () => {
     await closed(socket);
   });
 
+  it.each(["unsubscribe", "unsubscribe_all"])("no event follows %s", async (method) => {
+    const { socket, messages, ask } = await connect();
+    const query = "tm.event='NewBlockHeader'";
+    const countOf = (subscription) => messages.filter(({ id, result }) => id === subscription && result.query).length;
+    await ask("subscribe", { query }, 1);
+    await expect.poll(() => countOf(1)).toBeGreaterThan(0);
+    expect((await ask(method, method === "unsubscribe" ? { query } : {})).result).toEqual({});
+    const count = countOf(1);
+    // Another subscription shows that blocks have come since.
+    await ask("subscribe", { query: "tm.event='NewBlock'" }, 2);
+    await expect.poll(() => countOf(2)).toBeGreaterThan(1);
+    expect(countOf(1)).toBe(count);
+    await closed(socket);
+  });
+
   it("the numbers of clients and subscriptions are limited", async () => {
     const one = await connect();
     const queries = ["tx.height=1", "tx.height=2", "tx.height=3"];
