@@ -55,7 +55,7 @@ describe("the verdict", () => {
     expect(verdict.isLinearizable).toBe(false);
   });
 
-  it("tells a stale read from a loss, and shows the shortest history", () => {
+  it("does not count a stale read as a lost write, and shows the shortest non-linearizable history", () => {
     const history = [
       write("a", "1", 0, 1),
       write("a", "2", 2, 3),

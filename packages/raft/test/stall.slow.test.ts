@@ -54,7 +54,7 @@ it("a leader whose apply hangs warns once and hands over, and its proposal is an
   expect(await proposed).toBeGreaterThan(1);
 });
 
-it("an apply that reports progress is not a hang, and a single voter stays leader even if it hangs", async () => {
+it("a slow state machine counts as stalled only once its progress stops, and a sole voter stays leader", async () => {
   const { raft, machine, release, stalls } = await open(1);
   let ticks = 0;
   machine.progress = () => ++ticks;

@@ -24,5 +24,7 @@ export type {
   WireProof,
   WireTls,
 } from "./options.ts";
+// Authentication by shared secret: `sealAs` computes a MAC, and `isSeal` verifies one.
 export { isSeal, parseSecrets, readSecrets, sealAs } from "./proof.ts";
+// Batching until the end of the event loop's current iteration.
 export { sendAtEndOfTurn, workAtEndOfTurn } from "./turn.ts";

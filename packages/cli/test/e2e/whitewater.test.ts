@@ -56,7 +56,7 @@ async function clear(): Promise<void> {
   await coracle.ok("kubectl delete pvc --all");
 }
 
-describe.runIf(kubectl)("discovery by DNS", () => {
+describe.runIf(kubectl)("a whitewater cluster with discovery by DNS", () => {
   // A member that stalls for an election timeout loses the lead, shows as inactive, or misses a transfer's deadline.
   beforeAll(() => addPodEnv(coracle, "whitewater", "ELECTION_MS", "2000"));
 
@@ -169,7 +169,7 @@ describe.runIf(kubectl)("discovery by DNS", () => {
   });
 });
 
-describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
+describe.runIf(kubectl)("a whitewater cluster with discovery by the Kubernetes API", () => {
   beforeAll(clear, 200_000);
 
   it("comes up with the guide's RBAC, and continues while the API hangs, expires or drops watches", async () => {
@@ -195,7 +195,7 @@ describe.runIf(kubectl)("discovery by the Kubernetes API", () => {
   });
 });
 
-describe.runIf(kubectl)("discovery by an init container", () => {
+describe.runIf(kubectl)("a whitewater cluster with discovery by an init container", () => {
   beforeAll(clear, 200_000);
 
   it("comes up; log and file are what the guide shows; a restart by the guide's command loses nothing", async () => {

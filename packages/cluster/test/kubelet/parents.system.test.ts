@@ -20,7 +20,7 @@ function mount(mountPath: string, volume: string) {
 
 const own = (path: string): string => join(dir, "own", path);
 
-it("without namespaces, the folder above a container's mounts has links to its volumes, also after a restart", async () => {
+it("without Linux namespaces, volumes are reachable from their mount paths' parent, also after a restart", async () => {
   const mounts = [mount("/coracle-app/home/config", "config"), mount("/coracle-app/home/data", "data")];
   await linkParents(mounts, own);
   const home = mapPaths("/coracle-app/home", [...(await linkParents(mounts, own)), ...mounts]);

@@ -47,7 +47,7 @@ describe("an object stored by an earlier release", () => {
     expect((await relabel(resource))?.metadata?.labels).toMatchObject(labels);
   });
 
-  it("that is already invalid refuses an update that adds another invalid value", async () => {
+  it("can't be updated with a new invalid value, even if it already has one", async () => {
     await storeBefore("secrets", { data: { a: "" } }, ({ data }) => Object.assign(data, { a: "plain-text" }));
     const change = registry.modify<ApiObject>(
       "secrets",

@@ -137,5 +137,5 @@ export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer
 /** The methods of `SlotOwnership` (slot-ownership.ts) that operations on all keys or on metadata must call. */
 export interface KeyspaceOwnership {
   endFreeze(): void;
-  keepAcross(wipe: () => void, mayBringForeignKeys?: boolean): void;
+  preserveSlotsDuring(wipe: () => void, mayBringForeignKeys?: boolean): void;
 }

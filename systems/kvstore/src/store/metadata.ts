@@ -117,14 +117,14 @@ function warnOfLongName(space: Keyspace, table: number, name: Buffer): void {
 /** FLUSHALL and FLUSHDB: removes the keys but keeps the metadata. */
 function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
   if (clearsOneDatabase(space, args)) {
-    space.ownership.keepAcross(() => space.flush());
+    space.ownership.preserveSlotsDuring(() => space.flush());
     return OK;
   }
   const reader = new PartsReader(space.parts, SYSTEM_ID);
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
-  space.ownership.keepAcross(() => space.clear());
+  space.ownership.preserveSlotsDuring(() => space.clear());
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   for (const [table, key, value] of kept) metadata.put(table, key, value);
   return OK;

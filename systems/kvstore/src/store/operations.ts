@@ -210,7 +210,7 @@ function setBit(space: Keyspace, args: Args): Reply {
 }
 
 function clear(space: Keyspace, args: Args): Reply {
-  space.ownership.keepAcross(() => (clearsOneDatabase(space, args) ? space.flush() : space.clear()));
+  space.ownership.preserveSlotsDuring(() => (clearsOneDatabase(space, args) ? space.flush() : space.clear()));
   return OK;
 }
 

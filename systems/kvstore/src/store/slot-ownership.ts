@@ -163,7 +163,7 @@ export class SlotOwnership implements KeyspaceOwnership {
   }
 
   /** Calls `wipe` to remove or replace all keys, but keeps the record. Throws `wrong-slot` in an incoming handover. */
-  keepAcross(wipe: () => void, mayBringForeignKeys = false): void {
+  preserveSlotsDuring(wipe: () => void, mayBringForeignKeys = false): void {
     const before = this.record;
     const after = before && afterFlush(before, mayBringForeignKeys);
     if (before && !after) throw HANDING_OVER;
@@ -176,11 +176,11 @@ export class SlotOwnership implements KeyspaceOwnership {
     const { space } = this;
     if (shard !== 0 && space.count().size > 0)
       return "it has keys from before it was a shard; remove them with FLUSHALL if they are not needed";
-    return whyNotOneDatabase(space);
+    return multiDatabaseProblem(space);
   }
 }
 
-export function whyNotOneDatabase(space: LayeredKeyspace): string | undefined {
+export function multiDatabaseProblem(space: LayeredKeyspace): string | undefined {
   if (!space.hasDatabases) return undefined;
   if (space.rowsOf(0) !== space.ownership.keys)
     return "shards have only database 0, and SWAPDB has exchanged it with another; swap them back";

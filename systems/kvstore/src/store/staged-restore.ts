@@ -14,7 +14,7 @@ import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
 import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
-import { HANDING_OVER, isSlotsRow, whyNotOneDatabase } from "./slot-ownership.ts";
+import { HANDING_OVER, isSlotsRow, multiDatabaseProblem } from "./slot-ownership.ts";
 import { valueIn } from "./value.ts";
 
 /** How many finished restores are remembered, so that a client that missed the reply can repeat `finish`. */
@@ -158,7 +158,8 @@ export class StagedRestore {
     if (staged instanceof ReplyError) return staged;
     const refusal = this.#refusalOfShard();
     if (refusal) return refusal;
-    this.#live.ownership.keepAcross(() => this.#live.exchange(this.#staging), true);
+    // Swap the content, but keep this shard's slot assignment. `true`: restored keys may belong to other shards.
+    this.#live.ownership.preserveSlotsDuring(() => this.#live.exchange(this.#staging), true);
     const replaced = [...this.#state.replaced, { id, keys: staged.keys }].slice(-MAX_FINISHED_RESTORES);
     this.#state = { live: otherTableSet(this.#state.live), replaced };
     this.#discardStaged();
@@ -170,10 +171,11 @@ export class StagedRestore {
     return OK;
   }
 
+  /** A shard refuses a restore in the last step of an incoming slot migration, or if it needs a database besides 0. */
   #refusalOfShard(): ReplyError | undefined {
     const { record } = this.#live.ownership;
     if (record?.incoming?.isSealed) return new ReplyError(HANDING_OVER.message);
-    const reason = record && whyNotOneDatabase(this.#staging);
+    const reason = record && multiDatabaseProblem(this.#staging);
     return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 

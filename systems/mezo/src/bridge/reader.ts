@@ -1,7 +1,7 @@
 /**
  * The sidecar's second gRPC service, `coracle.mezo.EthereumReader`, whose messages are JSON. It reports on deposits,
- * and passes on requests that only read Ethereum: validators don't have the provider's key and may not reach it, but an
- * audit runs next to one.
+ * and passes on requests that only read Ethereum: the bridge's audit runs next to a validator, which has no API key for
+ * the Ethereum RPC provider and may not reach it. A "lock" is a deposit (an `AssetsLocked` event).
  */
 import { type Client, type Server, type ServiceError, status } from "@grpc/grpc-js";
 import { MezoError, refuse } from "../errors.ts";

@@ -16,8 +16,8 @@ import { assetsBridge } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { type Interface, selectorOf } from "../precompiles/precompile.ts";
 import { isEmpty } from "../precompiles/storage.ts";
 import { validatorPool } from "../precompiles/validator-pool/pool.ts";
-import { bridgeAfter } from "./minting.ts";
-import { validatorPoolAfter } from "./validators.ts";
+import { bridgeStateAt } from "./minting.ts";
+import { validatorPoolAt } from "./validators.ts";
 import { validatorSetOf, type WatchedChain } from "./withdrawals.ts";
 
 type Call = Pick<Transaction, "to" | "data" | "sender">;
@@ -40,7 +40,7 @@ export const admission =
 function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): string | undefined {
   const [, amount, , recipient] = argumentsOf(call, assetsBridge, "bridgeOut") ?? [];
   if (amount === undefined || !recipient) return undefined;
-  const { sourceToken, minWithdrawal } = bridgeAfter(chain.state);
+  const { sourceToken, minWithdrawal } = bridgeStateAt(chain.state);
   if (areEqual(recipient, sourceToken.address) || toHex(recipient) === watch.contract)
     return `nothing was withdrawn: ${toHex(recipient)} is the token or the bridge itself, where the coins would be lost`;
   if (minWithdrawal.number === 0n && amount < MIN_WITHDRAWAL)
@@ -50,10 +50,10 @@ function withdrawalRefusal({ chain, watch }: AdmissionOptions, call: Call): stri
 }
 
 function leaveRefusal({ chain, watch, waiting }: AdmissionOptions, call: Call): string | undefined {
-  const owner = () => validatorPoolAfter(chain.state).owner.address;
+  const owner = () => validatorPoolAt(chain.state).owner.address;
   const leaver = leaverOf(call, owner);
   if (leaver === undefined) return undefined;
-  const { sourceToken, minted, withdrawn, withdrawalsPaused } = bridgeAfter(chain.state);
+  const { sourceToken, minted, withdrawn, withdrawalsPaused } = bridgeStateAt(chain.state);
   const isUnused = !watch.signers.signers && minted.number === 0n && withdrawn.number === 0n;
   if (isEmpty(sourceToken.bytes) || isUnused || withdrawalsPaused.number) return undefined;
   const leaving = new Set(waiting().map((other) => leaverOf(other, owner)));

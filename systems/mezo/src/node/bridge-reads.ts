@@ -4,7 +4,7 @@ import { compiledUrl } from "@coracle/base/threads";
 import { type Backend, type ChainReader, type CustomMethods, invalidParameters, toHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
-import { bridgeAfter } from "./minting.ts";
+import { bridgeStateAt } from "./minting.ts";
 
 /** The value for `reads` of `backendSource`. */
 export const bridgeReads = { module: compiledUrl("./bridge-reads.js", import.meta.url).href };
@@ -28,7 +28,7 @@ async function withdrawalsOf(chain: ChainReader, first: bigint, end: bigint): Pr
     const state = chain.state(chain.heads().latest);
     if (!state) throw new MezoError("missing", "the state of the newest block is not available");
     const last = found.at(-1);
-    const slice = bridgeAfter(state).withdrawals(last ? last.sequence + 1n : first, end, SLICE_LENGTH);
+    const slice = bridgeStateAt(state).withdrawals(last ? last.sequence + 1n : first, end, SLICE_LENGTH);
     found.push(...slice);
     if (slice.length < SLICE_LENGTH || found.length >= MAX_WITHDRAWALS) return found;
   }

@@ -17,7 +17,7 @@ import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
 import { isEmpty } from "../precompiles/storage.ts";
-import { bridgeAfter, bridgeChainStateAfter, supplyAfter } from "./minting.ts";
+import { bridgeChainStateAfter, bridgeStateAt, supplyAfter } from "./minting.ts";
 import { Transfers } from "./transfers.ts";
 import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 
@@ -67,7 +67,7 @@ export class Bridge {
     const { chain, sidecar = noSidecar, accounts = [], logger = silent, pollMs, onLocks } = options;
     this.#chain = chain;
     const polling = { logger, ...(pollMs !== undefined && { pollMs }) };
-    const lastMinted = () => bridgeAfter(chain.state).lastDeposit.number;
+    const lastMinted = () => bridgeStateAt(chain.state).lastDeposit.number;
     this.#depositStart = options.depositStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
     this.#identityPin = identityPinOf(options);
@@ -110,7 +110,7 @@ export class Bridge {
 
   /** Returns this validator's extension for its vote on a block. `state` is the state after that block. */
   extensionAfter(state: StateReader): Uint8Array {
-    return encodeExtension(this.#locks.after(bridgeAfter(state).lastDeposit.number));
+    return encodeExtension(this.#locks.after(bridgeStateAt(state).lastDeposit.number));
   }
 
   /** The number of locks that the sidecar has reported but the chain has not minted yet. At most 100. */
@@ -128,7 +128,7 @@ export class Bridge {
   }
 
   status() {
-    const state = bridgeAfter(this.#chain.state);
+    const state = bridgeStateAt(this.#chain.state);
     return {
       height: this.#chain.head.number,
       supply: supplyAfter(this.#chain.state),
@@ -154,13 +154,13 @@ const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): Ident
   new IdentityPin({
     record,
     named() {
-      const { sourceToken } = bridgeAfter(chain.state);
+      const { sourceToken } = bridgeStateAt(chain.state);
       return {
         ...(ethereumChainId !== undefined && { chainId: ethereumChainId }),
         ...(!isEmpty(sourceToken.bytes) && { token: toHex(sourceToken.address) }),
       };
     },
-    isUsed: () => bridgeAfter(chain.state).minted.number > 0n || bridgeAfter(chain.state).withdrawn.number > 0n,
+    isUsed: () => bridgeStateAt(chain.state).minted.number > 0n || bridgeStateAt(chain.state).withdrawn.number > 0n,
   });
 
 /** Runs `check` before each call, so that a sidecar on the wrong Ethereum gets no signature and is not trusted. */

@@ -11,7 +11,7 @@ import { readGenesis } from "../genesis/node.ts";
 import type { Home } from "../home.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { configuredHome } from "./paths.ts";
-import { validatorPoolAfter } from "./validators.ts";
+import { validatorPoolAt } from "./validators.ts";
 
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
 
@@ -26,7 +26,7 @@ export async function writeCopy(home: Home, output: Writable): Promise<NewestBlo
 
 async function restoreChain(chain: Chain, chunks: AsyncIterable<Uint8Array>): Promise<LastBlock> {
   const hash = await chain.restore(chunks);
-  return { height: Number(chain.head.number), hash: toHex(hash), validators: validatorPoolAfter(chain.state).keys() };
+  return { height: Number(chain.head.number), hash: toHex(hash), validators: validatorPoolAt(chain.state).keys() };
 }
 
 /**

@@ -19,17 +19,17 @@ import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
 import { BRIDGE_PRIVILEGE } from "../precompiles/validator-pool/state.ts";
-import { validatorPoolAfter } from "./validators.ts";
+import { validatorPoolAt } from "./validators.ts";
 
 const assetsBridge = fromHex(addresses.assetsBridge);
 /** Minting ten deposits takes less than a fifth of this. */
 const GAS_LIMIT = 500_000n;
 
-export const bridgeAfter = (state: StateReader): BridgeState => new BridgeState(slotsAfter(state, assetsBridge));
+export const bridgeStateAt = (state: StateReader): BridgeState => new BridgeState(slotsAfter(state, assetsBridge));
 
 /** Returns the operators and public keys of the validators that run the bridge. */
 export function bridgeValidators(state: StateReader) {
-  const validatorPool = validatorPoolAfter(state);
+  const validatorPool = validatorPoolAt(state);
   const operators = validatorPool
     .privileged(BRIDGE_PRIVILEGE)
     .all()
@@ -43,8 +43,8 @@ export function bridgeValidators(state: StateReader) {
 export const supplyAfter = (state: StateReader): bigint => supplyOf(slotsAfter(state, fromHex(addresses.btc))).number;
 
 export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
-  const { lastDeposit, minted, withdrawn, depositsPaused, withdrawalsPaused } = bridgeAfter(state);
-  const validatorPool = validatorPoolAfter(state);
+  const { lastDeposit, minted, withdrawn, depositsPaused, withdrawalsPaused } = bridgeStateAt(state);
+  const validatorPool = validatorPoolAt(state);
   const privileged = validatorPool.privileged(BRIDGE_PRIVILEGE).size;
   return {
     lastMinted: lastDeposit.number,
@@ -63,7 +63,7 @@ export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
  * revision, the last number of its id.
  */
 export function systemCallAfter(state: StateReader, votes: Votes, revision: bigint): SystemCall | undefined {
-  const bridge = bridgeAfter(state);
+  const bridge = bridgeStateAt(state);
   if (revision > 1n && bridge.revision.number < revision)
     return { to: assetsBridge, data: revisionInput(revision), gasLimit: GAS_LIMIT };
   if (bridge.depositsPaused.number) return undefined;
@@ -95,6 +95,6 @@ export function surplusOf(
   const growthOf = (measure: (state: StateReader) => bigint): bigint => measure(state.reader) - measure(before);
   const balances = (reader: StateReader) =>
     changed.reduce((sum, address) => sum + (reader.account(address)?.balance ?? 0n), 0n);
-  const bridged = (reader: StateReader) => bridgeAfter(reader).minted.number - bridgeAfter(reader).withdrawn.number;
+  const bridged = (reader: StateReader) => bridgeStateAt(reader).minted.number - bridgeStateAt(reader).withdrawn.number;
   return growthOf(balances) - growthOf(bridged) + burnt;
 }

@@ -8,16 +8,16 @@ import { ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 const address = fromHex(addresses.validatorPool);
 
 /** The state of the ValidatorPool precompile, which manages the validator set. */
-export const validatorPoolAfter = (state: StateReader): ValidatorPoolState =>
+export const validatorPoolAt = (state: StateReader): ValidatorPoolState =>
   new ValidatorPoolState(slotsAfter(state, address));
 
 /** `publicKey` is in hex without 0x, as in consensus. */
 export const operatorOf = (state: StateReader, publicKey: string): Address | undefined =>
-  validatorPoolAfter(state).validators.operatorOf(fromHex(`0x${publicKey}`));
+  validatorPoolAt(state).validators.operatorOf(fromHex(`0x${publicKey}`));
 
 /** Returns all validators. Each has a power of 1. */
 export const votersOf = (state: StateReader): readonly Validator[] =>
-  validatorPoolAfter(state)
+  validatorPoolAt(state)
     .keys()
     .map((publicKey) => ({ publicKey, power: 1 }));
 
@@ -31,7 +31,7 @@ export function changesOf(
   before: StateReader | undefined,
   after: StateReader,
 ): readonly Validator[] {
-  if (before && validatorPoolAfter(before).changes.number === validatorPoolAfter(after).changes.number) return [];
+  if (before && validatorPoolAt(before).changes.number === validatorPoolAt(after).changes.number) return [];
   const voters = votersOf(after);
   const staying = new Set(voters.map(({ publicKey }) => publicKey));
   const known = new Set(validators.map(({ publicKey }) => publicKey));

@@ -6,8 +6,8 @@ import { type Address, type Chain, toHex } from "@coracle/evm";
 import type { ValidatorSetView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
 import type { Account } from "../keys/account.ts";
-import { bridgeAfter, bridgeValidators } from "./minting.ts";
-import { validatorPoolAfter } from "./validators.ts";
+import { bridgeStateAt, bridgeValidators } from "./minting.ts";
+import { validatorPoolAt } from "./validators.ts";
 
 export type WatchedChain = Pick<Chain, "state" | "head" | "reader" | "forks">;
 
@@ -16,7 +16,7 @@ export const withdrawalSources = (
   accounts: readonly Account[],
 ): Pick<WithdrawalWatchOptions, "withdrawals" | "validatorSet" | "accounts" | "privateKey"> => ({
   withdrawals() {
-    const state = bridgeAfter(chain.state);
+    const state = bridgeStateAt(chain.state);
     return {
       count: state.withdrawalCount.number,
       token: state.sourceToken.address,
@@ -34,7 +34,7 @@ const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map
 export const validatorSetOf = (chain: WatchedChain): ValidatorSetView => ({
   chainId: chain.forks.chainId,
   time: chain.head.timestamp,
-  validators: sorted(validatorPoolAfter(chain.state).validators.operators()),
+  validators: sorted(validatorPoolAt(chain.state).validators.operators()),
   privileged: sorted(bridgeValidators(chain.state).map(({ operator }) => operator)),
 });
 
@@ -45,7 +45,7 @@ function timeOf({ head, reader }: WatchedChain, index: bigint): string {
     const middle = (low + high) / 2n;
     const hash = reader.hashAt(middle);
     const [state, header] = hash ? [reader.state(hash), reader.header(hash)] : [];
-    if (state && header && bridgeAfter(state).withdrawalCount.number >= index)
+    if (state && header && bridgeStateAt(state).withdrawalCount.number >= index)
       [high, time] = [middle, header.timestamp];
     else low = middle + 1n;
   }

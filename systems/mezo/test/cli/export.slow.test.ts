@@ -5,7 +5,7 @@ import { afterEach, expect, it } from "vitest";
 import { runProgram } from "../../src/cli/program.ts";
 import { validate } from "../../src/genesis/validate.ts";
 import { operatorBech32 } from "../../src/keys/bech32.ts";
-import { validatorPoolAfter } from "../../src/node/validators.ts";
+import { validatorPoolAt } from "../../src/node/validators.ts";
 import { btc } from "../../src/precompiles/btc.ts";
 import { transactionOf } from "../genesis/fixtures.ts";
 import { genesisOf, members, Network, SOON } from "../node/network.ts";
@@ -54,7 +54,7 @@ it("mezod export creates a genesis with the same accounts, whose chain can run w
   const { node } = await after.start(staying);
   await expect.poll(() => node.chain.head.number, SOON).toBeGreaterThan(number + 1n);
   const { state } = node.chain;
-  expect(validatorPoolAfter(state).validators.operators()).toEqual([staying.operator]);
+  expect(validatorPoolAt(state).validators.operators()).toEqual([staying.operator]);
   expect(state.account(staying.operator)).toMatchObject({ nonce: 1n });
   expect([chain, node.chain].map(({ forks, head }) => forks.rulesOf(head).fork)).toEqual(["cancun", "osaka"]);
 }, 600_000);

@@ -4,7 +4,7 @@ import { hex } from "@scure/base";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { encodeExtension } from "../../src/bridge/extension.ts";
 import { EvmApplication } from "../../src/node/application.ts";
-import { bridgeAfter, surplusOf } from "../../src/node/minting.ts";
+import { bridgeStateAt, surplusOf } from "../../src/node/minting.ts";
 import { TransactionGossip } from "../../src/node/transaction-gossip.ts";
 import { accounts, keys, publicKeyOf, TestChain } from "../precompiles/chain.ts";
 
@@ -83,13 +83,13 @@ it("a restored chain records its new chain id revision once, before it mints any
   expect((await applicationOf(1).processProposal(first, context)).accept).toBe(false);
   const application = applicationOf(2);
   await application.commit(first, { ...context, evidence: [] } as never);
-  const { revision, sequenceOffset, lastDeposit } = bridgeAfter(chain.node.chain.state);
+  const { revision, sequenceOffset, lastDeposit } = bridgeStateAt(chain.node.chain.state);
   expect([revision.number, lastDeposit.number]).toEqual([2n, 1n]);
   expect(sequenceOffset.number).toBe(decodeBlock(first).header.timestamp * 1_000_000n);
   const next = contextOf([{ sequence: 2n, recipient: thief, amount: 5n }]);
   const second = await application.prepareProposal(next);
   await application.commit(second, { ...next, evidence: [] } as never);
-  expect(bridgeAfter(chain.node.chain.state).lastDeposit.number).toBe(2n);
+  expect(bridgeStateAt(chain.node.chain.state).lastDeposit.number).toBe(2n);
 });
 
 it("the sender of a proposed transaction is not recovered again when a peer's broadcast comes late", async () => {
@@ -149,7 +149,7 @@ it("a balance increase without a deposit is detected", async () => {
   const reader = { ...richer, storage: (address, key) => state.storage(address, key) };
   expect(surplusOf(state, { changed: [thief], state: { reader } as never, burnt: 0n })).toBe(7n);
   expect(surplusOf(state, { changed: [thief], state: { reader: state } as never, burnt: 3n })).toBe(3n);
-  expect(bridgeAfter(state).minted.number).toBe(10n);
+  expect(bridgeStateAt(state).minted.number).toBe(10n);
 });
 
 it("a proposed block is rejected if a bug in the EVM would create coins in it", async () => {

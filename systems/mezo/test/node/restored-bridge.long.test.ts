@@ -18,7 +18,7 @@ import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
 import { nextRevision } from "../../src/genesis/consensus-start.ts";
 import { accountOf } from "../../src/keys/account.ts";
-import { bridgeAfter } from "../../src/node/minting.ts";
+import { bridgeStateAt } from "../../src/node/minting.ts";
 import { addresses } from "../../src/precompiles/addresses.ts";
 import { assetsBridge } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { btc } from "../../src/precompiles/btc.ts";
@@ -132,7 +132,7 @@ it("after a restore, every deposit is minted once, and every withdrawal is paid 
   await withdraw(4, 5n);
   await expect.poll(paid, SOON).toEqual([1n, 2n, 3n, 4n, 5n]);
 
-  const state = bridgeAfter(restored.node.chain.state);
+  const state = bridgeStateAt(restored.node.chain.state);
   const all = state.withdrawals(1n, 2n ** 64n, 10);
   expect(all.map(({ amount }) => amount)).toEqual([1n, 2n, 4n, 5n]);
   expect(all.slice(0, 2).map(({ sequence }) => sequence)).toEqual([1n, 2n]);

@@ -1,7 +1,7 @@
 import { toHex } from "@coracle/evm";
 import { hex } from "@scure/base";
 import { afterEach, expect, it } from "vitest";
-import { validatorPoolAfter } from "../../src/node/validators.ts";
+import { validatorPoolAt } from "../../src/node/validators.ts";
 import { validatorPool } from "../../src/precompiles/validator-pool/pool.ts";
 import { transactionOf } from "../genesis/fixtures.ts";
 import { inputOf } from "../precompiles/chain.ts";
@@ -13,7 +13,7 @@ const network = new Network(genesisOf(4));
 afterEach(() => network.close());
 
 const nodeOf = ({ index }) => network.running.find((node) => node.index === index).node;
-const operators = ({ node }) => validatorPoolAfter(node.chain.state).validators.operators().map(toHex);
+const operators = ({ node }) => validatorPoolAt(node.chain.state).validators.operators().map(toHex);
 const nameOf = ({ operator }) => toHex(operator);
 
 /** Sends a call through the caller's own node, and waits until it is in a block. */

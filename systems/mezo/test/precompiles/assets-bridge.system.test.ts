@@ -1,7 +1,7 @@
 import { concat, fromHex, keccak256, toHex, toWord } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { encodeExtension } from "../../src/bridge/extension.ts";
-import { bridgeAfter, bridgeValidators, systemCallAfter } from "../../src/node/minting.ts";
+import { bridgeStateAt, bridgeValidators, systemCallAfter } from "../../src/node/minting.ts";
 import { assetsBridge, mintingInput, revisionInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../../src/precompiles/assets-bridge/state.ts";
 import { btc } from "../../src/precompiles/btc.ts";
@@ -25,7 +25,7 @@ const mint = (...locks) => {
   const data = mintingInput(locks, fromHex(token));
   return chain.node.mine({ systemCall: { to: assetsBridge.address, data, gasLimit: 500_000n } }).receipts[0]!.status;
 };
-const state = () => bridgeAfter(chain.node.chain.state);
+const state = () => bridgeStateAt(chain.node.chain.state);
 const out = (amount, { to = recipient, chainId = 0n, of = btc.address } = {}) =>
   inputOf(assetsBridge, "bridgeOut", of, amount, chainId, to);
 const refused = (input) => expect(chain.call(1, assetsBridge.address, input)).rejects;

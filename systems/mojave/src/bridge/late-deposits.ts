@@ -23,14 +23,17 @@ export interface StoredLateDeposit {
 
 const LATE = recordNames.late("");
 
-/** The coins that a transaction pays to these earlier scripts. Empty if it names no account. */
+/** A transaction's outputs to the scripts of former vaults (`earlier`). Empty if it names no rollup account. */
 export function lateDepositsIn(transaction: BitcoinTransaction, earlier: readonly Bytes[], height: number) {
   const coins = earlier.flatMap((script) => receivedIn(transaction, script).map((coin) => ({ ...coin, script })));
   const to = coins.length > 0 && accountIn(transaction.outputs);
   return to ? coins.map((coin): LateDeposit => ({ ...coin, height, to: Uint8Array.from(to) })) : [];
 }
 
-/** Takes a confirmed transaction that spends none of the bridge's coins. */
+/**
+ * Records in the write batch `draft` which late deposits a transaction makes or spends. The transaction must be
+ * confirmed, and spend none of the bridge's coins.
+ */
 export function applyLateDeposits(
   draft: Draft,
   transaction: BitcoinTransaction,
@@ -49,6 +52,7 @@ export function applyLateDeposits(
     draft.set(LATE + outpoint, encodeJson({ satoshis, script: toHex(script), to: toHex(to), height }));
 }
 
+/** After a Bitcoin reorg, reverts the deposits and spends above `height`. `pause` yields to the event loop. */
 export const undoLateDeposits = (draft: Draft, height: number, pause: Pause): Promise<void> =>
   walk({ records: draft, pause }, LATE, (name, value) => {
     const late = decodeJson<StoredLateDeposit>(value);

@@ -35,15 +35,17 @@ export function addBackupCommands(root: Command): void {
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
   addOptions(restore, { ...DATADIR, ...NETWORK })
     .option("--id <pod>", "name of the sequencer that will run on the folder", "standalone")
-    .option("--replace", "replaces the folder; one with a key that the backup lacks is kept beside it")
+    .option("--replace", "replaces the folder; keeps the old one if it may hold a key that the backup lacks")
     .action(async () => {
       const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
       const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
       const { readNetwork } = await import("../network/network.ts");
+      // The hash of the backup's newest block, and the bridge's Bitcoin addresses (vaults).
       let restored = {};
       const onRestored = (newest: Uint8Array, vaults: RecordedVaults) => {
         restored = { hash: `0x${Buffer.from(newest).toString("hex")}`, vaults };
       };
+      // Old data folders that --replace set aside, because they may hold a private key that the backup lacks.
       const keptIn: string[] = [];
       const onKept = (dir: string) => keptIn.push(dir);
       const options = { dir: datadir, id, network: await readNetwork(network), onRestored, onKept };

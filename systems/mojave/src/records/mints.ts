@@ -26,7 +26,7 @@ export const origins = {
   bitcoin: 1n,
   /** A withdrawal that could not be paid on Bitcoin. */
   returned: 2n,
-  /** Has no amount. Its recipient is a piece of the activation message (`activation.ts`). */
+  /** Has no amount. Its recipient is 20 bytes of the message that makes nodes validate blocks against Bitcoin. */
   activation: 3n,
   /** Has no amount. Its recipient is the number of the withdrawal that the next mint refunds. */
   refundMarker: 4n,
@@ -92,7 +92,7 @@ export function mintsDue(records: Records): readonly Withdrawal[] {
   return due;
 }
 
-/** The changes of the records that follow from a block. Throws `invalid` if its mints are not the next ones. */
+/** The write that advances the mint counter past a block. Throws `invalid` if its mints are not the next ones. */
 export function changesAfterMints({ withdrawals = [] }: Block, records: Records): readonly RecordChange[] {
   if (withdrawals.length === 0) return [];
   const first = nextMintNumber(records);

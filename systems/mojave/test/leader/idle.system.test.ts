@@ -57,7 +57,7 @@ describe("an idle rollup", () => {
   });
 });
 
-it("the leader's settings become the rollup's policy once no sequencer of an older version can take over", async () => {
+it("the leader's idle and data-posting settings apply only once no older-version sequencer can take over", async () => {
   await using rollup = await openRollup(false);
   const term = testTerm(rollup.chain);
   const run = (wanted, isMixed = false, state: "streaming" | "connecting" = "streaming") => {

@@ -2,10 +2,16 @@
  * The acceptor in the Paxos-like agreement on the first cluster (see `types.ts`): how a pod's stored record changes on
  * `prepare`, `accept` and `form`. The result must be on the disk before the answer is sent.
  */
-import { type Ballot, type BootstrapAction, compareBallots, type DiskRecord, type InitialCluster } from "./types.ts";
+import {
+  type Ballot,
+  type BootstrapAction,
+  type BootstrapState,
+  compareBallots,
+  type InitialCluster,
+} from "./types.ts";
 
 /** Returns the same object if nothing changes. */
-export function applyAction(record: DiskRecord, action: BootstrapAction): DiskRecord {
+export function applyAction(record: BootstrapState, action: BootstrapAction): BootstrapState {
   // Invariant 3 of `types.ts`: a disk that belongs to a cluster does not change, and its report names that cluster.
   if (record.cluster) return record;
   if (action.kind === "prepare" && compareBallots(action.ballot, record.promised) > 0)
@@ -21,7 +27,7 @@ export function applyAction(record: DiskRecord, action: BootstrapAction): DiskRe
  * Whether this disk has accepted this ballot and promised nothing newer. A newer proposal may already rely on this disk
  * not belonging to a cluster.
  */
-const isNewest = ({ promised, accepted }: DiskRecord, ballot: Ballot): boolean =>
+const isNewest = ({ promised, accepted }: BootstrapState, ballot: Ballot): boolean =>
   accepted !== undefined && compareBallots(accepted.ballot, ballot) === 0 && compareBallots(promised, ballot) === 0;
 
 export const hasMember = ({ seats }: InitialCluster, disk: string): boolean => seats.some(({ id }) => id === disk);

@@ -5,8 +5,8 @@
 import { hasMember } from "./acceptor.ts";
 import {
   type BootstrapAction,
+  type BootstrapState,
   compareBallots,
-  type DiskRecord,
   type InitialCluster,
   type MemberIdentity,
   type MembershipStatus,
@@ -17,9 +17,9 @@ import {
 
 export interface FormationView {
   readonly self: MemberIdentity;
-  readonly record: DiskRecord;
+  readonly record: BootstrapState;
   /** What was asked in this round, and this disk's record at the start of the round. */
-  readonly asked: { readonly ask: BootstrapAction; readonly record: DiskRecord };
+  readonly asked: { readonly ask: BootstrapAction; readonly record: BootstrapState };
   readonly size: number;
   /** The pods that form the first cluster, lowest ordinal first. */
   readonly founderNames: readonly string[];

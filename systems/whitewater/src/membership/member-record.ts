@@ -9,7 +9,7 @@ import { newDiskId, readRecord, writeRecord } from "./record-file.ts";
 import {
   type BootstrapAction,
   type BootstrapRequest,
-  type DiskRecord,
+  type BootstrapState,
   type InitialCluster,
   type MemberIdentity,
   type MembershipStatus,
@@ -35,11 +35,11 @@ export interface MemberRecordOptions {
 
 export class MemberRecord {
   readonly #options: MemberRecordOptions;
-  #record: DiskRecord;
+  #record: BootstrapState;
   #cluster: ClusterView | undefined;
   readonly #enqueue = createSerialQueue();
 
-  private constructor(options: MemberRecordOptions, record: DiskRecord) {
+  private constructor(options: MemberRecordOptions, record: BootstrapState) {
     this.#options = options;
     this.#record = record;
   }
@@ -48,7 +48,7 @@ export class MemberRecord {
     return new MemberRecord(options, await readRecord(options.dir));
   }
 
-  get record(): DiskRecord {
+  get record(): BootstrapState {
     return this.#record;
   }
 
@@ -99,7 +99,7 @@ export class MemberRecord {
     };
   }
 
-  #change(change: (record: DiskRecord) => DiskRecord): Promise<void> {
+  #change(change: (record: BootstrapState) => BootstrapState): Promise<void> {
     const run = async (): Promise<void> => {
       const next = change(this.#record);
       if (next === this.#record) return;

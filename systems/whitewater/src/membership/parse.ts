@@ -5,7 +5,7 @@ import type {
   Ballot,
   BootstrapAction,
   BootstrapRequest,
-  DiskRecord,
+  BootstrapState,
   InitialCluster,
   MemberIdentity,
   MembershipStatus,
@@ -128,7 +128,7 @@ export function parsePodReport(value: unknown): PodReport {
   };
 }
 
-export function parseRecord(value: unknown): DiskRecord {
+export function parseRecord(value: unknown): BootstrapState {
   const { disk, promised, accepted, cluster } = fieldsOf(value, "record");
   return {
     disk: parseName(disk, "disk"),

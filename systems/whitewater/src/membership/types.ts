@@ -52,7 +52,7 @@ export interface Vote {
 }
 
 /** Everything about forming a cluster that a disk remembers. */
-export interface DiskRecord {
+export interface BootstrapState {
   readonly disk: string;
   readonly promised: Ballot;
   readonly accepted?: Vote;

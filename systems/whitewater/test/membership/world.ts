@@ -12,7 +12,7 @@ import {
   actionFor,
   type BootstrapAction,
   type BootstrapRequest,
-  type DiskRecord,
+  type BootstrapState,
   type InitialCluster,
   type MemberIdentity,
   NO_BALLOT,
@@ -61,8 +61,8 @@ export class World {
     this.#follow();
   }
 
-  newDisk(): CellDisk<DiskRecord> {
-    return new CellDisk<DiskRecord>({ disk: `d${this.#disks++}`, promised: NO_BALLOT });
+  newDisk(): CellDisk<BootstrapState> {
+    return new CellDisk<BootstrapState>({ disk: `d${this.#disks++}`, promised: NO_BALLOT });
   }
 
   pod(name: string): Pod | undefined {
@@ -174,7 +174,7 @@ function apply(log: Log, { change }: Action & { kind: "change" }): void {
 export class Pod {
   readonly name: string;
   readonly #world: World;
-  #disk: CellDisk<DiskRecord>;
+  #disk: CellDisk<BootstrapState>;
   /** Counts the pod's processes. What an older one began has no effect any more. */
   #life = 0;
   isUp = false;
@@ -189,7 +189,7 @@ export class Pod {
     this.#disk = world.newDisk();
   }
 
-  get record(): DiskRecord {
+  get record(): BootstrapState {
     return this.#disk.value;
   }
 
@@ -220,7 +220,7 @@ export class Pod {
   #isSaving = false;
 
   /** Writes the record, and syncs it a little later. Nothing else is written meanwhile. */
-  #save(record: DiskRecord, then: () => void): void {
+  #save(record: BootstrapState, then: () => void): void {
     if (record === this.record) return void then();
     if (record.cluster) this.#world.logOf(record.cluster);
     const life = this.#life;
@@ -293,7 +293,7 @@ export class Pod {
     this.#save(applyAction(this.record, actionFor(this.name, ask, founderNames)), begin);
   }
 
-  #conclude(ask: BootstrapAction, record: DiskRecord, reports: ReadonlyMap<string, PodReport>): void {
+  #conclude(ask: BootstrapAction, record: BootstrapState, reports: ReadonlyMap<string, PodReport>): void {
     if (this.record.cluster) return void this.#return(this.record.cluster, reports);
     const { options, pods } = this.#world;
     const names = pods.map(({ name }) => name);

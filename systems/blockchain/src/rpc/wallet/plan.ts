@@ -10,7 +10,7 @@ import { inputOf, outpointOf } from "../methods/create-transaction.ts";
 import { outputAt } from "../methods/raw-signing.ts";
 import { typeOf } from "./address-type.ts";
 import { feeOf, feeParameters, perByte } from "./fees.ts";
-import { weightByData } from "./solving-data.ts";
+import { weightFromSolvingData } from "./solving-data.ts";
 
 const flag = optional(param.boolean("true or false"));
 const text = optional(param.string("text"));
@@ -138,7 +138,8 @@ export function chosenInputs(
     );
     const output = outputAt(context, outpoint);
     const weight =
-      givenWeight?.weight ?? (output && weightByData(output.script, given.solving_data, context.chain.network));
+      givenWeight?.weight ??
+      (output && weightFromSolvingData(output.script, given.solving_data, context.chain.network));
     // Bitcoin Core takes a coin once too, even if it is given twice.
     chosen.set(outPointKey(outpoint), { outpoint, sequence, weight, output });
   }

@@ -19,17 +19,20 @@ interface SolvingData {
 }
 
 /** The weight of an input that spends an output with this script. Undefined if the data does not tell. */
-export function weightByData(
+export function weightFromSolvingData(
   script: Buffer,
   given: Readonly<Record<string, unknown>> | undefined,
   network: RpcContext["chain"]["network"],
 ): number | undefined {
   if (!given) return undefined;
-  const solution = solve(script, knownBy(given, network));
+  const solution = solve(script, parseSolvingData(given, network));
   return solution && inputWeightFromSolution(solution, script);
 }
 
-function knownBy(given: Readonly<Record<string, unknown>>, network: RpcContext["chain"]["network"]): SolvingData {
+function parseSolvingData(
+  given: Readonly<Record<string, unknown>>,
+  network: RpcContext["chain"]["network"],
+): SolvingData {
   const { pubkeys = [], scripts = [], descriptors = [] } = readOptions(given, solvingData);
   const known: SolvingData = { keys: pubkeys.map(publicKeyOf), scripts: scripts.map(bytesOf) };
   for (const { keys, ...expansion } of descriptors.flatMap((text) => expansionsOf(text, network))) {
