@@ -3,7 +3,7 @@ import { parentPort } from "node:worker_threads";
 import { compareSync, hashSync } from "bcryptjs";
 import type { Task } from "./passwords.ts";
 
-parentPort?.on("message", ({ id, password, ...task }: Task) => {
+parentPort?.on("message", ({ password, ...task }: Task) => {
   const result = "cost" in task ? hashSync(password, task.cost) : compareSync(password, task.hash);
-  parentPort?.postMessage({ id, result });
+  parentPort?.postMessage(result);
 });
