@@ -15,7 +15,8 @@ const byVariable: ReadonlyMap<string, readonly [string, SettingSpec<unknown>]> =
 );
 
 /** Variables with the same prefix that do not set keys: flags of commands, and variables of container images. */
-const OTHERS = /^MEZOD_(HOME|ETHEREUM_SIDECAR_SERVER_\w+|CUSTOM_CONF_\w+|PORT|SERVICE_\w+|PORT_\w+)$/;
+const OTHERS =
+  /^MEZOD_(HOME|TESTNET_ETHEREUM|ETHEREUM_NODE_ADDRESS|ETHEREUM_SIDECAR_SERVER_\w+|CUSTOM_CONF_\w+|PORT|SERVICE_\w+|PORT_\w+)$/;
 
 interface EnvironmentValues {
   readonly values: ReadonlyMap<string, TomlValue>;

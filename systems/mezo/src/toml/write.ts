@@ -4,10 +4,13 @@ import { FILES, type FileName } from "./keys.ts";
 import type { SettingSpec, TomlValue } from "./spec.ts";
 
 /** Formats a value as TOML. Strings can be written as JSON, because TOML reads all JSON strings. */
-export function tomlOf(value: TomlValue): string {
+export function tomlOf(value: TomlValue | object): string {
   if (typeof value === "string") return JSON.stringify(value).replaceAll("\u007f", "\\u007f");
-  if (typeof value === "object") return `[${value.map(tomlOf).join(", ")}]`;
-  return String(value);
+  if (typeof value !== "object") return String(value);
+  if (Array.isArray(value)) return `[${value.map(tomlOf).join(", ")}]`;
+  if (value instanceof Date) return value.toISOString();
+  const pairs = Object.entries(value).map(([key, item]) => `${tomlOf(key)} = ${tomlOf(item)}`);
+  return `{ ${pairs.join(", ")} }`;
 }
 
 /** Returns the whole file. `changes` replace defaults. */

@@ -2,8 +2,9 @@ import { describe, expect, it } from "vitest";
 import { keptStates } from "../../src/node/settings.ts";
 import { variableOf } from "../../src/toml/environment.ts";
 import { allSpecs, FILE_NAMES, FILES, type FileName } from "../../src/toml/keys.ts";
+import { flatKeys } from "../../src/toml/parse.ts";
 import { settingsOf } from "../../src/toml/read.ts";
-import { fileText } from "../../src/toml/write.ts";
+import { fileText, tomlOf } from "../../src/toml/write.ts";
 
 const read = (texts: Partial<Record<FileName, string>>, env = {}) =>
   settingsOf(new Map(Object.entries(texts) as [FileName, string][]), env);
@@ -94,6 +95,8 @@ describe("settings", () => {
       MEZOD_TX_INDEX_PSQL_CONN: "x",
       MEZOD_JSON_RPC_GAS_CAPP: "1",
       MEZOD_HOME: "/x",
+      MEZOD_TESTNET_ETHEREUM: "x",
+      MEZOD_ETHEREUM_NODE_ADDRESS: "x",
       MEZOD_MONIKER: "",
       OTHER: "1",
     };
@@ -104,4 +107,11 @@ describe("settings", () => {
     expect(warnings).toEqual(["MEZOD_JSON_RPC_GAS_CAPP stands for no key (did you mean MEZOD_JSON_RPC_GAS_CAP?)"]);
     expect(() => read({}, { MEZOD_P2P_SEED_MODE: "perhaps" })).toThrow("MEZOD_P2P_SEED_MODE must be true or false");
   });
+});
+
+it.each([
+  ["a = 2026-01-02", "2026-01-02"],
+  ["[[a]]\nb = 1", '[{ "b" = 1 }]'],
+])("%j, a kind of value that no setting has, is printed as %s", (text, printed) => {
+  expect(tomlOf(flatKeys(text, "other.toml").get("a"))).toBe(printed);
 });
