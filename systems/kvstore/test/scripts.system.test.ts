@@ -242,6 +242,13 @@ describe.skipIf(!redis74())("Lua scripts reply as in a real Redis", () => {
 });
 
 describe("a Lua script", () => {
+  it.each(["1e19", "-1e19", "2^64", "1/0", "0/0"])(
+    "that returns %s gives the lowest integer, as Redis on x86 does",
+    async (number) => {
+      expect(await here(evaluate(`return ${number}`))).toEqual([":-9223372036854775808"]);
+    },
+  );
+
   it("is known by its SHA-1 once it has run or was loaded", async () => {
     const source = "return ARGV[1]";
     const sha = createHash("sha1").update(source).digest("hex");

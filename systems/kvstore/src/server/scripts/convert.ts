@@ -101,8 +101,8 @@ function convertValue(value: Value, depth: number, budget: ItemBudget): Reply {
   budget.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
   if (budget.items < 0) return null;
   if (typeof value === "string") return fromLatin1(value);
-  if (typeof value === "number")
-    return Number.isFinite(value) ? BigInt.asIntN(64, BigInt(Math.trunc(value))) : -(2n ** 63n);
+  // Redis casts the number in C. On x86, all that don't fit become the lowest integer.
+  if (typeof value === "number") return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : -(2n ** 63n);
   if (value === true) return 1;
   if (!(value instanceof LuaTable) || value.type !== "table") return null;
   if (depth > MAX_DEPTH) {
