@@ -10,6 +10,7 @@ export type Reply =
   | ReplyByKey
   | ReplySet
   | ReplyDouble
+  | ReplyBoolean
   | PushMessage
   | MultipleReplies
   | VerbatimString
@@ -104,6 +105,15 @@ export class ReplyDouble {
 
   constructor(text: string) {
     this.text = text;
+  }
+}
+
+/** A boolean in RESP3, an integer in RESP2. */
+export class ReplyBoolean {
+  readonly bit: 0 | 1;
+
+  constructor(bit: 0 | 1) {
+    this.bit = bit;
   }
 }
 

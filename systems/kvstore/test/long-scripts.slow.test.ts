@@ -157,3 +157,7 @@ it("new writes get BUSY as soon as the waiting writes do, even if the busy timer
   });
   expect(script.refusal?.message).toMatch(/^BUSY /);
 });
+
+it("a slow script returns false as 0 after redis.setresp(3)", async () => {
+  expect(await client().eval(`${SLOW} redis.setresp(3) return false`, 0)).toBe(0);
+});

@@ -49,6 +49,9 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
   "scores in RESP3": ["inf", "-inf", "1.5", "1234567890123456", "0.30000000000000004"].map(
     (score) => `redis.setresp(3) redis.call('zadd', 'z', '${score}', 'm') return redis.call('zscore', 'z', 'm')`,
   ),
+  "booleans in RESP3": ["false", "true", "{false, {true}, {map = {a = false}}}"].map(
+    (value) => `redis.setresp(3) return ${value}`,
+  ),
   "tables with nil among their items": [
     "return {#{1, nil, 3}, #{nil, 2}, #{1, nil, 3, nil}, #{nil, 2, nil, 4, nil}, #{nil, nil}, #{1, 2, nil}}",
     "local a, b, c = unpack({1, nil, 3}) return c",

@@ -7,6 +7,7 @@ import {
   NULL_ARRAY,
   PushMessage,
   type Reply,
+  ReplyBoolean,
   ReplyByKey,
   ReplyDouble,
   ReplyError,
@@ -39,6 +40,7 @@ export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion
     else writeList(out, reply.pairs, 2);
   else if (reply instanceof ReplySet) writeList(out, reply.items, version, version === 3 ? "~" : "*");
   else if (reply instanceof ReplyDouble) writeDecimal(out, reply, version);
+  else if (reply instanceof ReplyBoolean) writeBoolean(out, reply, version);
   else if (reply instanceof PushMessage) writeList(out, reply.items, version, version === 3 ? ">" : "*");
   else if (reply instanceof EncodedReply) out.bytes(reply.bytes);
   else if (reply instanceof MultipleReplies) for (const one of reply.replies) writeReply(out, one, version);
@@ -47,6 +49,11 @@ export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion
 
 function writeDecimal(out: OutputBuffer, { text }: ReplyDouble, version: RespVersion): void {
   out.ascii(version === 3 ? `,${text}\r\n` : `$${text.length}\r\n${text}\r\n`);
+}
+
+function writeBoolean(out: OutputBuffer, { bit }: ReplyBoolean, version: RespVersion): void {
+  if (version === 3) out.line("#", bit ? "t" : "f");
+  else out.line(":", `${bit}`);
 }
 
 function writeBulk(out: OutputBuffer, bytes: Uint8Array): void {
@@ -108,6 +115,7 @@ export function writePlain(out: OutputBuffer, reply: Reply): void {
 function plain(reply: Reply): string {
   if (reply === null || reply === NULL_ARRAY || reply === 0) return "NOT_FOUND";
   if (typeof reply === "number" || typeof reply === "bigint") return "OK";
+  if (reply instanceof ReplyBoolean) return plain(reply.bit);
   if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof ReplyError) return `ERROR: ${reply.message}`;
   if (reply instanceof ReplyMap || reply instanceof ReplyPairs || reply instanceof ReplyByKey)

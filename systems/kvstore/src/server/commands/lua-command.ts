@@ -75,7 +75,7 @@ export function luaCommand(
 }
 
 function outcomeOf({ calls }: PreparedScript, result: Result): CommandResult {
-  const reply = result instanceof ReplyError ? result : toReply(result);
+  const reply = result instanceof ReplyError ? result : toReply(result, calls.respVersion);
   return { reply, operations: calls.operations, afterCommit: calls.afterCommit };
 }
 

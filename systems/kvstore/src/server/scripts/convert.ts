@@ -11,6 +11,7 @@ import {
   NULL_ARRAY,
   PushMessage,
   type Reply,
+  ReplyBoolean,
   ReplyByKey,
   ReplyDouble,
   ReplyError,
@@ -87,31 +88,34 @@ const MAX_ITEMS = MAX_REPLY_BYTES / ITEM_BYTES;
 const MAX_ITEMS_AFTER_CUTOFF = 1000;
 
 /** Converts a script's result into its reply. Numbers lose their fraction, and lists end at the first nil. */
-export function toReply(value: Value): Reply {
-  const budget = { items: MAX_ITEMS };
-  const reply = convertValue(value, 0, budget);
-  return budget.items < 0 ? TOO_LARGE_A_REPLY : reply;
+export function toReply(value: Value, version: RespVersion): Reply {
+  const conversion = { version, itemsLeft: MAX_ITEMS };
+  const reply = convertValue(value, 0, conversion);
+  return conversion.itemsLeft < 0 ? TOO_LARGE_A_REPLY : reply;
 }
 
-interface ItemBudget {
-  items: number;
+interface Conversion {
+  /** What the script has chosen with `redis.setresp`. */
+  readonly version: RespVersion;
+  itemsLeft: number;
 }
 
-function convertValue(value: Value, depth: number, budget: ItemBudget): Reply {
-  budget.items -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
-  if (budget.items < 0) return null;
+function convertValue(value: Value, depth: number, conversion: Conversion): Reply {
+  conversion.itemsLeft -= typeof value === "string" ? 1 + value.length / ITEM_BYTES : 1;
+  if (conversion.itemsLeft < 0) return null;
   if (typeof value === "string") return fromLatin1(value);
   // Redis casts the number in C. On x86, all that don't fit become the lowest integer.
   if (typeof value === "number") return Math.abs(value) < 2 ** 63 ? BigInt(Math.trunc(value)) : -(2n ** 63n);
+  if (typeof value === "boolean" && conversion.version === 3) return new ReplyBoolean(value ? 1 : 0);
   if (value === true) return 1;
   if (!(value instanceof LuaTable) || value.type !== "table") return null;
   if (depth > MAX_DEPTH) {
-    budget.items = Math.min(budget.items, MAX_ITEMS_AFTER_CUTOFF);
+    conversion.itemsLeft = Math.min(conversion.itemsLeft, MAX_ITEMS_AFTER_CUTOFF);
     return new ReplyError("ERR reached lua stack limit");
   }
   return (
-    specialReply(value, depth, budget) ??
-    value.items.slice(0, firstNil(value.items)).map((item) => convertValue(item, depth + 1, budget))
+    specialReply(value, depth, conversion) ??
+    value.items.slice(0, firstNil(value.items)).map((item) => convertValue(item, depth + 1, conversion))
   );
 }
 
@@ -121,12 +125,12 @@ const firstNil = (items: readonly Value[]): number | undefined => {
 };
 
 /** Converts tables with a field that names a type of reply, such as `ok` or `err`. */
-function specialReply(table: LuaTable, depth: number, budget: ItemBudget): Reply | undefined {
+function specialReply(table: LuaTable, depth: number, conversion: Conversion): Reply | undefined {
   const [error, status, double, map, set] = ["err", "ok", "double", "map", "set"].map((name) => table.get(name));
   if (typeof error === "string") return new ReplyError(fromLatin1(error).toString());
   if (typeof status === "string") return new SimpleString(status.replace(/[\r\n]/g, " "));
   if (typeof double === "number") return new ReplyDouble(Number.isNaN(double) ? "nan" : formatScore(double));
-  const inner = (item: Value): Reply => convertValue(item, depth + 1, budget);
+  const inner = (item: Value): Reply => convertValue(item, depth + 1, conversion);
   if (map instanceof LuaTable) return new ReplyMap(entriesOf(map).map(([key, item]) => [inner(key), inner(item)]));
   return set instanceof LuaTable ? new ReplySet(entriesOf(set).map(([key]) => inner(key))) : undefined;
 }

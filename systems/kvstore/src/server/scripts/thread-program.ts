@@ -48,8 +48,8 @@ function run(): Result {
 
 const result = run();
 // This finds results that are too large for a reply, before they are copied to the other thread.
-const reply = result instanceof ReplyError ? result : toReply(result);
+const reply = result instanceof ReplyError ? result : toReply(result, host.respVersion);
 if (reply instanceof ReplyError) send({ kind: "failed", message: reply.message });
-else send({ kind: "returned", value: toCloneable(result as Value) });
+else send({ kind: "returned", value: toCloneable(result as Value), respVersion: host.respVersion });
 // Stay until the other thread has the result and ends this one.
 port.on("message", () => {});

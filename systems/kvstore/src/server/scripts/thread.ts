@@ -55,7 +55,7 @@ export type Message =
   | { readonly kind: "call"; readonly words: readonly string[]; readonly respVersion: RespVersion }
   | { readonly kind: "mayCall"; readonly words: readonly string[] }
   | { readonly kind: "log"; readonly level: number; readonly text: string }
-  | { readonly kind: "returned"; readonly value: Cloneable }
+  | { readonly kind: "returned"; readonly value: Cloneable; readonly respVersion: RespVersion }
   | { readonly kind: "failed"; readonly message: string };
 
 export interface ProgramThread {
@@ -95,12 +95,12 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
       else send(value);
     };
     const handle = (message: Message): void => {
+      if ("respVersion" in message) host.respVersion = message.respVersion;
       if (message.kind === "log") {
         host.log(message.level, message.text);
         answer(undefined);
       } else if (message.kind === "mayCall") answer(host.mayCall(message.words));
       else if (message.kind === "call") {
-        host.respVersion = message.respVersion;
         const value = host.callFromThread(message.words);
         if (value instanceof Promise) value.then(toCloneable).then(answer).catch(reject);
         else answer(toCloneable(value));

@@ -6,6 +6,7 @@ import {
   OK,
   PushMessage,
   type Reply,
+  ReplyBoolean,
   ReplyByKey,
   ReplyDouble,
   ReplyError,
@@ -19,7 +20,7 @@ import {
 /** Each has one field, which is what its constructor takes. */
 const CLASSES = [
   ...[SimpleString, ReplyError, ReplyMap, ReplyPairs, ReplyByKey, ReplySet],
-  ...[ReplyDouble, PushMessage, MultipleReplies, VerbatimString, EncodedReply],
+  ...[ReplyDouble, PushMessage, MultipleReplies, VerbatimString, EncodedReply, ReplyBoolean],
 ] as readonly (new (
   field: never,
 ) => Reply)[];
