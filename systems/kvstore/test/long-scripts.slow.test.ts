@@ -161,3 +161,7 @@ it("new writes get BUSY as soon as the waiting writes do, even if the busy timer
 it("a slow script returns false as 0 after redis.setresp(3)", async () => {
   expect(await client().eval(`${SLOW} redis.setresp(3) return false`, 0)).toBe(0);
 });
+
+it("a slow script returns the items after a JSON null or a function", async () => {
+  expect(await client().eval(`${SLOW} return {1, cjson.null, type, 4}`, 0)).toEqual([1, null, null, 4]);
+});

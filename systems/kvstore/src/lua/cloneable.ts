@@ -1,8 +1,11 @@
-/** Lua values in a form that can be sent to another thread. Functions and userdata become nil. */
+/**
+ * Lua values in a form that can be sent to another thread. Functions and userdata are sent as null, and arrive as empty
+ * functions: a nil in their place would end the list that they are in.
+ */
 import { LuaTable } from "./table.ts";
 import type { Value } from "./values.ts";
 
-export type Cloneable = undefined | boolean | number | string | CloneableTable;
+export type Cloneable = undefined | null | boolean | number | string | CloneableTable;
 
 interface CloneableTable {
   readonly items: Cloneable[];
@@ -12,9 +15,9 @@ interface CloneableTable {
 
 /** A table may contain itself, so `known` has the tables that were met before. */
 export function toCloneable(value: Value, known = new Map<LuaTable, CloneableTable>()): Cloneable {
-  if (typeof value === "function") return undefined;
+  if (typeof value === "function") return null;
   if (!(value instanceof LuaTable)) return value;
-  if (value.type !== "table") return undefined;
+  if (value.type !== "table") return null;
   const before = known.get(value);
   if (before) return before;
   const plain: CloneableTable = { items: [], entries: [] };
@@ -26,16 +29,13 @@ export function toCloneable(value: Value, known = new Map<LuaTable, CloneableTab
 }
 
 export function fromCloneable(plain: Cloneable, known = new Map<CloneableTable, LuaTable>()): Value {
+  if (plain === null) return () => [];
   if (typeof plain !== "object") return plain;
   const before = known.get(plain);
   if (before) return before;
   const table = new LuaTable();
   known.set(plain, table);
   for (const [i, item] of plain.items.entries()) table.set(i + 1, fromCloneable(item, known));
-  for (const [key, value] of plain.entries) {
-    const made = fromCloneable(key, known);
-    // A function can't be a key in another thread.
-    if (made !== undefined) table.set(made, fromCloneable(value, known));
-  }
+  for (const [key, value] of plain.entries) table.set(fromCloneable(key, known), fromCloneable(value, known));
   return table;
 }
