@@ -186,6 +186,58 @@ const ALIKE: Readonly<Record<string, string>> = {
     xinfo consumers s g
     xgroup DESTROY none g
     xgroup BAD s g`,
+  "lag after unread entries were trimmed": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xtrim s MAXLEN 1
+    xinfo groups s
+    xadd s 4 a 4
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xinfo groups s
+    xreadgroup GROUP g c STREAMS s >
+    xinfo groups s`,
+  "lag after unread entries were all trimmed": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xtrim s MAXLEN 0
+    xinfo groups s
+    xadd s 4 a 4
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xinfo groups s
+    xreadgroup GROUP g c STREAMS s >
+    xinfo groups s`,
+  "lag after unread entries were deleted from the start": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xdel s 1 2
+    xinfo groups s
+    xadd s 4 a 4
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xinfo groups s
+    xreadgroup GROUP g c STREAMS s >
+    xinfo groups s`,
+  "lag after unread entries were deleted from the middle": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xdel s 2
+    xinfo groups s
+    xadd s 4 a 4
+    xreadgroup GROUP g c COUNT 1 STREAMS s >
+    xinfo groups s
+    xreadgroup GROUP g c STREAMS s >
+    xinfo groups s`,
 };
 
 it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {

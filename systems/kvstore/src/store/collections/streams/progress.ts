@@ -1,6 +1,6 @@
 /**
  * Computes a consumer group's `entries-read` and `lag`. A group counts the entries it has read. The count says how many
- * are left only while no entry ahead of the group was deleted from the middle of the stream.
+ * are left only while no entry ahead of the group was deleted or trimmed.
  */
 import type { Id } from "./ids.ts";
 import type { StreamMeta } from "./stream.ts";
@@ -37,17 +37,21 @@ const isCounterValid = (stream: StreamExtent, lastId: Id): boolean =>
   lastId > stream.meta.maxDeletedId || !hasGaps(stream);
 
 /** The group's count after it received the entries with these ids. */
-export function readAfter(stream: StreamExtent, { read }: GroupProgress, ids: readonly Id[]): number | undefined {
-  return ids.reduce<number | undefined>(
-    (count, lastId) => (count !== undefined && isCounterValid(stream, lastId) ? count + 1 : countAt(stream, lastId)),
-    read,
-  );
+export function readAfter(stream: StreamExtent, group: GroupProgress, ids: readonly Id[]): number | undefined {
+  let { lastId, read } = group;
+  for (const id of ids) {
+    read =
+      read !== undefined && lastId >= stream.oldest && isCounterValid(stream, lastId) ? read + 1 : countAt(stream, id);
+    lastId = id;
+  }
+  return read;
 }
 
 /** How many entries the group has not read yet; undefined when this is unknown. */
 export function lagOf(stream: StreamExtent, group: GroupProgress): number | undefined {
   const { added } = stream.meta;
-  if (added === 0) return 0;
+  if (stream.size === 0) return 0;
+  if (group.lastId < stream.oldest && !hasGaps(stream)) return stream.size;
   const known = isCounterValid(stream, group.lastId) ? group.read : undefined;
   const read = known ?? countAt(stream, group.lastId);
   return read === undefined ? undefined : added - read;
