@@ -238,6 +238,15 @@ const ALIKE: Readonly<Record<string, string>> = {
     xinfo groups s
     xreadgroup GROUP g c STREAMS s >
     xinfo groups s`,
+  "XREAD + after the last entry was deleted": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xdel s 3
+    xread STREAMS s +
+    xtrim s MAXLEN 0
+    xread STREAMS s +`,
 };
 
 it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {

@@ -94,12 +94,13 @@ function streamKeys(args: Args): Args {
 const ONLY_WITH_GROUP =
   "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
 
-/** The id after which XREAD begins. `$` means the current last entry, and `+` the id before that. */
+/** The id after which XREAD begins. `$` means the last id, and `+` the id before the newest entry that exists. */
 function startIn(word: Buffer | undefined, stream: StreamReader | undefined): Id {
   if (String(word) === ">") throw refusal(ONLY_WITH_GROUP);
   const lastId = stream?.meta.lastId ?? 0n;
-  if (String(word) === "+") return lastId > 0n ? lastId - 1n : 0n;
-  return String(word) === "$" ? lastId : idIn(word);
+  if (String(word) !== "+") return String(word) === "$" ? lastId : idIn(word);
+  const [newest] = stream?.range({ isReverse: true, limit: 1 }) ?? [];
+  return newest ? newest.id - 1n : 0n;
 }
 
 const xread = blocking({
