@@ -247,6 +247,14 @@ const ALIKE: Readonly<Record<string, string>> = {
     xread STREAMS s +
     xtrim s MAXLEN 0
     xread STREAMS s +`,
+  "a group at the highest id": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xadd s 18446744073709551615-18446744073709551615 a 4
+    xreadgroup GROUP g c STREAMS s >
+    xreadgroup GROUP g c STREAMS s >`,
 };
 
 it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {

@@ -155,11 +155,16 @@ const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
 const SEEN_EVERY_MS = 1000;
 /** Reading a consumer's history after this id returns nothing, but records that the consumer was seen. */
 const MAX_ID = Buffer.from(textOfId(LAST_ID));
+const NO_ENTRIES: CommandResult = { reply: NULL_ARRAY, operations: [] };
 
 function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
   const known = new GroupsReader((readStream(space, key) as StreamReader).parts).consumer(group, consumer);
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
+
+/** The log's operation would wrap around after the highest id. It stays so, since all versions must apply it alike. */
+const isAtHighestId = (space: ReadableKeyspace, key: Buffer, group: Buffer): boolean =>
+  new GroupsReader((readStream(space, key) as StreamReader).parts).get(group)?.lastId === LAST_ID;
 
 function checkGroups({ keys, ids, group }: ReadOptions, space: ReadableKeyspace): void {
   for (const [i, key] of keys.entries()) checkGroup(space, key, group?.[0], ids[i]);
@@ -177,9 +182,11 @@ function readForGroup(
   const [group, consumer] = parsed.group as NonNullable<ReadOptions["group"]>;
   const options = [Buffer.from(String(parsed.count ?? 0)), Buffer.from(parsed.noAck ? "NOACK" : "")];
   const read = (id: Buffer) => write([key, group, consumer, id, ...options]);
-  return andThen(read(parsed.ids[i] as Buffer), (outcome) => {
+  const from = parsed.ids[i] as Buffer;
+  const isExhausted = String(from) === ">" && isAtHighestId(space, key, group);
+  return andThen(isExhausted ? NO_ENTRIES : read(from), (outcome) => {
     if (outcome.reply !== NULL_ARRAY) return outcome;
-    if (isWaiting || wasSeenLately(space, key, group, consumer)) return { reply: NULL_ARRAY, operations: [] };
+    if (isWaiting || wasSeenLately(space, key, group, consumer)) return NO_ENTRIES;
     return andThen(read(MAX_ID), ({ operations }): CommandResult => ({ reply: NULL_ARRAY, operations }));
   }) as MaybePromise<CommandResult>;
 }
