@@ -255,6 +255,14 @@ const ALIKE: Readonly<Record<string, string>> = {
     xadd s 18446744073709551615-18446744073709551615 a 4
     xreadgroup GROUP g c STREAMS s >
     xreadgroup GROUP g c STREAMS s >`,
+  "deliveries of a forced claim": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xclaim s g c 0 1 FORCE
+    xclaim s g c 0 2 FORCE JUSTID
+    xpending s g - + 9`,
 };
 
 it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {

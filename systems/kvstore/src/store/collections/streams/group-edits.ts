@@ -251,7 +251,8 @@ const claimedEntry = (id: Id, consumer: Buffer, old: PendingEntry | undefined, c
   id,
   consumer,
   deliveredAt: claim.deliveredAt,
-  deliveries: claim.deliveries ?? (old?.deliveries ?? 0) + (claim.justIds ? 0 : 1),
+  // As in Redis, an entry that FORCE makes pending begins with one delivery.
+  deliveries: claim.deliveries ?? (old?.deliveries ?? 1) + (claim.justIds ? 0 : 1),
 });
 
 /** The highest COUNT of XAUTOCLAIM. Both the limit and its misleading error text are Redis'. */
