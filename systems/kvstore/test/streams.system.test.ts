@@ -263,6 +263,14 @@ const ALIKE: Readonly<Record<string, string>> = {
     xclaim s g c 0 1 FORCE
     xclaim s g c 0 2 FORCE JUSTID
     xpending s g - + 9`,
+  "a pending entry that was deleted": `
+    xadd s 1 a 1
+    xadd s 2 a 2
+    xadd s 3 a 3
+    xgroup create s g 0
+    xreadgroup GROUP g c STREAMS s >
+    xdel s 1
+    xreadgroup GROUP g c STREAMS s 0`,
 };
 
 it("stream commands accept 2^63-1 as ENTRIESREAD, RETRYCOUNT and ENTRIESADDED", async () => {

@@ -3,6 +3,7 @@
  * that has gone.
  */
 import { beforeEach, describe, expect, it } from "vitest";
+import { send, wordsOf } from "./support/conversation.ts";
 import { redisClient, sharedSolo } from "./support/fixtures.ts";
 
 const NO_GROUP = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";
@@ -189,3 +190,11 @@ describe("a blocked client", () => {
     expect(await sender.eval("return redis.call('blpop', 'list', 0)", 0)).toBeNull();
   });
 });
+
+it.each(["blmove a b LEFT LEFT 0.001", "brpoplpush a b 0.001"])(
+  "%s times out with a null array, but gives a null string in a transaction",
+  async (line) => {
+    const answers = await send(solo.server.port, ...[line, "multi", line, "exec"].map(wordsOf));
+    expect(answers).toEqual(["*-1", "+OK", "+QUEUED", "*1 [$-1]"]);
+  },
+);

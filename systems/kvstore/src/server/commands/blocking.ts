@@ -82,6 +82,8 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
         awaitedType: undefined,
         wakesOnDelete: false,
         ...request,
+        // As in Redis, also for BLMOVE, which gives a null string where it may not wait.
+        timeoutReply: NULL_ARRAY,
         session,
         tryServe,
       });

@@ -136,7 +136,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
     const ids = start === LAST_ID ? [] : [...upTo(max, groups.owned(group.name, consumerName, start + 1n))];
     const replies = ids.map((id): Reply => {
       const entry = stream.reader.get(id);
-      if (!entry) return [textOfId(id), null];
+      if (!entry) return [textOfId(id), NULL_ARRAY];
       const deliveries = (groups.pendingAt(group.name, id)?.deliveries ?? 0) + 1;
       groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.now, deliveries });
       return entryReply(entry);
