@@ -312,3 +312,19 @@ describe.skipIf(!redis74())("stream commands reply as in a real Redis", () => {
     }
   });
 });
+
+it("a stream whose last id was set below a deleted entry is restored from its dump", async () => {
+  const copy = `eval "return redis.call('restore', 'copy', 0, redis.call('dump', 's'))" 0`;
+  const lines = [
+    "flushall",
+    "xadd s 1 a 1",
+    "xadd s 5 a 5",
+    "xdel s 5",
+    "xsetid s 2",
+    copy,
+    "xinfo stream s",
+    "xinfo stream copy",
+  ];
+  const [reply, original, restored] = (await send(solo.server.port, ...lines.map(wordsOf))).slice(-3);
+  expect([reply, restored]).toEqual(["+OK", original]);
+});

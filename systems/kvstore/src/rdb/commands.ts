@@ -109,7 +109,10 @@ function streamCommands(key: Buffer, element: RdbElement): readonly Words[] {
       const counters = ["ENTRIESADDED", String(element.added), "MAXDELETEDID", textOfId(element.maxDeletedId)];
       // An entry that is trimmed at once leaves an empty stream.
       const create = element.isEmpty ? [["XADD", key, "MAXLEN", "0", "0-1", "x", "x"]] : [];
-      return [...create, ["XSETID", key, textOfId(element.lastId), ...counters]];
+      const setId = ["XSETID", key, textOfId(element.lastId)];
+      if (element.lastId >= element.maxDeletedId) return [...create, [...setId, ...counters]];
+      // Here and in Redis 7.0, the last id can be set below a deleted one, but not in the same command.
+      return [...create, ["XSETID", key, textOfId(element.maxDeletedId), ...counters], setId];
     }
     case "group":
       return [
