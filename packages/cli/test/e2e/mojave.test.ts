@@ -81,7 +81,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     );
     expect(custody).toMatchObject({ quorum: { threshold: 2 }, available: 3 });
     const { folder } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
-    expect((await readdir(folder)).sort()).toEqual(["custody", "rollup"]);
+    expect((await readdir(folder)).sort()).toEqual(["coracle-origin", "custody", "rollup"]);
     expect(await readFile(join(folder, "custody"), "utf8")).toBe(`${custody.custody}\n`);
     const backup = await readFile(join(folder, "rollup"));
     const key = (await coracle.ok(`${EXEC} mojave-signer-0 -- mojave-signer export-key`)).trim();
