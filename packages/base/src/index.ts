@@ -4,6 +4,7 @@
  * Each job has an entry point of its own, such as `@coracle/base/json-rpc`, so that a program loads only what it uses.
  */
 
+export { defined } from "./defined.ts";
 export { codeOf, isNoSpace, messageOf } from "./errors.ts";
 export { lookup } from "./lookup.ts";
 export { residentBytes } from "./memory.ts";

@@ -163,14 +163,11 @@ export function resolve(options: BftOptions): Settings {
       `"${options.genesis.chainId}" can't be a chain's id: take 1 to 64 letters, digits, "_", "." and "-"`,
     );
   const silent: BftLogger = { info: () => {}, warn: () => {} };
-  const connections = Object.fromEntries(definedEntries(options.connections ?? {}));
-  return { ...options, timing, limits, connections, logger: options.logger ?? silent };
+  return { ...options, timing, limits, logger: options.logger ?? silent };
 }
 
-const definedEntries = (given: object) => Object.entries(given).filter(([, value]) => value !== undefined);
-
 function withDefaults<T extends object>(what: string, defaults: T, given: Partial<T> = {}): T {
-  const entries = definedEntries(given);
+  const entries = Object.entries(given).filter(([, value]) => value !== undefined);
   for (const [name, value] of entries)
     if (!Object.hasOwn(defaults, name) || !Number.isFinite(value) || Number(value) < 0)
       throw new BftError(

@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import type { RequestOptions } from "node:https";
+import { defined } from "@coracle/base";
 import { joinNetwork } from "@coracle/cluster/ports";
 import { createClient, fromKubeconfig, type KubeClient, type KubeConnection } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
@@ -44,7 +45,7 @@ export async function officialConfig({ home, context }: ClusterRef): Promise<Off
   return {
     getCurrentCluster: () => ({ name: "coracle", server, skipTLSVerify: false }),
     async applyToHTTPSOptions(options) {
-      Object.assign(options, definedOnly({ ca, cert, key, servername }));
+      Object.assign(options, defined({ ca, cert, key, servername }));
       const authorization = await credentials.authorization();
       if (authorization !== undefined) options.headers = { ...options.headers, Authorization: authorization };
     },
@@ -86,7 +87,7 @@ async function connectionOf(config: KubeConfig): Promise<KubeConnection> {
   return {
     server: cluster.server,
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? "default",
-    tls: definedOnly({
+    tls: defined({
       ca: text(ca),
       cert: text(cert),
       key: text(key),
@@ -110,8 +111,3 @@ function authorizationOf(headers: unknown): string | undefined {
   const { Authorization, authorization } = (headers ?? {}) as { Authorization?: string; authorization?: string };
   return Authorization ?? authorization;
 }
-
-const definedOnly = <T extends object>(value: T): { [K in keyof T]: Exclude<T[K], undefined> } =>
-  Object.fromEntries(Object.entries(value).filter(([, field]) => field !== undefined)) as {
-    [K in keyof T]: Exclude<T[K], undefined>;
-  };

@@ -1,5 +1,7 @@
 /** The options of a cluster and their defaults. */
+
 import { isAbsolute } from "node:path";
+import { defined } from "@coracle/base";
 import { ClusterError } from "./errors.ts";
 import type { Program } from "./kubelet/images/types.ts";
 
@@ -58,11 +60,11 @@ const known = new Set([...Object.keys(defaults), "dir", "workspace", "net"]);
  * @throws ClusterError `bad-option` for unknown keys and values out of range
  */
 export function resolveOptions(options: ClusterOptions): ResolvedOptions {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
-  for (const [key] of given)
+  const given = defined(options);
+  for (const key of Object.keys(given))
     if (!known.has(key))
       throw new ClusterError("bad-option", `startCluster has no option ${key}; it has ${[...known].join(", ")}.`);
-  const resolved: ResolvedOptions = { ...defaults, ...Object.fromEntries(given) };
+  const resolved: ResolvedOptions = { ...defaults, ...given };
   if (!Number.isInteger(resolved.nodes) || resolved.nodes < 1 || resolved.nodes > 100)
     throw new ClusterError("bad-option", `nodes must be a whole number from 1 to 100, not ${resolved.nodes}.`);
   if (!["auto", "namespaces", "plain"].includes(resolved.isolation))

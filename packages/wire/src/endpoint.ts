@@ -3,9 +3,11 @@
  * peer. Every socket goes through a handshake (session.ts) and then becomes a `Connection`. Two peers may dial each
  * other and so have two connections: each side prefers the one that it dialled for sending.
  */
+
 import { createServer, type Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
+import { defined } from "@coracle/base";
 import { AcceptedSockets } from "./accepted.ts";
 import { BUSY_SUFFIX, BusySignal } from "./busy-signal.ts";
 import { acceptChannel, type Channel } from "./channel.ts";
@@ -89,8 +91,7 @@ class Endpoint implements WireEndpoint {
 
   constructor(options: WireOptions) {
     this.#options = options;
-    const givenLimits = Object.entries(options.limits ?? {}).filter(([, value]) => value !== undefined);
-    this.#limits = { ...DEFAULT_LIMITS, ...Object.fromEntries(givenLimits) };
+    this.#limits = { ...DEFAULT_LIMITS, ...defined(options.limits ?? {}) };
     this.#accepted = new AcceptedSockets(this.#limits);
     this.#busySignal = options.busy && new BusySignal(options, options.busy);
   }

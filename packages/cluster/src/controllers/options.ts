@@ -1,6 +1,7 @@
 /** The options of the controllers, and their defaults. */
+
 import { isAbsolute } from "node:path";
-import { messageOf } from "@coracle/base";
+import { defined, messageOf } from "@coracle/base";
 import { ClusterError } from "../errors.ts";
 import type { MetricsSource } from "./metrics-source.ts";
 
@@ -71,8 +72,8 @@ const known = new Set([...Object.keys(defaults), "volumesDir", "apiServer", "met
  * @throws ClusterError `bad-option` for an unknown key or a relative `volumesDir`
  */
 export function resolveOptions(settings: ControllerSettings): ControllerOptions {
-  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
-  for (const [key] of given)
+  const given = defined(settings);
+  for (const key of Object.keys(given))
     if (!known.has(key))
       throw new ClusterError(
         "bad-option",
@@ -80,5 +81,5 @@ export function resolveOptions(settings: ControllerSettings): ControllerOptions 
       );
   if (!isAbsolute(settings.volumesDir))
     throw new ClusterError("bad-option", `volumesDir must be an absolute path, not ${settings.volumesDir}.`);
-  return { ...defaults, volumesDir: settings.volumesDir, ...Object.fromEntries(given) };
+  return { ...defaults, ...given };
 }

@@ -1,3 +1,4 @@
+import { defined } from "@coracle/base";
 import { heapLimits } from "@coracle/base/threads";
 
 /** Limits for clients. Names and defaults follow the `[json-rpc]` section of mezod's `app.toml`, where it has them. */
@@ -95,6 +96,5 @@ export const threadLimits = ({ maxAnswerBytes }: Pick<RpcLimits, "maxAnswerBytes
 
 /** Returns the limits, with defaults for those that are missing or undefined. */
 export function resolveLimits(given: Partial<RpcLimits> = {}): RpcLimits {
-  const present = Object.entries(given).filter(([, value]) => value !== undefined);
-  return { ...defaultLimits, ...Object.fromEntries(present) };
+  return { ...defaultLimits, ...defined(given) };
 }

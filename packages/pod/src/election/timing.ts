@@ -1,5 +1,5 @@
 /** The lease duration, renew deadline and retry period of a leader election. */
-import { defined } from "../defined.ts";
+import { defined } from "@coracle/base";
 import { ElectionError } from "../errors.ts";
 import type { ElectionTiming } from "./types.ts";
 

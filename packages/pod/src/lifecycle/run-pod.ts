@@ -7,9 +7,9 @@
  * those requests must still be served. Failures while stopping are logged, and the stop goes on. A pod that can't stop
  * cleanly within its grace period exits anyway.
  */
+import { defined } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import { withDeadline } from "../deadline.ts";
-import { defined } from "../defined.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./types.ts";
 

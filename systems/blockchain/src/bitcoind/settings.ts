@@ -2,6 +2,7 @@
 
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
+import { defined } from "@coracle/base";
 import { joinHostPort } from "@coracle/base/address";
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { loadConfig } from "@coracle/pod";
@@ -163,9 +164,6 @@ function policyOf(options: Options): Partial<MempoolPolicy> {
     replacement: options.mempoolfullrbf ? "all" : undefined,
   });
 }
-
-const defined = <T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } =>
-  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as never;
 
 /** The addresses of -bind and -whitebind. Throws if there are some despite -listen=0. */
 function addressesOf({ bind = [], whitebind = [], listen }: Options): readonly string[] {

@@ -1,6 +1,7 @@
 /** The leader's task that replicates its own settings as those of the whole rollup (`records/policy.ts`). */
 
 import { isDeepStrictEqual } from "node:util";
+import { defined } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import type { LogStatus } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
@@ -25,10 +26,7 @@ export const createPolicyTask = ({ wanted, hasOlderStandby, standbys }: PolicyOp
   isVital: false,
   async run({ records, record, chain, logger, signal }, onWorking) {
     const current = policyIn(records);
-    const policy = {
-      ...current,
-      ...Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== undefined)),
-    };
+    const policy = { ...current, ...defined(wanted) };
     if (wanted.checksFrom === 0 && records.get(recordNames.activation))
       throw new MojaveError(
         "refused",

@@ -1,5 +1,6 @@
 /** Sends, bumps and abandons payments. They are built one at a time, since two would select the same coins. */
 
+import { defined } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
 import { BlockchainError, messageOf } from "../../errors.ts";
 import { hashText } from "../../primitives/hash.ts";
@@ -168,7 +169,7 @@ export class Payer {
     // `view` throws if a rescan began since the payment was planned: the rescan would lose the payment.
     const { txStore, config } = this.planner.view();
     const wtx = txStore.restore(transaction, { received: Math.floor(config.now() / 1000), abandoned: false });
-    txStore.note(wtx, definedOf(note));
+    txStore.note(wtx, defined(note));
     try {
       await save();
     } catch (error) {
@@ -201,6 +202,3 @@ function rejected(error: unknown): unknown {
   if (!(error instanceof BlockchainError)) return error;
   return new WalletError("rejected", messageOf(error), { cause: error });
 }
-
-const definedOf = (note: TxNote): TxNote =>
-  Object.fromEntries(Object.entries(note).filter(([, value]) => value !== undefined));
