@@ -14,7 +14,7 @@ const [path = join(root, "docs/pictures/dashboard.png")] = process.argv.slice(2)
 
 await prepare();
 // These exist only once `prepare` has run.
-const { program } = await import("@coracle/testing");
+const { CHROMIUM_ARGS, program } = await import("@coracle/testing");
 const { chromium } = await import("playwright-core");
 const executablePath = program("chromium");
 if (!executablePath) process.exit(1);
@@ -24,7 +24,7 @@ const home = await mkdtemp(join(tmpdir(), "coracle-screenshot-"));
 const env = { PATH: process.env.PATH, HOME: home };
 const coracle = async (line) => (await promisify(execFile)(join(root, "coracle"), line.split(" "), { env })).stdout;
 
-const browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+const browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
 try {
   await coracle("up kvstore");
   const { url } = JSON.parse(await coracle("dashboard --json"));

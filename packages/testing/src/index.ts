@@ -6,6 +6,7 @@
  * await until(() => answers(port), "the server");
  * ```
  */
+export { CHROMIUM_ARGS } from "./browser.ts";
 export { makeCertificate } from "./certificates.ts";
 export { ManualClock } from "./clock.ts";
 export { type HeldWrites, holdWrites } from "./disk.ts";

@@ -1,5 +1,5 @@
 /** The dashboard's page in a real browser, without a cluster. */
-import { program } from "@coracle/testing";
+import { CHROMIUM_ARGS, program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { podRow, startFake } from "./fake.ts";
@@ -14,7 +14,7 @@ const complaints = [];
 
 beforeAll(async () => {
   if (!executablePath) return;
-  browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+  browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
   page = await browser.newPage();
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => message.type() === "error" && complaints.push(message.text()));

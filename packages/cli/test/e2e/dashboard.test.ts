@@ -1,5 +1,5 @@
 /** Tests the dashboard on a real cluster: what it shows, and that its buttons do what they say. */
-import { poll, program } from "@coracle/testing";
+import { CHROMIUM_ARGS, poll, program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
@@ -19,7 +19,7 @@ beforeAll(async () => {
   coracle = await install("restartBackoffMs: 500\n");
   await coracle.ok("coracle up kvstore --json");
   const { url } = JSON.parse(await coracle.ok("coracle dashboard --json"));
-  browser = await chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
+  browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
   page = await browser.newPage();
   page.setDefaultTimeout(longTimeout.timeout);
   page.on("pageerror", (error) => complaints.push(error.message));

@@ -1,7 +1,7 @@
 /** Pages of other sites, in a real browser too, must not be able to use a node that the browser can reach. */
 import { once } from "node:events";
 import { createServer, request } from "node:http";
-import { program } from "@coracle/testing";
+import { CHROMIUM_ARGS, program } from "@coracle/testing";
 import { type Browser, chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { fakeBackend, someAddress } from "./support/fake-backend.ts";
@@ -49,9 +49,7 @@ const executablePath = program("chromium");
 describe.skipIf(!executablePath)("in a browser, a page of another site", () => {
   let browser: Browser;
   beforeAll(async () => {
-    // The name resolves to this machine, as the owner of a domain can arrange.
-    const args = ["--no-sandbox", "--disable-dev-shm-usage", "--host-resolver-rules=MAP strange.example 127.0.0.1"];
-    browser = await chromium.launch({ executablePath, args });
+    browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
   });
   afterAll(() => browser?.close());
 

@@ -3,7 +3,7 @@
  * to write.
  */
 import { createServer, request } from "node:http";
-import { program, tempDir } from "@coracle/testing";
+import { CHROMIUM_ARGS, program, tempDir } from "@coracle/testing";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { sendRequest } from "../../src/cli/client.ts";
@@ -85,11 +85,7 @@ describe.skipIf(!executablePath)("a page of another origin", () => {
   it("can neither read nor write, directly or by DNS rebinding", async () => {
     const server = createServer((_, response) => response.setHeader("content-type", "text/html").end("<p>a page"));
     await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-    // All names below `example` resolve to this machine, as the DNS of a hostile page could arrange. No other names
-    // resolve.
-    const rules = "MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1";
-    const args = ["--no-sandbox", "--disable-dev-shm-usage", `--host-resolver-rules=${rules}`];
-    const browser = await chromium.launch({ executablePath, args });
+    const browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
     try {
       const page = await browser.newPage();
       await page.goto(`http://page.example:${server.address().port}/`);

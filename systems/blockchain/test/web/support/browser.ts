@@ -1,7 +1,7 @@
 /** A browser for tests of the web pages, and what people do on every page. */
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { program } from "@coracle/testing";
+import { CHROMIUM_ARGS, program } from "@coracle/testing";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
 import type { NodeProcess } from "./nodes.ts";
@@ -18,7 +18,7 @@ export function provideBrowser(): void {
   beforeAll(async () => {
     if (!executablePath) return;
     if (!existsSync(`${pagesDir}/index.html`)) throw new TypeError("the pages are not built: npm run build");
-    browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
+    browser = await chromium.launch({ executablePath, args: CHROMIUM_ARGS });
   });
   afterAll(() => browser?.close());
 }
