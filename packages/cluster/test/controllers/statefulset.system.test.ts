@@ -1,6 +1,7 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 import { describe, expect, it } from "vitest";
+import { tempDir } from "../temp-dir.ts";
 import { claimTemplate, container, statefulSet, template } from "./support/manifests.ts";
 import { openWorld, type World, worldWith } from "./support/world.ts";
 
@@ -169,6 +170,15 @@ describe("StatefulSet", () => {
     await world.delete("statefulsets.apps", "default", "web");
     expect(world.podNames()).toEqual([]);
     expect(world.registry.list("persistentvolumeclaims")).toEqual([]);
+  });
+
+  it("keeps the claims of a set that is deleted with the policy Orphan, even if whenDeleted is Delete", async () => {
+    const world = await openWorld({ dir: tempDir() });
+    const retention = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
+    await world.apply(statefulSet("web", { replicas: 1, volumeClaimTemplates: [claimTemplate("data")], ...retention }));
+    await world.delete("statefulsets.apps", "default", "web", { propagationPolicy: "Orphan" });
+    await world.delete("pods", "default", "web-0");
+    expect(world.registry.list("persistentvolumeclaims")).toHaveLength(1);
   });
 
   it("rolls out from the highest ordinal and waits for each pod", async () => {

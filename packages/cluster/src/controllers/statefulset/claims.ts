@@ -75,8 +75,16 @@ export async function alignClaimOwners({ registry }: ControllerContext, set: Sto
       const before = claim.metadata?.ownerReferences ?? [];
       const others = before.filter(({ uid }) => !ours.has(uid));
       if (before.length === 0 && !owner) return false;
+      // The garbage collector may just have orphaned the claim. With its owner back, it would be deleted after all.
+      if (owner && isDeleted(registry, set)) return false;
       claim.metadata!.ownerReferences = owner ? [...others, owner] : others;
       return undefined;
     });
   }
+}
+
+/** Reads the set again, since its deletion may have begun during this reconciliation. */
+function isDeleted(registry: ControllerContext["registry"], { metadata }: Stored<StatefulSet>): boolean {
+  const current = registry.get("statefulsets.apps", metadata.namespace ?? "", metadata.name);
+  return current?.metadata.uid !== metadata.uid || isDeleting(current);
 }

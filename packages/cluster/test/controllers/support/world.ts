@@ -37,15 +37,17 @@ export interface World {
 export interface WorldOptions extends Partial<ControllerSettings> {
   /** The names of the nodes. Default: one node. */
   readonly nodes?: readonly string[];
+  /** Keeps the objects on disk, so that a change becomes visible only after a while. */
+  readonly dir?: string;
 }
 
 const maxRounds = 1000;
 
 /** A cluster in memory: the registry, the controllers, a fake kubelet and a stepped clock. It ends with the test. */
-export async function openWorld({ nodes = ["node-1"], ...settings }: WorldOptions = {}): Promise<World> {
+export async function openWorld({ nodes = ["node-1"], dir, ...settings }: WorldOptions = {}): Promise<World> {
   const clock = new ManualClock();
   const volumesDir = tempDir();
-  const registry = await openRegistry({ plan: addressPlan(10, { dnsPort: 5353 }), clock });
+  const registry = await openRegistry({ plan: addressPlan(10, { dnsPort: 5353 }), clock, ...(dir && { dir }) });
   const failures: string[] = [];
   const logFailure = (controller: string, key: string, error: unknown) =>
     void failures.push(`${controller} ${key}: ${(error as Error).message}`);
