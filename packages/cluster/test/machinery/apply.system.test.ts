@@ -1,7 +1,8 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
+import { openRegistry } from "../../src/machinery/open-registry.ts";
 import type { ApiObject } from "../../src/machinery/types.ts";
-import { configMap, descriptor, registry, useRegistry } from "./support.ts";
+import { configMap, descriptor, fixedClock, plan, registry, useRegistry } from "./support.ts";
 
 useRegistry();
 
@@ -50,6 +51,21 @@ describe("server-side apply", () => {
   it("writes nothing when nothing changes", async () => {
     const first = await apply("configmaps", data({ x: "1" }));
     expect((await apply("configmaps", data({ x: "1" }))).object).toBe(first.object);
+  });
+
+  it("renews the manager's time when a value changes, but not when defaults undo the change", async () => {
+    const clock = fixedClock();
+    const registry = await openRegistry({ plan, clock });
+    const applySecret = async (x: string) => {
+      const config = { apiVersion: "v1", kind: "Secret", metadata: { name: "a" }, type: "", data: { x: btoa(x) } };
+      clock.advance(1000);
+      const options = { fieldManager: "alice" };
+      return (await registry.patch(descriptor(registry, "secrets"), "default", "a", "apply", config, options)).object;
+    };
+    await applySecret("1");
+    const changed = await applySecret("2");
+    expect(changed.metadata.managedFields).toMatchObject([{ time: "2026-01-02T03:04:07Z" }]);
+    expect(await applySecret("2")).toBe(changed);
   });
 
   it("removes fields that their manager no longer lists", async () => {

@@ -10,7 +10,7 @@ import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
 import { differenceOf, fieldsOf } from "./compare.ts";
 import { refuseConflicts } from "./conflicts.ts";
-import { subtract, union } from "./fields.ts";
+import { isEmptySet, subtract, union } from "./fields.ts";
 import { entriesOf, fieldsOwnedBy, isSameOwner, ownerOf, takeFromOthers, withFields } from "./managers.ts";
 import { mergeConfig, prune } from "./merge.ts";
 import { ownableFields } from "./ownable.ts";
@@ -60,8 +60,9 @@ export function applyConfig(
     schema,
   );
   if (!force) refuseConflicts(entries, owner, union(added, modified));
-  const remainingEntries = takeFromOthers(entries, owner, union(union(added, modified), removed));
+  const changed = union(union(added, modified), removed);
+  const remainingEntries = takeFromOthers(entries, owner, changed);
   const draft = merged as ApiObject;
-  setEntries(draft, withFields(remainingEntries, owner, applied, timestamp(now)));
+  setEntries(draft, withFields(remainingEntries, owner, applied, timestamp(now), !isEmptySet(changed)));
   return draft;
 }

@@ -1,4 +1,5 @@
 /** Field ownership after an ordinary write: whoever changes a field becomes its only owner. */
+import { jsonEqual } from "../json.ts";
 import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import { timestamp } from "../time.ts";
 import type { ApiObject } from "../types.ts";
@@ -60,4 +61,15 @@ export function setEntries(draft: ApiObject, entries: readonly ManagerEntry[]): 
   draft.metadata ??= {};
   if (entries.length > 0) draft.metadata.managedFields = inOrder(entries).map(encode);
   else delete draft.metadata.managedFields;
+}
+
+/**
+ * Whether the objects differ at most in the times of their managers. An apply renews its time before defaults are set,
+ * which may undo its change. As in Kubernetes, nothing is written then.
+ */
+export const isSameExceptTimes = (a: ApiObject, b: ApiObject): boolean => jsonEqual(withoutTimes(a), withoutTimes(b));
+
+function withoutTimes(object: ApiObject) {
+  const managedFields = inOrder(entriesOf(object).map(({ time: _, ...entry }) => entry));
+  return { ...object, metadata: { ...object.metadata, managedFields } };
 }

@@ -5,7 +5,7 @@
 
 import type { AddressPlan } from "../address-plan.ts";
 import type { RequestOptions, WriteResult } from "../api-registry.ts";
-import { trackUpdate } from "../apply/track.ts";
+import { isSameExceptTimes, trackUpdate } from "../apply/track.ts";
 import type { SchemaSource } from "../fields/schema.ts";
 import { jsonClone, jsonEqual } from "../json.ts";
 import { generateName } from "../names.ts";
@@ -271,7 +271,8 @@ export class ObjectWriter {
     options: WriteRequestOptions,
     transaction: Transaction,
   ): Promise<StoredObject> {
-    if (jsonEqual(draft, old) && !this.#versions.needsMigration(resource, old)) {
+    const isSame = options.isApplied ? isSameExceptTimes(draft, old) : jsonEqual(draft, old);
+    if (isSame && !this.#versions.needsMigration(resource, old)) {
       await this.#storage.settled(resource.key, old.metadata.namespace ?? "", old.metadata.name);
       return old;
     }
