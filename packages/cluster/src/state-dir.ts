@@ -1,8 +1,9 @@
 /** The cluster's folder. A given folder is kept between runs; a temporary one is removed with the cluster. */
 
-import { chmod, mkdir, mkdtemp, readFile, stat, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, readFile, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { lockFolder } from "@coracle/wal";
 import { ClusterError } from "./errors.ts";
 import { claimNetwork, type NetworkClaim } from "./network/claim.ts";
@@ -64,7 +65,7 @@ export async function claimClusterNetwork(
       `The addresses 127.${stored}.0.0/16 of the cluster in ${dir.path} are used by another cluster. Nothing was changed. Stop that one first.`,
     );
   }
-  if (stored === undefined) await writeFile(file, JSON.stringify({ net: claim.net }), { mode: 0o600 });
+  if (stored === undefined) await replaceFile(file, JSON.stringify({ net: claim.net }));
   return claim;
 }
 
