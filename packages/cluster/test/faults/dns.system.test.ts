@@ -1,8 +1,9 @@
 /** Tests what faults of DNS do to the selected pods, and that they affect no others. */
-import { poll } from "@coracle/testing";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { cacheNegatives } from "../../src/faults/effects/dns.ts";
+import { ManualClock } from "@coracle/testing";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { cacheNegatives, staleAnswers } from "../../src/faults/effects/dns.ts";
 import type { Cluster } from "../../src/index.ts";
+import { resolve } from "../../src/network/dns/resolve.ts";
 import { isSingleAddress } from "../../src/ports.ts";
 import { type Agent, openCluster, startAgent } from "./agent.ts";
 
@@ -68,14 +69,25 @@ testOnePod("the fault dns-stale serves outdated records to one pod until it is c
   expect(await ask(first, "web")).toBe("ENOTFOUND");
 });
 
-test("the fault dns-stale serves a new record after ageMs", async () => {
-  const { id } = await cluster.faults.add({ kind: "dns-stale", ageMs: 100 });
+test("the fault dns-stale serves a new record after ageMs, and no sooner", async () => {
+  const rules = [];
+  const clock = new ManualClock();
+  const plan = { dns: "127.9.0.10", domain: "cluster.local" };
+  const dns = {
+    add(rule) {
+      rules.push(rule);
+      return () => {};
+    },
+  };
+  onTestFinished(staleAnswers({ ageMs: 100 }, { plan, registry: cluster.registry, clock, dns }).undo);
+  const question = { name: "later.default.svc.cluster.local", type: "A" };
+  const answers = () =>
+    rules[0].apply({ question }, (zone) => resolve({ zone, domain: plan.domain }, question).answers);
   await createService("later");
-  await poll(
-    () => ask(first, "later"),
-    (answer) => answer === addressOf("later"),
-  );
-  await cluster.faults.clear(id);
+  clock.advance(99);
+  expect(answers()).toEqual([]);
+  clock.advance(1);
+  expect(answers()).toMatchObject([{ data: addressOf("later") }]);
 });
 
 testOnePod("the fault dns-negative-cache keeps answering NXDOMAIN after the Service is created", async () => {

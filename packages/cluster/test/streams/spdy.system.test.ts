@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { duplexPair } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { deflateSync } from "node:zlib";
+import { until } from "@coracle/testing";
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 import { StreamError } from "../../src/streams/errors.ts";
@@ -187,7 +189,10 @@ describe("SPDY connections", () => {
   });
 
   test("an unread stream blocks the sender, and its bytes arrive when it is read", async () => {
-    const { client, server } = await connections();
+    // In memory, all that can be sent arrives within a turn of the event loop.
+    const [near, far] = duplexPair();
+    open.push(near, far);
+    const [client, server] = [new SpdyConnection(near, "client"), new SpdyConnection(far, "server")];
     const accepted = once(server, "stream") as Promise<[SpdyStream]>;
     const stream = client.open({});
     const total = 4 << 20;
@@ -196,12 +201,11 @@ describe("SPDY connections", () => {
       isSent = true;
     });
     const [incoming] = await accepted;
-    const reply = client.open({});
+    await until(() => incoming.readableLength >= incoming.readableHighWaterMark);
     await new Promise((resolve) => setImmediate(resolve));
     expect(isSent).toBe(false);
     expect(incoming.readableLength).toBeLessThanOrEqual(512 * 1024);
     expect((await buffer(incoming)).length).toBe(total);
-    reply.destroy();
   });
 
   test("destroying a stream resets its peer; closing the connection resets all", async () => {
