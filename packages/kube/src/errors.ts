@@ -60,7 +60,7 @@ interface StatusBody {
   readonly message?: string;
   readonly reason?: string;
   readonly code?: number;
-  readonly details?: { readonly retryAfterSeconds?: number };
+  readonly details?: { readonly retryAfterSeconds?: number; readonly causes?: unknown };
 }
 
 const codeByReason: Readonly<Record<string, KubeErrorCode>> = {
@@ -86,13 +86,18 @@ const codeOf = (status: number, reason: string | undefined): KubeErrorCode =>
   codeByStatus[status] ??
   (status >= 500 ? "server" : "bad-request");
 
+/** Whether the server has not reached the requested version, as after a restore of its state. Only a new list helps. */
+const isVersionTooLarge = ({ details }: StatusBody): boolean =>
+  Array.isArray(details?.causes) && details.causes.some((cause) => cause?.reason === "ResourceVersionTooLarge");
+
 /** Makes the error for a failing HTTP status, or for a watch's `ERROR` event, which has no `status`. */
 export function errorFromStatus(what: string, body: unknown, status?: number, retryAfter?: number): KubeError {
   const parsed: StatusBody = typeof body === "object" && body !== null ? body : {};
   const code = status ?? (typeof parsed.code === "number" ? parsed.code : 500);
   const text = typeof body === "string" ? body.slice(0, 200) : parsed.message;
   const retryAfterSeconds = retryAfter ?? parsed.details?.retryAfterSeconds;
-  return new KubeError(codeOf(code, parsed.reason), `${what}: ${text || `HTTP ${code}`}`, {
+  const kind = isVersionTooLarge(parsed) ? "gone" : codeOf(code, parsed.reason);
+  return new KubeError(kind, `${what}: ${text || `HTTP ${code}`}`, {
     status: code,
     ...(parsed.reason !== undefined && { reason: parsed.reason }),
     ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),

@@ -91,6 +91,15 @@ test.each([
   expect(positions().slice(0, 2)).toEqual(["100", "200"]);
 });
 
+test("a watch lists again if it is ahead of the server, as after a restore of the cluster's state", async () => {
+  const tooLarge = { ...status(504, "Timeout"), details: { causes: [{ reason: "ResourceVersionTooLarge" }] } };
+  const { watch } = await start({
+    lists: [[pod("a", "1")], [pod("c", "5")]],
+    watches: [send(line("ERROR", tooLarge)), send(line("ADDED", pod("d", "201")))],
+  });
+  expect(await take(watch, 2)).toEqual(["=a", "=c"]);
+});
+
 test("a watch waits longer after each 410 Gone, until it receives an event", async () => {
   const gone = send(line("ERROR", status(410, "Expired")));
   const waitsMs: number[] = [];
