@@ -2,6 +2,7 @@
  * The interface that a system implements for `coracle backup` and `coracle restore`, and helpers for implementing it.
  * The system's package.json names the module (`coracle.backup`).
  */
+import { randomUUID } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -56,7 +57,7 @@ export async function saveFolder<T extends { readonly label: string }>(
   fill: (draft: string) => Promise<T>,
 ): Promise<Omit<T, "label"> & { readonly folder: string }> {
   const name = `${system}-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
-  const draft = join(parent, `.${name}.new`);
+  const draft = join(parent, `.${name}-${randomUUID().slice(0, 8)}.new`);
   await mkdir(draft, { recursive: true, mode: 0o700 });
   try {
     const { label, ...facts } = await fill(draft);

@@ -21,3 +21,16 @@ it("saveFolder leaves a complete backup named with its label, or nothing if it f
   expect(basename(folder)).toMatch(/^notes-\d{8}T\d{6}Z-block-7$/);
   expect(await readdir(parent, { recursive: true })).toEqual([basename(folder), join(basename(folder), "data")]);
 });
+
+it("saveFolder keeps a backup whole if another one fails in the same second", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "coracle-backup-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const { folder } = await saveFolder(parent, "notes", async (draft) => {
+    await writeFile(join(draft, "data"), "x");
+    await expect(saveFolder(parent, "notes", () => Promise.reject(new RangeError("cut off")))).rejects.toThrow(
+      "cut off",
+    );
+    return { label: "block-7" };
+  });
+  expect(await readdir(folder)).toEqual(["data"]);
+});
