@@ -11,6 +11,8 @@ const THINK_MS = 4;
 /** Pause after a failure. */
 const RETRY_MS = 25;
 const MAX_READ_BACK_TRIES = 400;
+/** Each unreadable key takes ten seconds or more, and there are thousands. So a reader stops after this many in a row. */
+const MAX_UNREAD_IN_A_ROW = 3;
 
 export interface LoadOptions<State, In, Out> {
   readonly plugin: DrillPlugin<State, In, Out>;
@@ -100,6 +102,7 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
   const unread: string[] = [];
   const run = async (): Promise<void> => {
     const client = plugin.connect(access, "read-back");
+    let unreadInARow = 0;
     for (let key = keys.pop(); key !== undefined && !signal?.aborted; key = keys.pop()) {
       const calledAt = recorder.now();
       const outcome = await retryUntilAnswered(() => client.perform(key as string, plugin.readBack), signal);
@@ -113,12 +116,14 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
           returnedAt: recorder.now(),
           output: outcome.output,
         });
+      unreadInARow = outcome.kind === "done" ? 0 : unreadInARow + 1;
+      if (unreadInARow === MAX_UNREAD_IN_A_ROW) break;
     }
     client.close();
   };
   await Promise.all(Array.from({ length: clients }, run));
   signal?.throwIfAborted();
-  return unread;
+  return [...unread, ...keys];
 }
 
 /** Name of the client that reads everything back. */

@@ -1,0 +1,26 @@
+import { expect, it, vi } from "vitest";
+import { readBack } from "../src/load.ts";
+
+vi.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
+
+/** Reads 50 keys back with one client. */
+async function readWith(isAnswered: (key: string) => boolean) {
+  const history = Array.from({ length: 50 }, (_, n) => ({ key: `k${n}` }));
+  const asked = new Set<string>();
+  const perform = async (key: string) => {
+    asked.add(key);
+    return { kind: isAnswered(key) ? "done" : "refused" };
+  };
+  const plugin = { connect: () => ({ perform, close() {} }) };
+  return { asked, unread: await readBack({ plugin, recorder: { history, now: () => 0 }, clients: 1 }) };
+}
+
+it("readBack gives up on a system that answers nothing, and reports all keys as unread", async () => {
+  const { asked, unread } = await readWith(() => false);
+  expect(asked.size).toBe(3);
+  expect(unread).toHaveLength(50);
+});
+
+it("readBack goes on after single keys that can't be read", async () => {
+  expect((await readWith((key) => !key.endsWith("7"))).unread).toEqual(["k47", "k37", "k27", "k17", "k7"]);
+});
