@@ -50,3 +50,12 @@ it("kill and pause fail with advice to set shareProcessNamespace where no signal
   await expect(pauseProgram(context, target, 1)).rejects.toMatchObject(refusal(/SIGSTOP.*shareProcessNamespace/));
   expect(signalCommand(podOf({ hostPID: true }), "KILL", undefined)).toBeUndefined();
 });
+
+it("a pause does not count as impossible if a liveness probe has restarted the frozen container", async () => {
+  const restarted = { ...podOf({}), status: { containerStatuses: [{ name: "a", restartCount: 1 }] } };
+  const kube = { raw: async () => undefined, get: async () => restarted };
+  const codes = [0, 1];
+  const context = { kube, namespace: "n", exec: async () => ({ code: codes.shift(), output: "" }) };
+  const resume = await pauseProgram(context, { pod: podOf({}), container: "a", processId: async () => 7 }, 1);
+  await expect(resume()).resolves.toBeUndefined();
+});

@@ -9,6 +9,7 @@
  * - the pod's containers share a process namespace, whose first process is the sandbox;
  * - for a kill: the image has `prlimit`. The kernel itself sends SIGKILL to a process whose CPU time is used up.
  */
+import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
@@ -81,7 +82,12 @@ export async function pauseProgram(
     );
   const pid = await target.processId?.();
   await send(context, target, "STOP", pid);
-  return () => send(context, target, "CONT", pid);
+  return () =>
+    send(context, target, "CONT", pid).catch(async (error: unknown) => {
+      // A liveness probe may have ended the frozen process. The pause took effect then, and must not count as skipped.
+      const pod = await context.kube.get(resources.pods, nameOf(target), { namespace: context.namespace });
+      if (!hasRestarted(target, pod)) throw error;
+    });
 }
 
 /** Whether the container has started again since `before`, in the same pod or in one that has replaced it. */
