@@ -2,7 +2,7 @@
  * Tests what a node finds on its disk when it starts: whether log, state and meta file fit together, and what it then
  * holds in memory.
  */
-import { readdir } from "node:fs/promises";
+import { mkdir, readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { openWal } from "@coracle/wal";
@@ -200,4 +200,16 @@ it("entries that were applied before a restart count towards the retained bytes,
   await storage.recover({ epoch: 1, index: 6 }, "unused");
   await storage.close();
   expect([storage.indexOfLast(2 << 20), storage.bytesAfter(6)]).toEqual([4, 0]);
+});
+
+it("a disk that lost entries stays incomplete if its recovery is interrupted", async () => {
+  await writeMeta(metaPath(), META);
+  const applied = { epoch: 4, index: 3 };
+  const storage = await Storage.open(dir, { maxCommandBytes: 1000, cacheBytes: 1000 }, () => {});
+  // The meta file is written under this name first.
+  await mkdir(`${metaPath()}.new`);
+  await expect(storage.recover(applied, "unused")).rejects.toThrow();
+  await storage.close();
+  await rmdir(`${metaPath()}.new`);
+  expect((await start(applied)).meta.isComplete).toBe(false);
 });

@@ -76,9 +76,10 @@ export class Storage {
     const isStateInLog = applied.index >= log.base.index && log.epochAt(applied.index) === applied.epoch;
     const isLogLost = meta.isComplete && log.last === 0;
     if (isStateInLog && !isLogLost) return { restored: { ...log, meta, applied: applied.index }, warning: undefined };
-    await this.reset(applied);
+    // Mark the disk first: after the reset, nothing else shows that entries were lost.
     const incomplete = { ...meta, isComplete: false };
     await this.writeMeta(incomplete);
+    await this.reset(applied);
     const restored = { meta: incomplete, base: applied, runs: [], last: applied.index, applied: applied.index };
     return {
       restored,
