@@ -213,3 +213,12 @@ it("a disk that lost entries stays incomplete if its recovery is interrupted", a
   await rmdir(`${metaPath()}.new`);
   expect((await start(applied)).meta.isComplete).toBe(false);
 });
+
+it("dropped entries don't count towards the log's size after an index", async () => {
+  const storage = await Storage.open(dir, { maxCommandBytes: 1000, cacheBytes: 1000 }, () => {});
+  await storage.append(encodeBlock(1, 1, [Buffer.alloc(500)]));
+  await storage.roll();
+  await storage.dropBefore(2);
+  await storage.close();
+  expect(storage.bytesAfter(1)).toBe(0);
+});

@@ -157,7 +157,9 @@ export class Storage {
   async dropBefore(index: number): Promise<void> {
     await this.#wal.dropBefore(index);
     const first = this.#wal.firstIndex;
-    this.#sparseIndex = this.#sparseIndex.filter((sample) => sample.index >= first);
+    // Keep one earlier sample. Without it, `bytesAfter` would count everything that was ever written.
+    const lastDropped = this.#sparseIndex.findLastIndex((sample) => sample.index < first);
+    this.#sparseIndex = this.#sparseIndex.slice(Math.max(0, lastDropped));
   }
 
   /** Begins a new segment with the next entry, so that `dropBefore` can then drop everything written so far. */
