@@ -460,3 +460,16 @@ describe("the in-sync set", () => {
     expect(node.step({ type: "tick" }).record).toMatchObject({ members: ["a", "b"] });
   });
 });
+
+it("commits stop waiting for a replica that died while the write that added it failed", () => {
+  const node = opened(["a", "b"]);
+  const adding = node.step({ type: "tick" }).record;
+  expect(adding?.members).toEqual(["a", "b", "c"]);
+  node.step({ type: "peer-down", id: "c" });
+  node.step({ type: "propose", count: 1 });
+  node.step({ type: "durable", index: 12 });
+  node.ack("b", 5, 12);
+  const { record } = node.step({ type: "recorded", version: adding.version, isWritten: false });
+  expect(record?.members).toEqual(["a", "b"]);
+  expect(node.step({ type: "recorded", version: record.version, isWritten: true }).applyTo).toBe(12);
+});

@@ -61,7 +61,8 @@ export function reviewInSync(step: Step, leading: LeaderState): void {
   const isPromised = members.length === healthy.length + joined.length && mayRecordPromises(step, leading, members);
   const isSameMembers = joined.length === 0 && members.length === recorded.members.length;
   const isSamePromiseFlag = isPromised === (recorded.isPromised ?? false) && !leading.mayHaveRecordedPromises;
-  if (isSameMembers && isSamePromiseFlag && !leading.isOverwritten) return;
+  const isRecordKnown = !leading.isOverwritten && leading.uncertain.length === 0;
+  if (isSameMembers && isSamePromiseFlag && isRecordKnown) return;
   writeRecord(step, leading, members, isPromised);
 }
 
