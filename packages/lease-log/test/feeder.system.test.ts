@@ -22,10 +22,11 @@ beforeEach(() => {
   fed = [];
 });
 
-function feederIn(mode: ReplicationMode): Feeder {
+function feederIn(mode: ReplicationMode, base = { epoch: EPOCH, index: 0 }): Feeder {
   const cache = new EntryCache(DEFAULT_LIMITS.cacheBytes);
   cache.push(encodeBlock(1, EPOCH, [Buffer.from("a"), Buffer.from("b"), Buffer.from("c")]));
   const core = {
+    base,
     get leadingEpoch() {
       return leadingEpoch;
     },
@@ -100,4 +101,14 @@ describe("entries for replicas", () => {
     expect(sent).toHaveLength(1);
     expect(fed).toHaveLength(1);
   });
+});
+
+it("entries that were compacted while they were batched are not sent, since their epochs are forgotten", () => {
+  const base = { epoch: EPOCH, index: 0 };
+  const feeder = feederIn("async", base);
+  feeder.feed([feed("b", 0, 1)]);
+  feeder.feed([feed("b", 1, 3)]);
+  base.index = 3;
+  clock.advance(DEFAULT_TIMING.asyncSendMs);
+  expect(fed.map(({ isSent }) => isSent)).toEqual([true, false]);
 });

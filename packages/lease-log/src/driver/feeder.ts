@@ -16,7 +16,7 @@ import type { Storage } from "./storage.ts";
 export type FeedResult = Extract<Input, { readonly type: "entries-sent" }>;
 
 export class Feeder {
-  readonly #core: Pick<Core, "leadingEpoch" | "counts">;
+  readonly #core: Pick<Core, "leadingEpoch" | "counts" | "base">;
   readonly #storage: Pick<Storage, "cache" | "read">;
   readonly #endpoint: Pick<WireEndpoint, "send">;
   readonly #clock: LogClock;
@@ -31,7 +31,7 @@ export class Feeder {
 
   /** `done` is called once for each feed: synchronously if feeds aren't batched and the entries are in memory. */
   constructor(
-    core: Pick<Core, "leadingEpoch" | "counts">,
+    core: Pick<Core, "leadingEpoch" | "counts" | "base">,
     storage: Pick<Storage, "cache" | "read">,
     endpoint: Pick<WireEndpoint, "send">,
     { clock, limits, timing, mode }: Pick<Settings, "clock" | "limits" | "timing" | "mode">,
@@ -90,6 +90,8 @@ export class Feeder {
     const { to, session, epoch, after: prev, commit, echo } = feed;
     // After the core asked for this feed, this node may have stopped leading, and its log may have been truncated.
     if (this.#core.leadingEpoch !== epoch) return notSent(feed);
+    // The cache may outlast a compaction, but the core no longer knows the epochs of those entries.
+    if (prev.index < this.#core.base.index) return notSent(feed);
     const last = blocks.at(-1);
     const through = last ? last.first + last.count - 1 : prev.index;
     const head = encodeAppend({
