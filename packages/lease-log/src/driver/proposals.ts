@@ -41,6 +41,7 @@ export class Proposals {
 
   /** Queues commands for the next append to the log, or throws `too-large` or `overloaded`. */
   stage(commands: readonly Uint8Array[], now: number): Promise<readonly unknown[]> {
+    if (commands.length === 0) return Promise.resolve([]);
     let sizeBytes = 0;
     for (const command of commands) {
       if (command.length > this.#limits.maxCommandBytes) {
