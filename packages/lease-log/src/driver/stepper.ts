@@ -33,7 +33,7 @@ export interface StepperHooks {
 export class Stepper {
   readonly #core: Core;
   readonly #hooks: StepperHooks;
-  #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
+  readonly #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
   #isRunning = false;
   #isHalted = false;
   #idleWaiters: (() => void)[] = [];
@@ -58,22 +58,15 @@ export class Stepper {
   #run(): void {
     this.#isRunning = true;
     try {
-      while (this.#queue.length > 0) {
-        const inputs = this.#queue;
-        this.#queue = [];
-        for (const [i, { input, payload }] of inputs.entries()) {
-          const batch = this.#core.step(input, this.#hooks.stepTime());
-          const persisted = this.#hooks.persist(batch);
-          if (persisted) {
-            this.#queue.unshift(...inputs.slice(i + 1));
-            this.#resumeAfter(persisted, input, batch, payload);
-            return;
-          }
-          this.#finish(input, batch, payload);
-          if (!this.#isHalted) continue;
-          for (const rest of inputs.slice(i + 1)) this.#hooks.drop(rest.payload);
-          break;
+      for (let next = this.#queue.shift(); next; next = this.#queue.shift()) {
+        const { input, payload } = next;
+        const batch = this.#core.step(input, this.#hooks.stepTime());
+        const persisted = this.#hooks.persist(batch);
+        if (persisted) {
+          this.#resumeAfter(persisted, input, batch, payload);
+          return;
         }
+        this.#finish(input, batch, payload);
       }
     } catch (error) {
       this.#fail(error);
