@@ -286,3 +286,15 @@ describe("8: reads (ReadIndex, thesis 6.4)", () => {
     expect(group.step("b", { type: "read", id: 5 }).refused?.code).toBe("no-leader");
   });
 });
+
+it.each(["peer-up", "peer-down"])("a new leader sends no snapshot after %s if its log suffices", (type) => {
+  const group = new Cores("abc");
+  for (const id of "abc") group.add(id, logOf(1, 1, 1, 1));
+  group.elect("a", ({ to }) => to === "c");
+  group.step("a", { type: "compact", index: 3 });
+  group.step("a", { type, id: "c" });
+  group.tick("a", 2);
+  group.settle();
+  expect(group.batches.get("a")?.flatMap(({ snapshots }) => snapshots)).toEqual([]);
+  expect(group.get("c").last).toBe(5);
+});

@@ -68,7 +68,7 @@ it("after a failover, the old leader's unreplicated entries are overwritten", ()
     c (durable): b <- holds 4
     b (c: append-reply): c <- append 3 after 4/3 [] commit 4; apply to 4
     c (b: append): b <- holds 4; apply to 4
-    b (peer-up): a <- append 3 after 0/0 [1/1 2/2 3/3 4/3] commit 4
+    b (peer-up): a <- append 3 after 2/2 [3/3 4/3] commit 4
     a (b: append): persist term 3 vote -; write 3/3 4/3
     a (durable): b <- holds 4; apply to 4"
   `);

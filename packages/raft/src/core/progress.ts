@@ -84,8 +84,11 @@ export class Progress {
     return true;
   }
 
-  /** Starts probing again, and forgets everything in flight. */
-  probe(next = this.match + 1): void {
+  /**
+   * Starts probing again, and forgets everything in flight. A probe under way keeps its place: `match` is 0 until the
+   * first answer of the term, and going back there would send a needless snapshot.
+   */
+  probe(next = this.state === "probe" ? this.next : this.match + 1): void {
     this.state = "probe";
     this.isWaiting = false;
     this.next = next;
