@@ -13,3 +13,10 @@ it("proposals keep little more memory alive than their bytes, whatever is alloca
   const buffers = [...new Set(taken.map(({ bytes }) => bytes.buffer))];
   expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(2 * commands.join("").length);
 });
+
+it("proposals that time out without a leader are not kept", () => {
+  const proposals = new Proposals({ maxCommandBytes: 10, maxPending: 10, maxPendingBytes: 1000 }, 1);
+  proposals.add(Buffer.from("a"), 0, { resolve() {}, reject() {} });
+  proposals.expire(1);
+  expect(proposals.hasWaiting).toBe(false);
+});

@@ -161,6 +161,8 @@ export class Proposals {
   expire(before: number): void {
     for (const proposal of [...this.#pending.values()])
       if (proposal.at < before) this.giveUp(proposal.number, "there was no leader, or no answer from it, in time");
+    // Without a leader nothing takes settled proposals from the queue, and they no longer count towards the limits.
+    this.#waiting = this.#waiting.filter(({ number }) => this.#pending.has(number));
   }
 
   /** Settles all proposals: with `error` if they were not sent, and with `indeterminate` otherwise. */
