@@ -207,15 +207,16 @@ export class LeaderCalls {
     problem: string,
     signal?: AbortSignal,
   ): Promise<T> {
+    let fail = () => {};
     const bounded = new Promise<T>((resolve, reject) => {
-      const fail = () => reject(new RaftError(code, problem));
-      const timer = setTimeout(fail, this.#timeoutMs);
-      signal?.addEventListener("abort", fail, { once: true });
-      promise.then(resolve, reject).finally(() => {
-        clearTimeout(timer);
-        signal?.removeEventListener("abort", fail);
-      });
+      fail = () => reject(new RaftError(code, problem));
+      promise.then(resolve, reject);
     });
-    return this.unlessEnded(bounded);
+    const timer = setTimeout(fail, this.#timeoutMs);
+    signal?.addEventListener("abort", fail, { once: true });
+    return this.unlessEnded(bounded).finally(() => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", fail);
+    });
   }
 }

@@ -1,0 +1,25 @@
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { LeaderCalls } from "../src/driver/leader-calls.ts";
+import { RaftError } from "../src/errors.ts";
+import { Cores } from "./support/cores.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const never = () => new Promise(() => {});
+
+/** The calls of a member whose requests nobody answers. */
+function callsOf(group: Cores, id: string, waitFor = never) {
+  const stepper = { submit: (input, done) => done(group.step(id, input)) };
+  const endpoint = { isConnected: () => true, request: never };
+  return new LeaderCalls({ core: group.get(id), stepper, endpoint, applier: { waitFor } }, 5000);
+}
+
+it("calls before and after a stop leave no timer", async () => {
+  const calls = callsOf(new Cores("abc"), "a");
+  const before = calls.transfer(undefined);
+  calls.end(new RaftError("stopped", "stopped"));
+  await expect(before).rejects.toMatchObject({ code: "stopped" });
+  await expect(calls.transfer(undefined)).rejects.toMatchObject({ code: "stopped" });
+  expect(vi.getTimerCount()).toBe(0);
+});
