@@ -23,3 +23,15 @@ it("calls before and after a stop leave no timer", async () => {
   await expect(calls.transfer(undefined)).rejects.toMatchObject({ code: "stopped" });
   expect(vi.getTimerCount()).toBe(0);
 });
+
+it("a read stops waiting for a silent leader as soon as another one leads", async () => {
+  const group = new Cores("abc");
+  group.elect("a");
+  const calls = callsOf(group, "c");
+  const failed = vi.fn();
+  calls.readIndex().catch(({ code }) => failed(code));
+  group.say("b", "c", { type: "heartbeat", term: 3, commit: 0, round: 0 });
+  calls.changed();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(failed).toHaveBeenCalledWith("no-leader");
+});

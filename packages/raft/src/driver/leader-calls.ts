@@ -40,7 +40,15 @@ export class LeaderCalls {
 
   async readIndex(): Promise<number> {
     if (this.#core.isLeading) return this.readIndexAsLeader();
-    return decodeIndex(await this.#forwardToLeader("read-index", new Uint8Array(0), "no-leader"));
+    const { leader } = this.#core;
+    let check = () => {};
+    // A frozen leader never answers, and all later reads of this member wait for this one.
+    const answered = new Promise<Buffer>((resolve, reject) => {
+      check = () => this.#core.leader !== leader && reject(new RaftError("no-leader", "the leader has changed"));
+      this.#changeListeners.add(check);
+      this.#forwardToLeader("read-index", new Uint8Array(0), "no-leader").then(resolve, reject);
+    });
+    return decodeIndex(await answered.finally(() => this.#changeListeners.delete(check)));
   }
 
   readIndexAsLeader(): Promise<number> {
