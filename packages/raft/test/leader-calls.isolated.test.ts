@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { LeaderCalls } from "../src/driver/leader-calls.ts";
 import { RaftError } from "../src/errors.ts";
-import { Cores } from "./support/cores.ts";
+import { Cores, membershipOf } from "./support/cores.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -34,4 +34,15 @@ it("a read stops waiting for a silent leader as soon as another one leads", asyn
   calls.changed();
   await vi.advanceTimersByTimeAsync(0);
   expect(failed).toHaveBeenCalledWith("no-leader");
+});
+
+it.each([
+  ["no-leader", 3],
+  ["indeterminate", 9],
+])("a change at index 3 fails with %s if another leader's snapshot at %i replaces it", async (code, index) => {
+  const group = new Cores("abc");
+  group.elect("a");
+  const meta = { index, term: 3, membership: membershipOf("abc") };
+  const calls = callsOf(group, "a", async () => group.step("a", { type: "snapshot", from: "b", term: 3, meta }));
+  await expect(calls.changeAsLeader({ kind: "remove", id: "c" })).rejects.toMatchObject({ code });
 });

@@ -89,9 +89,12 @@ export class LeaderCalls {
     if (this.#core.termAt(this.#core.commit) !== this.#core.term) await this.readIndexAsLeader();
     const { index, term } = await this.#submitToCore({ type: "change", change });
     await this.#withTimeout(this.#applier.waitFor(index), "indeterminate", "the change was not committed in time");
-    if (this.#core.termAt(index) !== term && index > this.#core.base.index)
-      throw new RaftError("no-leader", "leadership was lost, and the change was dropped");
-    return index;
+    const { base } = this.#core;
+    // A later entry of the same term proves the change, too: this member appended both.
+    if (this.#core.termAt(Math.max(index, base.index)) === term) return index;
+    throw index < base.index
+      ? new RaftError("indeterminate", "leadership was lost: the change may or may not have been made")
+      : new RaftError("no-leader", "leadership was lost, and the change was dropped");
   }
 
   async transfer(to: string | undefined, signal?: AbortSignal): Promise<void> {
