@@ -199,3 +199,13 @@ describe("thesis 4.2.2: removal", () => {
     expect(votersOf(group, "b")).toEqual(["b"]);
   });
 });
+
+it("a follower reports a change of its status when its removal is committed", () => {
+  const group = new Cores("abc");
+  group.elect("a");
+  change(group, { kind: "remove", id: "c" });
+  group.settle(({ to }) => to !== "c");
+  const message = { type: "heartbeat", term: 2, commit: 3, round: 0 };
+  const { isChanged } = group.deliver({ from: "a", to: "c", message });
+  expect([group.get("c").role, isChanged]).toEqual(["removed", true]);
+});

@@ -75,12 +75,13 @@ export class Core {
   step(input: Input): Batch {
     const node = this.#node;
     const step: Step = { node, out: new PendingEffects() };
-    const { role, term, leader, log } = node;
+    const { role } = this;
+    const { term, leader, log } = node;
     const { membershipIndex } = log;
     INPUT_HANDLERS[input.type](step, input as never);
     persist(step);
     step.out.isChanged =
-      node.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
+      this.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
     return step.out;
   }
 
