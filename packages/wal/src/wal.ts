@@ -89,8 +89,11 @@ class SegmentedWal implements Wal {
   #batch: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
   #isClosing = false;
+  /** Truncations and resets that are not done yet. Until they are, the files hold records that the log does not. */
+  #truncations = 0;
   /** Ends the pause before the next attempt on a full disk. */
   #retryNow: (() => void) | undefined;
+  #resetIndex = 1;
   #nextIndex: number;
   #durableIndex: number;
 
@@ -104,7 +107,7 @@ class SegmentedWal implements Wal {
 
   get firstIndex(): number {
     // There is no segment in the middle of a reset.
-    return this.#segments[0]?.firstIndex ?? this.#nextIndex;
+    return this.#segments[0]?.firstIndex ?? this.#resetIndex;
   }
 
   get lastIndex(): number {
@@ -140,6 +143,7 @@ class SegmentedWal implements Wal {
   }
 
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
+    while (this.#draining && this.#isAheadOfDisk(from)) await this.#batch;
     this.#throwIfFailed();
     if (from < this.firstIndex)
       throw new WalError(
@@ -147,7 +151,6 @@ class SegmentedWal implements Wal {
         `Records before ${this.firstIndex} are gone (${from} was asked for); use a snapshot.`,
       );
     if (from > this.lastIndex) return [];
-    while (from >= this.#last.nextIndex && this.#draining) await this.#batch;
     const segment = this.#segments.findLast(({ firstIndex, nextIndex }) => firstIndex <= from && from < nextIndex);
     return segment ? this.#readFrom(segment, from, maxBytes) : [];
   }
@@ -196,6 +199,10 @@ class SegmentedWal implements Wal {
     await this.#unlock();
   }
 
+  #isAheadOfDisk(index: number): boolean {
+    return this.#truncations > 0 || (index >= this.#last.nextIndex && index <= this.lastIndex);
+  }
+
   async #readFrom(segment: Segment, from: number, maxBytes: number): Promise<Uint8Array[]> {
     try {
       return await segment.read(from, maxBytes);
@@ -215,6 +222,7 @@ class SegmentedWal implements Wal {
     return new Promise((resolve, reject) => {
       this.#throwIfFailed();
       updateIndexes?.();
+      if (operation.dropsFrom !== undefined) this.#truncations++;
       // The spread comes last, because V8 takes a slow path for properties that follow a spread.
       this.#queue.push({ resolve, reject, ...operation });
       this.#draining ??= this.#drain();
@@ -251,6 +259,7 @@ class SegmentedWal implements Wal {
       );
       for (const operation of batch) operation.reject(this.#failure);
     }
+    if (batch[0]?.dropsFrom !== undefined) this.#truncations--;
   }
 
   /** Writes a batch, waiting while the disk is full. None of its appends is acknowledged before all are durable. */
@@ -363,6 +372,7 @@ class SegmentedWal implements Wal {
 
   async #reset(nextIndex: number): Promise<void> {
     const { dir, reserveBytes } = this.#options;
+    this.#resetIndex = nextIndex;
     const old = this.#segments.splice(0);
     while (old.length > 0) await this.#remove(old.pop() as Segment);
     await this.#retryWhileFull(

@@ -298,3 +298,16 @@ describe("wal.exclusively()", () => {
     await wal.close();
   });
 });
+
+it.each([
+  ["truncateAfter", 0],
+  ["reset", 1],
+])("a read during %s returns the records that were appended after it", async (method, index) => {
+  await withRecords("old");
+  const wal = await open();
+  const writes = [wal[method](index), wal.append([text("new")])];
+  const reads = [all(wal), Promise.resolve(wal).then(all)];
+  await Promise.allSettled([...writes, ...reads]);
+  await wal.close();
+  expect(await Promise.all(reads)).toEqual([["new"], ["new"]]);
+});
