@@ -143,7 +143,9 @@ export class Segment {
     reserveBytes: number,
   ): Promise<Segment | undefined> {
     const bytes = await file.readFile();
-    if (bytes.length < SEGMENT_HEADER_BYTES && mayBeTorn) {
+    // A power loss may keep the file's size, but not its bytes. It grows only after the header is durable.
+    const hasNoHeader = bytes.length < SEGMENT_HEADER_BYTES || bytes.equals(Buffer.alloc(SEGMENT_HEADER_BYTES));
+    if (hasNoHeader && mayBeTorn) {
       await file.close();
       return undefined;
     }

@@ -311,3 +311,11 @@ it.each([
   await wal.close();
   expect(await Promise.all(reads)).toEqual([["new"], ["new"]]);
 });
+
+it("a log opens after a power loss that kept a new segment's size, but not its header", async () => {
+  await withRecords("a");
+  await writeFile(join(dir, "00000000000002.wal"), Buffer.alloc(16));
+  const wal = await open();
+  expect(await all(wal)).toEqual(["a"]);
+  await wal.close();
+});
