@@ -28,7 +28,7 @@ import type { Kv } from "./types.ts";
 import { WatchHub } from "./watch/hub.ts";
 
 export interface KvOptions {
-  readonly raft: Pick<Raft, "propose" | "readBarrier" | "status">;
+  readonly raft: Pick<Raft, "propose" | "readBarrier" | "status" | "subscribe">;
   readonly store: Store;
   /** Default 1.5 MiB, as in etcd. Raft must accept more than this. */
   readonly maxRequestBytes?: number;
@@ -65,7 +65,7 @@ export function createKv(options: KvOptions): Kv {
   const quota = new Quota({ store, proposer, quotaBytes, memory, onFull });
   const pins = new RevisionPins(store, memory.peak);
   const restores = createStagedRestores({ store, proposer, quota, maxRequestBytes, quotaBytes, nowMs });
-  const maintenance = new Maintenance({ store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
+  const maintenance = new Maintenance({ raft, store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
   const dependencies = { store, proposer, quota };
   return {
     ...keyMethods(dependencies),

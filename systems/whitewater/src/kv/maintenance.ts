@@ -1,6 +1,7 @@
 /** A member's background tasks: it expires leases, compacts old history, and aborts abandoned restores. */
+import type { Raft } from "@coracle/raft";
 import type { Store } from "../store/types.ts";
-import { LeaseClock } from "./lease-clock.ts";
+import { LeaseClock, type LeaseClockOptions } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Quota } from "./quota.ts";
 import { Retention } from "./retention.ts";
@@ -9,6 +10,7 @@ import type { StagedRestores } from "./types.ts";
 import type { WatchHub } from "./watch/hub.ts";
 
 export interface MaintenanceOptions {
+  readonly raft: Pick<Raft, "subscribe">;
   readonly store: Store;
   readonly proposer: Proposer;
   readonly quota: Quota;
@@ -38,7 +40,7 @@ export class Maintenance {
       leaderTerm: () => proposer.leaderTerm,
       find: (id) => store.lease(id),
       maxKeys: () => quota.deletableKeys,
-      expire: (leases) => proposer.propose("leaseExpire", { leases }),
+      expire: this.#expire,
     });
     this.clock.reset(store.leases());
     this.#retention = keptHistoryMs > 0 ? new Retention(keptHistoryMs) : undefined;
@@ -71,6 +73,19 @@ export class Maintenance {
     clearInterval(this.#timer);
     this.#unsubscribe();
   }
+
+  /**
+   * Withdraws the proposal when this member stops leading. Raft would pass it on to the next leader, which has extended
+   * the leases, and may have granted others under the same ids.
+   */
+  readonly #expire: LeaseClockOptions["expire"] = (leases) => {
+    const { raft, proposer } = this.#options;
+    const deposed = new AbortController();
+    const unsubscribe = raft.subscribe(({ role }) => {
+      if (role !== "leader") deposed.abort();
+    });
+    return proposer.propose("leaseExpire", { leases }, { signal: deposed.signal }).finally(unsubscribe);
+  };
 
   #compactOutdated(): void {
     const { store, proposer, nowMs } = this.#options;

@@ -13,7 +13,7 @@ export interface DiskGuard {
    * Rejects with `no-space` while the disk is nearly full. Commands that free space are accepted until half of the
    * reserve is used.
    */
-  guarded(raft: Raft): Pick<Raft, "propose" | "readBarrier" | "status">;
+  guarded(raft: Raft): Pick<Raft, "propose" | "readBarrier" | "status" | "subscribe">;
   start(raft: Pick<Raft, "status" | "transferLeadership">): void;
   stop(): void;
 }
@@ -52,6 +52,7 @@ export function createDiskGuard(
           : raft.propose(command, signal),
       readBarrier: (signal) => raft.readBarrier(signal),
       status: () => raft.status(),
+      subscribe: (listener) => raft.subscribe(listener),
     }),
     start: (raft) => {
       const poll = (): void => {

@@ -18,7 +18,7 @@ export function groupWith(options: Partial<AuthOptions> = {}) {
       return store.apply(log.slice(from).map((command, at) => ({ index: from + at + 1, term: 1, command })));
     };
     const raft = {
-      status: localRaft().raft.status,
+      ...localRaft().raft,
       propose: async (command: Uint8Array) => {
         log.push(command);
         return (await catchUp()).at(-1);

@@ -1,4 +1,3 @@
-import type { RaftStatus } from "@coracle/raft";
 import { Metadata } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 import { createAuth } from "../../src/auth/auth.ts";
@@ -11,17 +10,7 @@ describe("a stream that requires a leader", () => {
   it("ends when there is none, while other streams continue", async () => {
     const local = localRaft();
     const kv = createKv(local);
-    const listeners = new Set<(status: RaftStatus) => void>();
-    const raft = {
-      ...local.raft,
-      subscribe(listener: (status: RaftStatus) => void) {
-        listeners.add(listener);
-        listener(local.raft.status());
-        return () => listeners.delete(listener);
-      },
-      async changeMembers() {},
-      async transferLeadership() {},
-    };
+    const { raft } = local;
     const auth = createAuth({ kv, ...local });
     const server = await serveEtcd({ kv, auth, raft, host: "127.0.0.1", port: 0, leaderlessMs: 1 });
     const client = new RawClient(server.port);
@@ -37,8 +26,7 @@ describe("a stream that requires a leader", () => {
     const asking = await open(client.stream("Watch/Watch", metadata));
     expect(kv.status().watchers).toBe(2);
     const failure = new Promise((resolve) => asking.once("error", resolve));
-    local.status.leader = undefined;
-    for (const listener of listeners) listener(local.raft.status());
+    local.follow(undefined);
     expect(await failure).toMatchObject({ code: 14, details: "etcdserver: no leader" });
     expect(kv.status().watchers).toBe(1);
     silent.cancel();

@@ -174,3 +174,18 @@ describe("lease renewals", () => {
     expect(await renewals.add(1n)).toBe(9);
   });
 });
+
+it("a leader that is deposed withdraws its expiry, so that Raft does not pass it on to the next", async () => {
+  let nowMs = 0;
+  const { kv, raft, follow } = localKv({ nowMs: () => nowMs });
+  // A grant at an earlier time, since a jump of the clock between two ticks would extend the lease.
+  nowMs = -2000;
+  await kv.leaseGrant({ ttl: 2, id: 5n });
+  nowMs = 0;
+  const signal = await new Promise<AbortSignal | undefined>((resolve) => {
+    raft.propose = (_, signal) => new Promise(() => resolve(signal));
+  });
+  expect(signal?.aborted).toBeFalsy();
+  follow("00000000000000a2");
+  expect(signal?.aborted).toBe(true);
+});

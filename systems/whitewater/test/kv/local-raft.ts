@@ -10,12 +10,18 @@ export function localRaft(store = createStore()) {
   let index = 0;
   const status: { role: RaftStatus["role"]; leader: string | undefined } = { role: "leader", leader: id };
   const proposed: Uint8Array[] = [];
+  const listeners = new Set<(status: RaftStatus) => void>();
   const raft: KvOptions["raft"] = {
     async propose(command) {
       proposed.push(command);
       return (await store.apply([{ index: ++index, term: 1, command }]))[0];
     },
     async readBarrier() {},
+    subscribe(listener) {
+      listeners.add(listener);
+      listener(raft.status());
+      return () => listeners.delete(listener);
+    },
     status: () => ({
       id,
       clusterId: "00000000000000c1",
@@ -32,7 +38,11 @@ export function localRaft(store = createStore()) {
       ...status,
     }),
   };
-  return { raft, store, status, proposed };
+  const follow = (leader: string | undefined): void => {
+    Object.assign(status, { role: "follower", leader });
+    for (const listener of listeners) listener(raft.status());
+  };
+  return { raft, store, status, proposed, follow };
 }
 
 /** The key-value service on such a log. It is stopped at the end of the test. */
