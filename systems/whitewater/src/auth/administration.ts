@@ -33,7 +33,8 @@ export class Administration {
     this.#options = options;
   }
 
-  status(): { readonly enabled: boolean; readonly authRevision: number } {
+  async status(): Promise<{ readonly enabled: boolean; readonly authRevision: number }> {
+    await this.#options.barrier();
     const { isEnabled, revision } = this.#accounts;
     return { enabled: isEnabled, authRevision: revision };
   }

@@ -10,8 +10,8 @@ export function authMethods({ administration, header }: EtcdContext): Service {
   };
   return service("etcdserverpb.Auth", {
     AuthStatus: unary(messages.authStatusRequest, messages.authStatusResponse, async () => ({
+      ...(await administration.status()),
       header: header(),
-      ...administration.status(),
     })),
     AuthEnable: unary(messages.authEnableRequest, messages.authEnableResponse, () =>
       done(administration.change("authEnable", {})),

@@ -48,12 +48,14 @@ async function downgrade({ action, version }: { readonly action: number; readonl
   throw refuse(/^\d+\.\d+(\.\d+)?$/.test(version) ? "invalid-downgrade" : "bad-downgrade-version");
 }
 
-const alarm = ({ kv, header }: EtcdContext): Method =>
+const alarm = ({ kv, raft, header }: EtcdContext): Method =>
   unary(messages.alarmRequest, messages.alarmResponse, async ({ action, memberId, alarm }) => {
     const actionName = messages.alarmActions[action];
     if (actionName === undefined || messages.alarmTypes[alarm] === undefined) throw refuse("unknown-alarm");
-    if (actionName === "get")
+    if (actionName === "get") {
+      await raft.readBarrier().catch(throwClientError);
       return { header: header(), alarms: kv.alarms().filter((active) => alarm === 0 || active.alarm === alarm) };
+    }
     const alarms = await kv.setAlarm({ memberId, alarm }, actionName === "activate");
     return { header: header(), alarms };
   });
