@@ -14,6 +14,7 @@ import type { Member } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
 import { WhitewaterError } from "../errors.ts";
 import { commonNameOf } from "../http/allowed-names.ts";
+import { trackSockets } from "../http/sockets.ts";
 import type { Kv } from "../kv/types.ts";
 import { createAuthInterceptor } from "./auth-interceptor.ts";
 import { CallStats } from "./call-stats.ts";
@@ -138,6 +139,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   // Connections that are closed to make room still exist for a moment.
   server.maxConnections = maxConnections + MAX_DRAINING_CONNECTIONS;
   tlsServer?.on("tlsClientError", (_error, socket) => socket.destroy());
+  const closeSockets = trackSockets(server);
   await listen(server, options);
   const address = server.address();
 
@@ -149,7 +151,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     stop(graceMs = 1000) {
       limiter.stop();
       gate.close();
-      stopping ??= stop(server, connections, graceMs).finally(() => {
+      stopping ??= stop(server, connections, closeSockets, graceMs).finally(() => {
         http1.stop();
         release();
       });
@@ -158,11 +160,17 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   };
 }
 
-async function stop(server: Server, connections: ReadonlySet<LimitedConnection>, graceMs: number): Promise<void> {
+async function stop(
+  server: Server,
+  connections: ReadonlySet<LimitedConnection>,
+  closeSockets: () => void,
+  graceMs: number,
+): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));
   for (const connection of connections) connection.drain();
   const deadline = setTimeout(() => {
     for (const connection of connections) connection.destroy();
+    closeSockets();
   }, graceMs);
   await closed;
   clearTimeout(deadline);

@@ -13,6 +13,7 @@ import { contextForCaller, type HttpContext } from "./context.ts";
 import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
 import { findRoute, type Route } from "./routes.ts";
+import { trackSockets } from "./sockets.ts";
 import { followTls, readTls, type TlsFiles } from "./tls.ts";
 
 export interface HttpLimits {
@@ -58,6 +59,7 @@ export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
 class Listener implements HttpServer {
   readonly #options: HttpOptions;
   readonly #server: Server;
+  readonly #closeSockets: () => void;
   /** Peers' connections after the upgrade to Raft. Node's server no longer closes them, so `stop` does. */
   readonly #upgraded = new Set<Duplex>();
   readonly #runningRequests = new Set<AbortController>();
@@ -75,6 +77,7 @@ class Listener implements HttpServer {
       maxHeaderSize: MAX_HEAD_BYTES,
     };
     this.#server = tls ? this.#createTlsServer(tls, http) : createServer(http);
+    this.#closeSockets = trackSockets(this.#server);
     this.#server.maxConnections = limits.maxConnections;
     this.#server.on("request", (request, response) => void this.#handle(request, response));
     this.#server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
@@ -116,7 +119,10 @@ class Listener implements HttpServer {
       this.#server.close(() => resolve());
       this.#server.closeIdleConnections();
       // Requests under way have their own deadlines, but a stopping pod does not wait for them.
-      setImmediate(() => this.#server.closeAllConnections());
+      setImmediate(() => {
+        this.#server.closeAllConnections();
+        this.#closeSockets();
+      });
     });
   }
 
