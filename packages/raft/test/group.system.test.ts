@@ -86,11 +86,11 @@ describe("a group of three", () => {
   it("hands leadership over when its leader stops", async () => {
     const three = await openSteady(3);
     const leader = await three.leader();
-    const term = three.get(leader).raft.status().term;
+    const { raft } = three.get(leader);
+    const { term } = raft.status();
     await three.leave(leader);
-    const next = await three.leader();
-    expect(three.get(next).raft.status().term).toBe(term + 1);
-    await until(() => three.all.every(({ raft }) => raft.status().leader !== undefined), "a leader known to all");
+    // The others would elect one anyway. But only after a hand-over does the stopped member know its successor.
+    expect(raft.status()).toMatchObject({ role: "follower", term: term + 1, leader: idOf(await three.leader()) });
   });
 });
 
