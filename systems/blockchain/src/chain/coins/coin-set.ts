@@ -17,6 +17,7 @@ import type { CoinChange } from "./changes.ts";
 
 /** The memory that a coin takes besides its script: objects, buffer header, key and map entry. */
 const COIN_OVERHEAD_BYTES = 320;
+const ADDITIONS_PER_ITERATOR = 10_000;
 
 export class CoinSet {
   readonly #database: Database;
@@ -24,8 +25,12 @@ export class CoinSet {
   readonly #table: Buffer;
   /** In order of insertion: the oldest coins are dropped first when the cache is full. */
   readonly #cache = new Map<string, Coin>();
-  /** Keep one iterator: each new one would have to skip all deleted entries again. */
+  /**
+   * Reused, since each new iterator has to skip all deleted entries again. But not for ever: until it advances, V8
+   * keeps all earlier tables of the map for it, with the coins that they had.
+   */
   #oldest = this.#cache.keys();
+  #additions = 0;
   #sizeBytes = 0;
   #pendingChanges: ReadonlyMap<string, CoinChange> | undefined;
 
@@ -99,6 +104,7 @@ export class CoinSet {
   }
 
   #addToCache(key: string, coin: Coin): Coin {
+    if (++this.#additions % ADDITIONS_PER_ITERATOR === 0) this.#oldest = this.#cache.keys();
     this.#cache.set(key, coin);
     this.#sizeBytes += COIN_OVERHEAD_BYTES + coin.script.length;
     while (this.#sizeBytes > this.#maxBytes) this.#evictOldest();
