@@ -74,6 +74,8 @@ export class FeeEstimator {
 
   /** A transaction entered the pool while the tip was at `height`. `rate` is in satoshis per 1000 virtual bytes. */
   added(key: string, rate: number, height: number): void {
+    // After the tip has moved back, it would seem to have waited for blocks that came before it.
+    if (height < this.#height) return;
     if (this.#tracked.size < MAX_TRACKED) this.#tracked.set(key, { height, rate, bucket: bucketOf(rate) });
   }
 
@@ -88,9 +90,12 @@ export class FeeEstimator {
     this.#nonEmptyBuckets.add(tx.bucket);
   }
 
-  /** Counts a connected block. Ignores heights that were already counted, as after a reorganisation. */
+  /** Counts a connected block. At a height that was counted before, its transactions are only forgotten. */
   block(height: number, confirmed: readonly string[]): void {
-    if (height <= this.#height) return;
+    if (height <= this.#height) {
+      for (const key of confirmed) this.#tracked.delete(key);
+      return;
+    }
     this.#height = height;
     for (const i of this.#nonEmptyBuckets) decay(this.#buckets[i] as Bucket);
     for (const key of confirmed) this.#confirm(key, height);
