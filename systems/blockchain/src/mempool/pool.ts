@@ -160,7 +160,7 @@ export class Pool {
       const refusals = [...validated.outcomes].filter(([, { kind }]) => kind === "rejected");
       return { ...validated, outcomes: new Map([...outcomes, ...refusals]) };
     }
-    for (const entry of entries) this.#insert(entry);
+    for (const entry of entries) this.#insert(entry, { isInPackage: true });
     this.#trim();
     return { ...validated, outcomes: new Map([...outcomes, ...validated.outcomes]) };
   }
@@ -323,10 +323,11 @@ export class Pool {
     return { ok: true, entry, replaced: [...replaced] };
   }
 
-  #insert(entry: PoolEntry): void {
+  /** Fee estimates leave out transactions that are mined for their relatives' fees as well as their own. */
+  #insert(entry: PoolEntry, { isInPackage = false } = {}): void {
     this.graph.add(entry);
     const rate = (entry.fee * 1000) / entry.vsize;
-    if (entry.parents.size === 0) this.estimator.added(entry.key, rate, this.#options.chain.tip.height);
+    if (entry.parents.size === 0 && !isInPackage) this.estimator.added(entry.key, rate, this.#options.chain.tip.height);
     this.#notify({ kind: "added", entry });
   }
 

@@ -142,6 +142,16 @@ describe("transaction packages", { timeout: 60_000 }, () => {
     expect(JSON.stringify(free)).toContain("min relay fee not met");
   });
 
+  it("leave a parent that its child pays for out of fee estimates", async () => {
+    await using rpc = await openRpc();
+    const { node } = rpc;
+    const parent = { ...pay(await node.matureCoins(1), 50e8), version: 3 };
+    const child = { ...pay([outputOf(parent, 0, 1)], 50e8 - 5000), version: 3 };
+    expect((await node.mempool.submitPackage([parent, child])).message).toBe("success");
+    await node.mine(1);
+    expect([node.mempool.size, node.mempool.explainFee(2, 0.85).fail.confirmed]).toEqual([0, 0]);
+  });
+
   describe("with waiting orphans", () => {
     /** A parent without a fee, which is accepted only together with its child. */
     const family = (coin) => {
