@@ -14,14 +14,27 @@ function plant(tree: HeaderTree, length: number): Entry[] {
   });
 }
 
-it("the download window of 1,024 blocks covers a whole branch that forks far below the tip", () => {
+function treeOfHeight(height: number): HeaderTree {
   const tree = new HeaderTree(new Entry(genesis.header, undefined));
   tree.blockStored(tree.genesis, 1);
   tree.setActive(tree.genesis);
-  for (const entry of plant(tree, 1100)) {
+  for (const entry of plant(tree, height)) {
     tree.blockStored(entry, 1);
     tree.setTip(entry);
   }
+  return tree;
+}
+
+it("a branch without blocks has the best header once the longer active one is invalidated", () => {
+  const tree = treeOfHeight(4);
+  const branch = plant(tree, 2);
+  tree.fail(tree.at(1));
+  while (tree.tip !== tree.goal()) tree.setTip(tree.tip.parent);
+  expect(missingBlocks(tree, 10, tree.best)).toEqual(branch);
+});
+
+it("the download window of 1,024 blocks covers a whole branch that forks far below the tip", () => {
+  const tree = treeOfHeight(1100);
   const branch = plant(tree, 1101);
   const target = branch.at(-1)!;
   expect(missingBlocks(tree, 2000, target)).toEqual(branch.slice(0, 1024));

@@ -128,9 +128,9 @@ export class HeaderTree {
   setTip(entry: Entry): void {
     if (entry.height === this.#active.length) this.#active.push(entry);
     else this.#active.length = entry.height + 1;
-    if (entry.work >= this.#best.work || this.#best.isInvalid) this.#best = entry;
     // While moving away from an invalid tip, the goal may have less work than the current tip. Keep such candidates.
     if (entry.isInvalid) return;
+    if (entry.work >= this.#best.work) this.#best = entry;
     for (const other of this.#candidates) if (isWorse(other, entry)) this.#candidates.delete(other);
   }
 
