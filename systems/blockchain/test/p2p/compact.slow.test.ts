@@ -16,7 +16,7 @@ import { runToEnd } from "../../src/time-slices.ts";
 import { inputOf, transactionOf } from "../consensus/blocks.ts";
 import { shortSlices } from "../rpc/support/turns.ts";
 import { newTempDir } from "../support/temp-dir.ts";
-import { extend, makeBlock, makeLine, OPEN_SCRIPT } from "./support/blocks.ts";
+import { extend, makeBlock, makeLine, OPEN_SCRIPT, parentOf } from "./support/blocks.ts";
 import { anyScripts } from "./support/mempool.ts";
 import { agree, provideTestNodes, type TestNode } from "./support/node.ts";
 import { RawPeer } from "./support/raw-peer.ts";
@@ -175,6 +175,19 @@ describe("a received compact block", () => {
     raw.send({ command: "blocktxn", hash, transactions: indexes.map((index) => block.transactions[index]!) });
     await until(() => isTip(node, block), "the block");
     expect(askedForWhole(raw)).toBe(false);
+  });
+
+  it("is completed although the peer's next one, which lacks transactions too, comes before the answer", async () => {
+    const { node, txs, raw } = await ready(2);
+    const first = makeBlock(node.chain.tip, [txs[0]!]);
+    const second = makeBlock(parentOf(first, node.chain.tip.height + 1), [txs[1]!]);
+    for (const block of [first, second]) raw.send(compact(block));
+    const { hash } = await raw.expect("getblocktxn");
+    raw.send({ command: "blocktxn", hash, transactions: [txs[0]!] });
+    raw.send({ command: "ping", nonce: 1n });
+    await raw.expect("pong");
+    expect(isTip(node, first)).toBe(true);
+    expect((await raw.expect("getdata")).items).toEqual([{ type: 0x40000002, hash: blockHash(second.header) }]);
   });
 
   it("is fetched in full if reconstruction fails, and the peer stays connected", async () => {

@@ -45,6 +45,8 @@ async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: Compa
   if (reconstruction === "ambiguous" || !isWanted(net, entry)) return net.downloads.refused(entry.key, peer.id);
   const { missing } = reconstruction;
   if (missing.length === 0) return complete(net, peer, entry, reconstruction);
+  // Fetch this one in full. If it replaced the earlier one, the peer's answer for that would be ignored.
+  if (peer.rebuilding && isWanted(net, peer.rebuilding.entry)) return net.downloads.refused(entry.key, peer.id);
   if (!net.downloads.claim(entry.key, peer.id, net.clock.now()) && !mayRequestInParallel(net, peer, entry)) return;
   peer.rebuilding = { entry, reconstruction };
   peer.send({ command: "getblocktxn", hash: entry.hash, indexes: missing });
