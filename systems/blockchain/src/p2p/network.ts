@@ -9,7 +9,7 @@ import { P2pError } from "./errors.ts";
 import { fixedState } from "./fixed-state.ts";
 import { onStoredBlockInvalid } from "./handlers/blocks.ts";
 import { handleMessage } from "./handlers/handlers.ts";
-import { announceMempool, sendPing, sendVersion } from "./handlers/handshake.ts";
+import { announceMempool, sendFeeFilter, sendPing, sendVersion } from "./handlers/handshake.ts";
 import { announceTip } from "./handlers/headers.ts";
 import { announceAdditions, queueTransaction } from "./handlers/inventory.ts";
 import { inactivityAction } from "./inactivity.ts";
@@ -344,6 +344,7 @@ export class PeerNetwork implements Network {
   #checkPeer(peer: Peer, now: number): void {
     peer.forget((entry) => this.#options.chain.entry(entry.hash) !== entry);
     announceMempool(this.#state, peer);
+    sendFeeFilter(this.#state, peer);
     const next = inactivityAction(peer, now, this.#timing);
     if (next === "ping") sendPing(this.#state, peer);
     else if (next) this.#connections.disconnect(peer, next.reason);

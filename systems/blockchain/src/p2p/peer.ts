@@ -77,6 +77,7 @@ export class Peer {
   readonly compactTried = new BoundedSet<string>(COMPACT_REMEMBERED);
   hasSentAddresses = false;
   feeFilter = 0;
+  sentFeeFilter: { readonly feeRate: bigint; readonly atMs: number } | undefined;
   misbehaviour = 0;
   /** Whether the transactions that were in the mempool when it connected have been announced to it. */
   isMempoolAnnounced = false;

@@ -109,9 +109,7 @@ export const onVerack: Handler<object> = (net, peer) => {
   if (warning) net.logger.warn(warning);
   peer.send({ command: "sendheaders" });
   peer.send({ command: "sendcmpct", announce: false, version: COMPACT_VERSION });
-  // A peer that may force this node to relay is not told which fees it wants.
-  if (takesTransactionsFrom(net, peer) && !peer.permissions.has("forcerelay"))
-    peer.send({ command: "feefilter", feeRate: BigInt(Math.ceil(net.mempool.info().minFeeRate)) });
+  sendFeeFilter(net, peer);
   if (!peer.isInbound && peer.kind !== "blocks") peer.send({ command: "getaddr" });
   rememberListener(net, peer);
   sendPing(net, peer);
@@ -121,6 +119,21 @@ export const onVerack: Handler<object> = (net, peer) => {
   closeSimultaneous(net, version.nonce);
   net.schedule();
 };
+
+/** A full mempool's minimum changes all the time, so peers are not told of every change. */
+const FEE_FILTER_INTERVAL_MS = 300_000;
+
+/** Tells the peer the mempool's minimum fee rate (BIP 133), unless it knows that or was told recently. */
+export function sendFeeFilter(net: NetState, peer: Peer): void {
+  // A peer that may force this node to relay is not told which fees it wants.
+  if (!peer.isReady || !takesTransactionsFrom(net, peer) || peer.permissions.has("forcerelay")) return;
+  const [sent, nowMs] = [peer.sentFeeFilter, net.clock.now()];
+  if (sent && nowMs - sent.atMs < FEE_FILTER_INTERVAL_MS) return;
+  const feeRate = BigInt(Math.ceil(net.mempool.info().minFeeRate));
+  if (feeRate === sent?.feeRate) return;
+  peer.sentFeeFilter = { feeRate, atMs: nowMs };
+  peer.send({ command: "feefilter", feeRate });
+}
 
 /**
  * Announces the pool to a new peer, which may come from the other side of a partition. Each transaction is announced to
