@@ -173,3 +173,10 @@ describe("bans", () => {
     expect(bans.list()).toEqual([]);
   });
 });
+
+it("an address of addnode is due even if no outbound slot is free", () => {
+  const knownPeers = new KnownPeers();
+  for (const source of ["gossip", "named", "manual"]) knownPeers.add(source, 1, source);
+  const dueWith = (slots: number) => knownPeers.due(0, slots, () => false).map(({ host }) => host);
+  expect([dueWith(0), dueWith(1)]).toEqual([["manual"], ["manual", "named"]]);
+});

@@ -64,7 +64,7 @@ export class Dialer {
     if (this.#ownAddresses.size < 1000) this.#ownAddresses.add(addressKey(host, port));
   }
 
-  /** Dials the addresses that are due, as long as slots are free. */
+  /** Dials the addresses that are due, as long as slots are free. Manual ones need none. */
   tick(): void {
     const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
     const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#ownAddresses.has(key);

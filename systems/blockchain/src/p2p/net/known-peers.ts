@@ -119,13 +119,17 @@ export class KnownPeers {
     });
   }
 
-  /** At most `count` addresses that are due and not `taken`. Named ones come first, then those with fewer failures. */
+  /**
+   * The addresses that are due and not taken: all manual ones, which need no slot, and at most `count` others. Of those,
+   * named ones come first, then those with fewer failures.
+   */
   due(nowMs: number, count: number, isTaken: (key: string) => boolean): readonly KnownPeer[] {
-    return [...this.#entries]
+    const due = [...this.#entries]
       .filter(([key, { nextDialMs }]) => nextDialMs <= nowMs && !isTaken(key))
       .map(([, entry]) => entry)
-      .sort((a, b) => rank(a) - rank(b) || a.failures - b.failures)
-      .slice(0, Math.max(0, count));
+      .sort((a, b) => rank(a) - rank(b) || a.failures - b.failures);
+    const others = due.filter(({ source }) => source !== "manual").slice(0, Math.max(0, count));
+    return [...due.filter(({ source }) => source === "manual"), ...others];
   }
 
   #gossiped(): number {
