@@ -16,7 +16,6 @@ type ChangingFields =
   | "isSyncing"
   | "punish"
   | "disconnect"
-  | "onSelfConnection"
   | "schedule";
 
 const MAX_RECENT_REJECTS = 50_000;

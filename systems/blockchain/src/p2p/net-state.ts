@@ -49,8 +49,6 @@ export interface NetState {
   /** Call this when the peer broke the rules: see `Misbehaviour`. */
   punish(peer: Peer, reason: string): void;
   disconnect(peer: Peer, reason: string): void;
-  /** Call this when the peer turned out to be this node. */
-  onSelfConnection(peer: Peer): void;
   /** Makes the network soon check what can be fetched. */
   schedule(): void;
 }

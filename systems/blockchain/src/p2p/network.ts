@@ -279,7 +279,6 @@ export class PeerNetwork implements Network {
       },
       punish: (peer, reason) => this.#misbehaviour.punish(peer, reason),
       disconnect: (peer, reason) => this.#connections.disconnect(peer, reason),
-      onSelfConnection: (peer) => this.#onSelfConnection(peer),
       schedule: () => this.#scheduleSend(),
     };
   }
@@ -330,15 +329,6 @@ export class PeerNetwork implements Network {
     if (target && hasVerack) knownPeers.failed(target.host, target.port, clock.now());
     if (target && channel.seemsV1Only && this.#isActive) this.#dialer.retryWithV1(target, isManual);
     this.#scheduleSend();
-  }
-
-  #onSelfConnection(peer: Peer): void {
-    const { target, transport } = peer;
-    if (target) {
-      this.#dialer.onSelfConnection(target.host, target.port);
-      this.#dialer.onSelfConnection(transport.host, target.port);
-    }
-    this.#connections.disconnect(peer, "it is this node");
   }
 
   #checkPeer(peer: Peer, now: number): void {

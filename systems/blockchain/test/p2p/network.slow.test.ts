@@ -50,10 +50,11 @@ describe("nodes", () => {
   });
 
   it("drop connections to themselves", async () => {
-    const node = await nodes.add(["10.0.0.1", "myself"]);
-    nodes.net.name("myself", "10.0.0.1");
+    // The clock stands still, so nothing times out or is dialled again.
+    const node = await nodes.add(["10.0.0.1"], { clock: { now: () => 0, wall: Date.now } });
+    await until(() => node.network.totals().bytesReceived > 0, "the connection");
+    await until(() => node.network.peers().length === 0 && nodes.net.connections === 0, "its end");
     await extend(node.chain, 1);
-    await until(() => node.network.peers().length === 0 && nodes.net.connections === 0);
     const other = await nodes.add([node.host]);
     await until(() => agree([node, other]), "the other in step");
     expect(node.network.peers()).toHaveLength(1);

@@ -35,7 +35,7 @@ export function sendVersion(net: NetState, peer: Peer): void {
 
 export const onVersion: Handler<VersionBody> = (net, peer, version) => {
   if (peer.version !== undefined) return net.logger.debug("second version", { id: peer.id });
-  if (version.nonce === net.nonce) return net.onSelfConnection(peer);
+  if (version.nonce === net.nonce) return net.disconnect(peer, "it is this node");
   if (isDuplicate(net, peer, version)) return net.disconnect(peer, "there is a connection with it under another name");
   if (version.version < OLDEST_VERSION)
     return net.disconnect(peer, `using obsolete version ${version.version}; disconnecting`);

@@ -49,8 +49,6 @@ type DialTarget = Target & {
 export class Dialer {
   readonly #options: DialerOptions;
   readonly #dialling = new Set<string>();
-  /** Addresses that lead to this node itself, by name or number. */
-  readonly #ownAddresses = new Set<string>();
   readonly #running = new Set<Promise<void>>();
   #stopping = new AbortController();
   /** When the outbound slots last became full, or when the last extra peer was found. */
@@ -60,14 +58,10 @@ export class Dialer {
     this.#options = options;
   }
 
-  onSelfConnection(host: string, port: number): void {
-    if (this.#ownAddresses.size < 1000) this.#ownAddresses.add(addressKey(host, port));
-  }
-
   /** Dials the addresses that are due, as long as slots are free. Manual ones need none. */
   tick(): void {
     const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
-    const isTaken = (key: string): boolean => this.#dialling.has(key) || this.#ownAddresses.has(key);
+    const isTaken = (key: string): boolean => this.#dialling.has(key);
     for (const entry of knownPeers.due(clock.now(), this.#freeSlots(clock.now()), isTaken)) {
       if (entry.source === "gossip" && !dialsStrangers) continue;
       // Postpone connected addresses: otherwise every tick would look up all their names in the DNS.
@@ -127,7 +121,6 @@ export class Dialer {
     const { signal } = this.#stopping;
     try {
       const address = await transports.resolve(host);
-      if (this.#ownAddresses.has(addressKey(address, port))) return this.onSelfConnection(host, port);
       if (isConnected(address, port) || isBannedOrDiscouraged(address, source))
         return knownPeers.postpone(host, port, clock.now() + RECHECK_MS);
       const transport = await transports.dial(address, port, signal);
