@@ -38,10 +38,8 @@ describe("a block invalidated with invalidateblock", () => {
     const [doubting, honest] = await pair();
     const { hash } = doubting.chain.at(3)!;
     await doubting.chain.invalidate(hash);
-    for (let i = 0; i < 3; i++) {
-      await extend(honest.chain, 1);
-      await until(() => doubting.network.peers().some(({ isReady }) => isReady), "connected, perhaps again");
-    }
+    await extend(honest.chain, 3);
+    await until(() => doubting.network.isDiscouraged(honest.host), "the peer blamed for its blocks");
     expect([doubting.chain.tip.height, doubting.network.bans()]).toEqual([2, []]);
     await doubting.chain.reconsider(hash);
     await until(() => agree([doubting, honest]), "in step again");
