@@ -76,6 +76,7 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
   const last = commitments.at(-1);
   if (!last)
     return `Bitcoin has no commitment of ${toChecksumAddress(sequencer)}. The first may still be on its way: see mojave-sequencer settlement.`;
+  const comparedFrom = firstHeight < last.batch.last ? firstHeight : last.batch.last;
   if (!difference)
     return [
       `Bitcoin and the node agree up to block ${last.batch.last}, the last one of batch ${last.batch.number}.`,
@@ -84,7 +85,7 @@ function textOf({ sequencer, provers, commitments, replaced, difference, firstHe
       `provers' accounts    ${provers.map(toChecksumAddress).join(", ")}`,
       `blocks' data         ${dataText(dataFrom(commitments))}`,
       ...(firstHeight > 1n
-        ? [`The node has pruned old blocks, so state roots were compared from block ${firstHeight} on.`]
+        ? [`The node has pruned old blocks, so state roots were compared from block ${comparedFrom} on.`]
         : []),
       ...(replaced.length > 0 ? [replacedText(replaced)] : []),
     ].join("\n");
@@ -112,6 +113,17 @@ function replacedText(replaced: readonly MinedCommitment[]): string {
 
 /** A node that prunes deletes further blocks while the oldest are compared. */
 const PRUNING_MARGIN = 1_000n;
+/** JSON-RPC's error code for a block that was pruned (EIP-4444). */
+const PRUNED_HISTORY = 4444;
+
+/** `block` is a height in hexadecimal, or a tag. */
+function prunedError(url: string, block: string): MojaveError {
+  const name = block.startsWith("0x") ? `block ${BigInt(block)}` : `its ${block} block`;
+  return new MojaveError(
+    "missing",
+    `The node at ${url} has pruned ${name}, so it can't be compared with Bitcoin. Wait for a newer commitment, or give --node one that keeps more blocks.`,
+  );
+}
 
 export function rollupNode(url: string): RollupNode {
   const call = async (method: string, params: readonly unknown[]): Promise<unknown> => {
@@ -120,6 +132,7 @@ export function rollupNode(url: string): RollupNode {
       .catch((cause: unknown) => {
         throw new MojaveError("unreachable", `No node of the rollup answers at ${url}: ${messageOf(cause)}`, { cause });
       });
+    if (answer.error?.code === PRUNED_HISTORY) throw prunedError(url, String(params[0]));
     if (answer.error) throw new MojaveError("refused", `The node at ${url} says: ${answer.error.message}`);
     return answer.result;
   };

@@ -196,6 +196,13 @@ describe("the committer", { timeout: 120_000 }, () => {
     }
   });
 
+  it("can't be verified with a node that has pruned the last committed block, and verify-l1 says so", async () => {
+    const served = await serveBlocks(term.key);
+    served.oldest = 71;
+    const sources = { bitcoin: node.bitcoin, node: rollupNode(served.url), fromHeight: 100 };
+    await expect(verifyCommitments(sources).finally(served.stop)).rejects.toThrow("has pruned block 70");
+  });
+
   it("commits again to batches that differ after an old backup was restored, and verify-l1 reports it", async () => {
     term = term.next();
     const backup = [...term.records.list("")];
@@ -264,15 +271,19 @@ async function serveBlocks(key) {
   };
   const server = createServer(async (request, response) => {
     const { method, params } = JSON.parse(await text(request));
-    const block = () => (params[0].startsWith("0x") ? blockAt(BigInt(params[0])) : { number: "0x0" });
+    const number = `0x${(params[0] === "earliest" ? served.oldest : 0).toString(16)}`;
+    const block = () => (params[0].startsWith("0x") ? blockAt(BigInt(params[0])) : { number });
     const result = method === "eth_chainId" ? "0x6c1" : block();
-    response.end(JSON.stringify({ jsonrpc: "2.0", id: 1, result }));
+    const isPruned = Number(params[0]) < served.oldest;
+    const answer = isPruned ? { error: { code: 4444, message: "pruned history unavailable" } } : { result };
+    response.end(JSON.stringify({ jsonrpc: "2.0", id: 1, ...answer }));
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   const served = {
     url: `http://127.0.0.1:${server.address().port}`,
     /** Hashes that differ from those of the batches, by height. */
     hashes: new Map(),
+    oldest: 0,
     stop: () => new Promise((resolve) => server.close(resolve)),
   };
   return served;
