@@ -108,6 +108,22 @@ describe("the volume controllers", () => {
     expect(await exists(spec!.hostPath!.path)).toBe(false);
   });
 
+  it.each([
+    ["Delete", false],
+    ["Retain", true],
+  ])("follow the policy %s for a volume that is deleted before its claim", async (policy, isKept) => {
+    const world = await worldWith(claim("data"));
+    const { metadata, spec } = world.registry.list("persistentvolumes")[0]!;
+    await world.registry.modify("persistentvolumes", "", metadata.name, (draft) => {
+      draft.spec!.persistentVolumeReclaimPolicy = policy;
+    });
+    await world.delete("persistentvolumes", "", metadata.name);
+    expect(await exists(spec!.hostPath!.path)).toBe(true);
+    await world.delete("persistentvolumeclaims", "default", "data");
+    expect(world.registry.list("persistentvolumes")).toEqual([]);
+    expect(await exists(spec!.hostPath!.path)).toBe(isKept);
+  });
+
   it("keep a claim while a terminated pod still refers to it", async () => {
     const world = await worldWith(claim("data"));
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];

@@ -4,6 +4,7 @@ import { isDeleting } from "../harness/owners.ts";
 import { type ObjectKey, watch, watchSelf } from "../harness/watch.ts";
 import { patchStatus, syncFinalizer } from "../harness/writes.ts";
 import { PROVISIONED_BY, type Volume } from "./binding.ts";
+import { PROVISIONER } from "./classes.ts";
 import { pathOf, removeFolder } from "./folders.ts";
 
 const NAME = "persistentvolume-controller";
@@ -25,18 +26,28 @@ function decideReclaimAction(volume: Volume, claimExists: boolean): ReclaimActio
 export function volumeController(context: ControllerContext): Controller {
   const { registry, options } = context;
 
+  async function removeData(volume: Volume): Promise<void> {
+    const path = pathOf(options.volumesDir, volume);
+    if (path && volume.metadata.annotations?.[PROVISIONED_BY]) await removeFolder(options.volumesDir, path);
+  }
+
   const actions: Readonly<Record<ReclaimAction, (volume: Volume) => Promise<unknown>>> = {
     keep: async () => undefined,
     available: (volume) => patchStatus(registry, RESOURCE, volume, { phase: "Available" }),
     release: (volume) => patchStatus(registry, RESOURCE, volume, { phase: "Released" }),
-    unprotect: (volume) => syncFinalizer(registry, RESOURCE, volume, PROTECTION),
+    /** The policy also holds for a volume that was deleted before its claim (KEP-2644). */
+    async unprotect(volume) {
+      const { metadata, spec } = volume;
+      const isOurs = metadata.annotations?.[PROVISIONED_BY] === PROVISIONER;
+      if (isOurs && spec?.claimRef?.uid && spec.persistentVolumeReclaimPolicy === "Delete") await removeData(volume);
+      await syncFinalizer(registry, RESOURCE, volume, PROTECTION);
+    },
     /**
      * Remove the data first. After a crash in between, the volume object remains and is removed later; the other order
      * could leave data behind.
      */
     async remove(volume) {
-      const path = pathOf(options.volumesDir, volume);
-      if (path && volume.metadata.annotations?.[PROVISIONED_BY]) await removeFolder(options.volumesDir, path);
+      await removeData(volume);
       await registry.delete(RESOURCE, "", volume.metadata.name);
     },
   };
