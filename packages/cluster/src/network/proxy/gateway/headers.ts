@@ -18,7 +18,8 @@ const forwarded = [
 /** `rawHeaders` without those that only apply to this connection, and without those in `also`. */
 export function endToEnd({ rawHeaders, headers }: IncomingMessage, also: readonly string[] = []): string[] {
   const named = (headers.connection ?? "").split(",").map((name) => name.trim().toLowerCase());
-  const dropped = new Set([...hopByHop, ...named, ...also]);
+  // Without its length, the body of a GET or DELETE would be taken for the next request on a shared connection.
+  const dropped = new Set([...hopByHop, ...named.filter((name) => name !== "content-length"), ...also]);
   return rawHeaders.flatMap((name, index) =>
     index % 2 === 0 && !dropped.has(name.toLowerCase()) ? [name, rawHeaders[index + 1] ?? ""] : [],
   );
