@@ -5,12 +5,12 @@
 import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { StatusError } from "../machinery/errors.ts";
+import { closeSoon } from "../network/proxy/close-soon.ts";
 import { authenticate } from "./auth/authenticate.ts";
 import { authorize } from "./auth/authorize.ts";
 import type { ApiContext, UpgradeCall } from "./context.ts";
 import type { UpgradeHandler } from "./handler.ts";
 import { noSuchRoute } from "./http/errors.ts";
-import { closeSoon } from "./http/limits.ts";
 import { parseRequest, type RequestInfo } from "./http/request-info.ts";
 import { asStatusError } from "./http/respond.ts";
 import { upgradeProxied } from "./pods/proxy.ts";

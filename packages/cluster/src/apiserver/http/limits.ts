@@ -1,6 +1,7 @@
 /** Limits for client connections, and the responses to clients that exceed them. */
 import type { ServerOptions } from "node:https";
 import type { Duplex } from "node:stream";
+import { closeSoon } from "../../network/proxy/close-soon.ts";
 
 /** All values are in milliseconds, except for `headBytes` and `connections`. */
 export interface ConnectionLimits {
@@ -59,14 +60,3 @@ export function refuseConnection(error: NodeJS.ErrnoException, socket: Duplex): 
   socket.end(head + text);
   closeSoon(socket);
 }
-
-/** Closes a connection whose response has been sent, even if the client does not. */
-export function closeSoon(socket: Duplex): void {
-  // Read what the client still sends. Closing with unread bytes would reset the connection, and the client could lose
-  // the response.
-  socket.resume();
-  const linger = setTimeout(() => socket.destroy(), LINGER_MS);
-  socket.once("close", () => clearTimeout(linger));
-}
-
-const LINGER_MS = 500;

@@ -2,9 +2,9 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { closeSoon } from "../../network/proxy/close-soon.ts";
 import { responseHead } from "../../network/proxy/response-head.ts";
 import { splice } from "../../network/proxy/splice.ts";
-import { closeSoon } from "./limits.ts";
 
 /** The headers of an upgrade. They only apply to one connection, but the other server must get them. */
 export const upgradeHeaders = ({ headers }: IncomingMessage): OutgoingHttpHeaders => ({

@@ -68,6 +68,8 @@ function attempt(state: Attempt): void {
   });
   upstream.once("socket", (socket) => {
     const start = (): void => {
+      // The client left while it waited. Its request would never end, and occupy the connection until the timeout.
+      if (request.socket.destroyed) return void upstream.destroy();
       upstream.setTimeout(READ_TIMEOUT_MS);
       options.connected(upstream, endpoint, backend);
     };

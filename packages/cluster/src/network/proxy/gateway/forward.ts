@@ -6,6 +6,8 @@ import { type ErrorStatus, errorPages, type IngressListener } from "./listener.t
 
 export function forward(listener: IngressListener, request: IncomingMessage, response: ServerResponse): void {
   response.on("error", () => response.destroy());
+  // Discard the rest of the body after an early response. Many clients read nothing until they have sent it all.
+  response.once("finish", () => request.unpipe().resume());
   dial(listener, request, {
     headers: requestHeaders(request, listener),
     isUpgrade: false,

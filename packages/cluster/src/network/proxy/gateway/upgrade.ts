@@ -3,6 +3,7 @@ import { type ClientRequest, type IncomingMessage, STATUS_CODES } from "node:htt
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Address } from "../../socket-address.ts";
+import { closeSoon } from "../close-soon.ts";
 import { responseHead } from "../response-head.ts";
 import { reset, splice } from "../splice.ts";
 import { dial } from "./dial.ts";
@@ -45,7 +46,7 @@ function awaitUpgradeResponse(handshake: Handshake): void {
   // The backend refuses the upgrade with an ordinary response. It is the last one on this connection.
   upstream.once("response", (answer) => {
     client.write(responseHead(answer, [...endToEnd(answer), "Connection", "close"]));
-    answer.pipe(client);
+    answer.pipe(client).once("finish", () => closeSoon(client));
     answer.once("error", () => client.destroy());
   });
   upstream.end();
@@ -73,4 +74,5 @@ function refuse(client: Socket, status: ErrorStatus): void {
   const body = errorPages[status];
   const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: text/plain\r\nContent-Length: ${body.length}`;
   client.end(`${head}\r\nConnection: close\r\n\r\n${body}`);
+  closeSoon(client);
 }
