@@ -75,6 +75,14 @@ test("a phase that hangs on stop gets an abort signal, then the process exits wi
   expect([isHurried, process.codes]).toEqual([true, [1]]);
 });
 
+test("a first signal lets a pod that already stops by itself finish in order", async () => {
+  const { process, run } = setup([]);
+  const stopped = (await run()).stop("a task died", 1);
+  process.emit("SIGTERM", "SIGTERM");
+  await stopped;
+  expect(process.codes).toEqual([1]);
+});
+
 test("a second signal makes a stopping pod exit at once", async () => {
   const { process, run } = setup([{ name: "a", stop: () => new Promise<void>(() => undefined) }], { graceMs: 60 });
   const pod = await run();

@@ -33,6 +33,7 @@ class Pod implements PodRuntime {
   #starting: Promise<void> = Promise.resolve();
   #stopped: Promise<number> | undefined;
   #isStarted = false;
+  #signalCount = 0;
 
   constructor(options: RunPodOptions) {
     this.#options = {
@@ -149,7 +150,7 @@ class Pod implements PodRuntime {
 
   /** The first signal stops the pod in order. The second exits at once with 130, the usual code after Ctrl-C. */
   readonly #onSignal = (name: unknown): void => {
-    if (!this.signal.aborted) return void this.stop(String(name));
+    if (++this.#signalCount === 1) return void this.stop(String(name));
     this.#options.logger.warn("second signal: exiting at once", { signal: String(name) });
     this.#exit(130);
   };
