@@ -55,11 +55,6 @@ const MIN_ABSTENTION_MS = 50;
 /** Retry periods for which the old holder stays out after a handover: longer than others wait for the successor. */
 const HOLD_OFF_PERIODS = 2;
 
-interface Release {
-  readonly handTo: string | undefined;
-  readonly done: () => void;
-}
-
 class LeaseElection implements Election {
   readonly #options: ElectionOptions;
   readonly #decide: Decide;
@@ -80,7 +75,10 @@ class LeaseElection implements Election {
   /** After stepping down, this process leaves the Lease to others until this time, unless it is handed back. */
   #holdOffUntil = Number.NEGATIVE_INFINITY;
   #conflicts = 0;
-  #releases: Release[] = [];
+  /** One function for each pending release, to be called when it is over. */
+  readonly #releases: (() => void)[] = [];
+  /** The successor that the last term has named. */
+  #handTo: string | undefined;
   #loop: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   #lastAbstention = "";
@@ -136,7 +134,8 @@ class LeaseElection implements Election {
     const { leaseDurationMs, retryPeriodMs } = this.#timing;
     const holdOffMs = handTo === undefined ? leaseDurationMs : retryPeriodMs * HOLD_OFF_PERIODS;
     this.#holdOffUntil = this.#clock.now() + holdOffMs;
-    const done = new Promise<void>((resolve) => this.#releases.push({ handTo, done: resolve }));
+    this.#handTo = handTo;
+    const done = new Promise<void>((resolve) => this.#releases.push(resolve));
     this.#term.end(handTo === undefined ? reason : `${reason}; handing over to ${handTo}`);
     await done;
   }
@@ -208,6 +207,7 @@ class LeaseElection implements Election {
     const candidacy = await this.#askCandidate();
     if ("abstain" in candidacy) return this.#abstain(candidacy.abstain, candidacy.retryMs);
     this.#lastAbstention = "";
+    this.#handTo = undefined;
     const epoch = Math.max(this.#lease.highestEpoch, candidacy.epochAbove ?? 0) + 1;
     const taken = acquired(this.#lease.observation?.lease, this.#options.access.name, {
       me: this.#options.identity,
@@ -226,7 +226,7 @@ class LeaseElection implements Election {
     this.#conflicts = 0;
     const now = this.#clock.now();
     if (now >= validUntil || now < this.#yieldUntil || this.#stopping.signal.aborted) {
-      this.#releases.push({ handTo: undefined, done: () => undefined });
+      this.#releases.push(() => undefined);
       return 0;
     }
     this.#term = new LiveTerm(epoch, validUntil, this.#clock, (reason) => this.#onTermEnded(epoch, reason));
@@ -313,10 +313,9 @@ class LeaseElection implements Election {
   async #serveReleases(): Promise<void> {
     const releases = this.#releases.splice(0);
     try {
-      const handTo = releases.find((release) => release.handTo !== undefined)?.handTo;
-      await this.#lease.release(handTo, this.#stopping.signal);
+      await this.#lease.release(this.#handTo, this.#stopping.signal);
     } finally {
-      for (const { done } of releases) done();
+      for (const done of releases) done();
     }
   }
 
@@ -326,8 +325,8 @@ class LeaseElection implements Election {
     this.#stopping.abort(new ElectionError("stopped", "the election stops"));
     this.#sleeper.wake();
     await this.#loop;
-    await this.#lease.releaseWithin(Math.min(this.#timing.renewDeadlineMs, MAX_RELEASE_MS));
-    for (const { done } of this.#releases.splice(0)) done();
+    await this.#lease.releaseWithin(Math.min(this.#timing.renewDeadlineMs, MAX_RELEASE_MS), this.#handTo);
+    for (const done of this.#releases.splice(0)) done();
     this.#listeners.clear();
   }
 

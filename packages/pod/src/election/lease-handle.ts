@@ -144,11 +144,11 @@ export class LeaseHandle {
   }
 
   /** Releases the Lease at shutdown, and gives up after `ms`. Never rejects. */
-  async releaseWithin(ms: number): Promise<void> {
+  async releaseWithin(ms: number, handTo: string | undefined): Promise<void> {
     const limit = new AbortController();
     const late = new ElectionError("deadline", `no release within ${ms} ms`);
     const cancel = this.#options.clock.after(ms, () => limit.abort(late));
-    await this.release(undefined, limit.signal).catch((error: unknown) =>
+    await this.release(handTo, limit.signal).catch((error: unknown) =>
       this.#warn("the Lease could not be released; it will expire", error),
     );
     cancel();

@@ -89,6 +89,16 @@ test("a dead leader is replaced within the lease duration plus retries, and not 
   expect(took).toBeLessThan((timing.leaseDurationMs + timing.retryPeriodMs) / 0.9 + 100);
 });
 
+test("a leader that stops right after it steps down still names its successor", async () => {
+  const { pods, run, server, timeUntil } = setup(["a"]);
+  await startAll(pods);
+  await run(5_000);
+  void pods[0]?.election.stepDown("a switchover", "b");
+  void pods[0]?.election.stop();
+  await timeUntil(() => !server.lease?.spec?.holderIdentity);
+  expect(server.lease?.metadata?.annotations).toMatchObject({ "coracle.dev/hand-to": "b" });
+});
+
 test("a leader that stops gracefully is replaced well within one retry period", async () => {
   const { pods, run, leader, timeUntil } = setup(["a", "b", "c"]);
   await startAll(pods);
