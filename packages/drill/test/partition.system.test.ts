@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { type KubeClient, KubeError } from "@coracle/kube";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { DrillContext } from "../src/context.ts";
-import { partitionFaults } from "../src/faults/partition.ts";
+import { cutOff, partitionFaults } from "../src/faults/partition.ts";
 import type { FaultInput } from "../src/faults/types.ts";
 
 const podOf = (name: string, containerPort: number) => ({
@@ -61,4 +61,18 @@ it.each([
   });
   await expect(inject()).rejects.toMatchObject({ code: "impossible", message: expect.stringMatching(reason) });
   expect(changes).toEqual(expected);
+});
+
+it("a partition changes nothing while the policy of another drill exists, and says how to remove it", async () => {
+  const change = vi.fn(async () => {});
+  const kube = {
+    raw: () => Promise.reject(new KubeError("not-found", "no")),
+    list: async () => ({ items: [{ metadata: { name: "members" } }] }),
+    create: () => Promise.reject(new KubeError("already-exists", "it exists")),
+    patch: change,
+    delete: change,
+  } as unknown as KubeClient;
+  const error = await cutOff({ kube, namespace: "n" }, ["a-0"], [podOf("a-0", 1)], {}).catch((error) => error);
+  expect(change).not.toHaveBeenCalled();
+  expect(error).toMatchObject({ code: "impossible", message: expect.stringMatching(/NotIn.*coracle-drill-isolation/) });
 });

@@ -9,7 +9,7 @@
  * and says so. A partition that forces no failover gives no such sign, so it is verified with a test connection from
  * another pod.
  */
-import { resource } from "@coracle/kube";
+import { isKubeError, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
@@ -24,6 +24,7 @@ const policies = resource<NetworkPolicy>("networking.k8s.io/v1", "networkpolicie
 const ISOLATION_POLICY_NAME = "coracle-drill-isolation";
 /** The StatefulSet controller puts this label on every pod. */
 const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
+const OTHER_PARTITION = `another drill's partition is in force. If that drill was killed, remove the expression "${POD_NAME_LABEL} NotIn" from the podSelector of each NetworkPolicy, and delete the policy ${ISOLATION_POLICY_NAME}`;
 
 type PolicyContext = Pick<FaultContext, "kube" | "namespace">;
 type PolicyRules = Omit<NetworkPolicySpec, "podSelector">;
@@ -120,10 +121,12 @@ async function restrict(
   const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const heal = () => restore(context, affected);
   try {
+    // Created first and deleted last, so that it exists for as long as any selector is changed.
+    await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
     for (const policy of affected)
       await setSelector(context, policy, excludingPods(policy.spec?.podSelector ?? {}, names));
-    await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
   } catch (error) {
+    if (isKubeError(error, "already-exists")) throw new DrillError("impossible", OTHER_PARTITION, { cause: error });
     await heal();
     throw error;
   }
