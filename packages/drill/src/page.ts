@@ -2,7 +2,7 @@
 
 import type { FaultReport } from "./faults/types.ts";
 import { plot } from "./plot.ts";
-import { type DrillReport, skippedText, verdictOf, withoutFailover } from "./report.ts";
+import { type DrillReport, skippedText, untriedOf, verdictOf, withoutFailover } from "./report.ts";
 import { formatMs, historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
 
 export function pageOf(report: DrillReport): string {
@@ -42,10 +42,11 @@ ${badHistory(report)}
 `;
 }
 
-function headlineOf({ broken, noVerdict, skipped }: DrillReport): string {
+function headlineOf(report: DrillReport): string {
+  const { broken, noVerdict } = report;
   if (broken.length > 0) return "a promise broke";
   if (noVerdict !== undefined) return "no verdict";
-  return skipped.length === 0 ? "every promise held" : "every promise held under the faults that took effect";
+  return untriedOf(report).length === 0 ? "every promise held" : "every promise held under the faults that took effect";
 }
 
 const STYLE = `

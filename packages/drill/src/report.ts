@@ -96,12 +96,18 @@ export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string
   );
 }
 
+/** The faults, and parts of faults, that did not take place. */
+export const untriedOf = ({ skipped, faults }: DrillReport): string[] => [
+  ...new Set([...skipped.map(({ fault }) => fault), ...faults.flatMap(({ untried }) => untried ?? [])]),
+];
+
 /** The verdict in a sentence or two. */
-export function verdictOf({ broken, noVerdict, skipped, operations }: DrillReport): string {
+export function verdictOf(report: DrillReport): string {
+  const { broken, noVerdict, operations } = report;
   if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
   const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked`;
-  const untried = [...new Set(skipped.map(({ fault }) => fault))].join(", ");
+  const untried = untriedOf(report).join(", ");
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}.`
     : `Every promise held. ${checked}.`;

@@ -5,6 +5,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { describe, expect, it } from "vitest";
 import { runDrill } from "../src/drill.ts";
 import { selects } from "../src/faults/partition.ts";
+import { reshard } from "../src/faults/reshard.ts";
 import { operationPicker, readBack, startLoad } from "../src/load.ts";
 import { createNames } from "../src/names.ts";
 import { pageOf } from "../src/page.ts";
@@ -215,6 +216,19 @@ describe("a drill's report", () => {
     const page = pageOf({ ...report, faults: faults as DrillReport["faults"], slices });
     expect(page.match(/middle">partition</g)).toHaveLength(3);
     expect(page.match(/<title>partition at /g)).toHaveLength(5);
+  });
+
+  it("says in its verdict that a reshard met no attack", async () => {
+    const pod = { status: { phase: "Running" }, spec: { containers: [{ env: [{ name: "SHARDS_FILE" }] }] } };
+    const context = { kube: { raw: async () => ({ layout: { shards: 1 } }) } };
+    const { findings } = await reshard.inject({
+      context,
+      plugin: { shards: { rule: {} } },
+      pods: () => [pod],
+    } as never);
+    const faults = report.faults.map((fault) => ({ ...fault, ...findings?.() }));
+    expect(summaryOf({ ...report, faults })).toContain("Not tried: attacks while slots move.");
+    expect(pageOf({ ...report, faults })).toContain("under the faults that took effect");
   });
 
   it("lists skipped faults, claims no success without a verdict, and counts the checked writes", () => {

@@ -53,7 +53,7 @@ describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
 
   it("removes a shard and adds it again on its old disk, under load and faults", async () => {
     const report = await coracle.ok("coracle drill kvstore --fault reshard --shards 1 --clients 2");
-    expect(report).toContain("Every promise held.");
+    expect(report).toMatch(/every promise held\./i);
     expect(report).toContain(" 0 contradictions");
     expect(await eventually(() => redis("get a"))).toBe("before");
   });

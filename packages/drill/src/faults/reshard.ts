@@ -98,6 +98,7 @@ class Resharding {
     const noHandoverProblems = handovers.length === 0 ? ["No counter was seen to change its shard."] : [];
     return {
       broken: [...broken, ...noHandoverProblems, ...(this.#lostKeys === undefined ? [] : [this.#lostKeys])],
+      ...(attacks === "" && { untried: "attacks while slots move" }),
       notes: [
         `While slots moved: ${attacks || "no attack came in time"}.`,
         `Owners: all primaries were asked to count in ${counters} slots; ${this.#increments.length} increments, ${broken.length} contradictions.`,

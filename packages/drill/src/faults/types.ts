@@ -46,7 +46,7 @@ export interface Injection {
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
   /** What the fault adds to its report. Asked once the system has settled. */
-  readonly findings?: () => Pick<FaultReport, "requests" | "peakMemoryBytes" | "broken" | "notes">;
+  readonly findings?: () => Pick<FaultReport, "requests" | "peakMemoryBytes" | "broken" | "notes" | "untried">;
 }
 
 export interface Fault {
@@ -80,6 +80,8 @@ export interface FaultReport {
   readonly peakMemoryBytes?: PeakMemory;
   /** What else the fault has measured, as sentences. */
   readonly notes?: readonly string[];
+  /** A part of the fault that did not take place, as a phrase for the verdict. */
+  readonly untried?: string;
   /** Violations of guarantees that are specific to this fault, as sentences. */
   readonly broken?: readonly string[];
 }
