@@ -313,3 +313,30 @@ it("two conflicting votes of one validator are reported as evidence", () => {
   const batches = votes.map((vote) => trial.hear({ type: "vote", vote }));
   expect(batches[1]?.evidence).toMatchObject([{ first: { validator: liar }, second: { hash: "ab" } }]);
 });
+
+describe("a faulty peer", () => {
+  const { block, hash } = blockOf(0, 1);
+  const commit = { height: 1, round: 0, hash, signatures: others.map((key) => voteOf(key, "precommit", 0, hash)) };
+  const vote = voteOf(own, "prevote", 0, hash);
+
+  it.each([
+    ["payload", { payload: Uint8Array.of(2) }],
+    ["commit", { lastCommit: commit }],
+    ["evidence", { evidence: [{ first: vote, second: vote }] }],
+  ])("does not displace a proposal with a copy whose %s differs", (_, changes) => {
+    const trial = new Trial().listen();
+    trial.hear(proposalOf(0, { block: { ...block, ...changes }, hash }));
+    trial.hear(proposalOf(0, { block, hash }));
+    trial.step({ type: "processed", hash, isAccepted: true });
+    expect(trial.batches.flatMap(votesIn)).toEqual([vote]);
+  });
+
+  it("does not stop a node from catching up by filling its buffer with later blocks", () => {
+    const trial = new Trial();
+    trial.hear({ type: "status", height: 9, round: 0, hasProposal: false, blocks: [], prevotes: "", precommits: "" });
+    const payload = new Uint8Array(1 << 20);
+    for (let height = 2; height < 40; height++)
+      trial.hear({ type: "decided", block: { ...block, header: { ...block.header, height }, payload }, commit });
+    expect(trial.hear({ type: "decided", block, commit }).commit?.hash).toBe(hash);
+  });
+});

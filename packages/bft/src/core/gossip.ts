@@ -7,7 +7,7 @@
 import { blockProblem, evidenceKey, isCommitted, isPolka, isSigned, withoutInvalidExtension } from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
-import { hashHeader, proposalSignBytes } from "./sign-bytes.ts";
+import { hashHeader, matchesHeader, proposalSignBytes } from "./sign-bytes.ts";
 import { countSyncingTick, onOwnVote } from "./signer.ts";
 import type { Block, Evidence, Hash, Message, Status, Vote } from "./types.ts";
 import { powerOf, type ValidatorSet } from "./validators.ts";
@@ -132,6 +132,8 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   if (isNewBlock ? block.header.proposer !== proposer : validRound >= round) return;
   if (!isNewBlock && !isPolka(config, chain.validators, proof, { height, round: validRound, hash })) return;
   addCandidateBlock(node, hash, block);
+  // Only the header is signed. Any peer can pass it on with another body, which must not displace the real proposal.
+  if (!node.candidates.has(hash) && !matchesHeader(config.crypto, block)) return;
   node.proposals.set(round, { proposal, proof, isTimely: isTimelyNow({ ...step, now }, block.header.time, round) });
 }
 
@@ -163,7 +165,9 @@ function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">
     (bytes, fetched) => bytes + fetched.block.payload.length,
     0,
   );
-  if (!isNear || from !== node.lastRequest?.to || fetchedBytes > MAX_FETCHED_BYTES) return;
+  // The block of the current height is always taken, since nothing else empties the buffer.
+  const hasRoom = height === heightOf(node) || fetchedBytes <= MAX_FETCHED_BYTES;
+  if (!isNear || from !== node.lastRequest?.to || !hasRoom) return;
   node.fetchedBlocks.set(height, { block, commit: decision });
   commitFetchedBlock(step);
 }

@@ -57,6 +57,12 @@ export const hashHeader = (crypto: Crypto, header: Header): Hash =>
     ),
   );
 
+/** Whether the block's body is the one that its header names. */
+export const matchesHeader = (crypto: Crypto, { header, lastCommit, evidence, payload }: Block): boolean =>
+  header.lastCommit === hashCommit(crypto, lastCommit) &&
+  header.evidence === hashEvidence(crypto, evidence) &&
+  header.payload === crypto.hash(payload);
+
 /** Creates a block that follows `chain`. */
 export function createBlock(
   crypto: Crypto,
