@@ -6,7 +6,7 @@
  * 2. a payment that is for no other withdrawal has its address and amount.
  */
 import { createHash } from "node:crypto";
-import { areEqual, type Bytes, toHex } from "@coracle/evm";
+import { areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf, readTransaction } from "../bitcoin/block.ts";
 import { decodeMint, GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
@@ -38,6 +38,8 @@ export interface RescannedSpend {
   readonly fee: string;
   /** In base64. */
   readonly raw: string;
+  /** The script of the vault for its change, in hex. Default: the one with which the bridge began. */
+  readonly vault?: string | undefined;
 }
 
 interface ConfirmedSpend {
@@ -146,9 +148,10 @@ class Reconciliation {
   #readConfirmedSpends(): Promise<void> {
     const { records, wallet } = this.#context;
     const read = (_: string, value: Bytes) => {
-      const { height, fee, raw } = decodeJson<RescannedSpend>(value);
+      const { height, fee, raw, vault } = decodeJson<RescannedSpend>(value);
       const transaction = readTransaction(Buffer.from(raw, "base64"));
-      const payments = [...paymentsIn(transaction, BigInt(fee), wallet.script, nextIndexed(records).number)];
+      const vaultScript = vault ? fromHex(vault) : wallet.script;
+      const payments = [...paymentsIn(transaction, BigInt(fee), vaultScript, nextIndexed(records).number)];
       this.#confirmedSpends.set(payoutKeyOf(transaction), { id: transaction.id, height, payments });
     };
     return walk(this.#source, RESCANNED_SPENDS, read, PAYOUTS_AT_ONCE);

@@ -5,7 +5,7 @@
  * A rescan may take hours, so it runs in steps between the bridge's other work, and stores its findings in separate
  * records. When it has caught up, `reconcile.ts` corrects the bridge's records from them.
  */
-import type { Bytes } from "@coracle/evm";
+import { areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { type BlockSource, decodeLocator, encodeLocator, nextBlocks } from "../bitcoin/follow.ts";
@@ -16,7 +16,19 @@ import { visitBlock } from "./connect-block.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { encodeUncredited, receivedIn } from "./deposits.ts";
 import { Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
+import { vaultMoveIn } from "./payout-tag.ts";
 import { type RescannedSpend, reconcile } from "./reconcile.ts";
+
+/** A vault is given by its script in hex. Undefined stands for the one with which the bridge began. */
+interface RescannedCoin {
+  readonly satoshis: string;
+  readonly vault?: string;
+}
+
+interface RescannedMove {
+  readonly height: number;
+  readonly vault: string;
+}
 
 const RESCAN_PREFIX = "rescanned-";
 const BLOCKS_AT_ONCE = 8;
@@ -57,28 +69,45 @@ export async function rescan(context: BridgeContext, bitcoin: BlockSource, lastR
   return true;
 }
 
-/** Spent coins are kept, so that all records of a rescan are undone by their height alone. */
-function connectBlock(draft: Draft, block: BitcoinBlock, vaultScript: Bytes, pause: Pause): Promise<void> {
+/**
+ * Follows the coins from vault to vault, as `connect-block.ts` does. Spent coins are kept, so that all records of a rescan
+ * are undone by their height alone.
+ */
+function connectBlock(draft: Draft, block: BitcoinBlock, firstScript: Bytes, pause: Pause): Promise<void> {
   const { height } = block;
+  let vault = lastMove(draft)?.vault;
+  let vaultScript = vault ? fromHex(vault) : firstScript;
   return visitBlock(block, pause, (transaction) => {
     const { id, inputs, outputs, bytes } = transaction;
     const spent = inputs.flatMap((input) => {
       const coin = draft.get(recordNames.rescanned("coin", outpointOf(input)));
-      return coin ? [{ satoshis: BigInt(decodeJson<{ satoshis: string }>(coin).satoshis) }] : [];
+      return coin ? [decodeJson<RescannedCoin>(coin)] : [];
     });
+    const spendsFromVault = spent.some((coin) => coin.vault === vault);
+    const move = spendsFromVault ? vaultMoveIn(transaction) : undefined;
+    if (move && !areEqual(move.script, vaultScript)) {
+      [vault, vaultScript] = [toHex(move.script), move.script];
+      draft.set(recordNames.rescanned("vault", String(height)), encodeJson({ height, vault } satisfies RescannedMove));
+    }
     const received = receivedIn(transaction, vaultScript);
     for (const { outpoint, satoshis } of received)
-      draft.set(recordNames.rescanned("coin", outpoint), encodeJson({ height, satoshis }));
+      draft.set(recordNames.rescanned("coin", outpoint), encodeJson({ height, satoshis, vault }));
     if (spent.length === 0 && received.length > 0) {
       const deposit = encodeUncredited(transaction, sumOf(received), { height, time: timeOf(block) });
       draft.set(recordNames.rescanned("deposit", id), deposit);
-    } else if (spent.length === inputs.length) {
-      const fee = String(outputs.reduce((rest, { value }) => rest - value, sumOf(spent)));
-      const spending: RescannedSpend = { height, fee, raw: Buffer.from(bytes).toString("base64") };
+    } else if (spendsFromVault && spent.length === inputs.length) {
+      const total = spent.reduce((sum, { satoshis }) => sum + BigInt(satoshis), 0n);
+      const fee = String(outputs.reduce((rest, { value }) => rest - value, total));
+      const spending: RescannedSpend = { height, fee, raw: Buffer.from(bytes).toString("base64"), vault };
       draft.set(recordNames.rescanned("spending", id), encodeJson(spending));
     }
   });
 }
+
+const lastMove = (records: Records): RescannedMove | undefined =>
+  Array.from(records.list(recordNames.rescanned("vault", "")), ([, value]) => decodeJson<RescannedMove>(value))
+    .sort((a, b) => a.height - b.height)
+    .at(-1);
 
 const forgetAbove = (draft: Draft, height: number, pause: Pause): Promise<void> =>
   walk({ records: draft, pause }, RESCAN_PREFIX, (name, value) => {

@@ -89,7 +89,7 @@ export const recordNames = {
   bridgeUpgraded: "bridge-upgraded",
   /** How far a rescan of Bitcoin has come, and what it has found (`bridge/rescan.ts`). Exist only meanwhile. */
   rescanLocator: "rescan-trail",
-  rescanned: (kind: "coin" | "deposit" | "spending", id: string) => `rescanned-${kind}/${id}`,
+  rescanned: (kind: "coin" | "deposit" | "spending" | "vault", id: string) => `rescanned-${kind}/${id}`,
   /** Only earlier versions write these two (`bridge/upgrade.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
   undone: (payout: string) => `undone/${payout}`,
