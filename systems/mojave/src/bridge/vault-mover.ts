@@ -21,6 +21,8 @@ import { activeScript, rotatedScripts, type Vault, type VaultCoinOrder, type Vau
 
 /** Maximum number of late deposits to forward per Bitcoin block. */
 const MAX_FORWARDS = 8;
+/** Bitcoin's reasons for refusing a transaction because another version is in the mempool or in a recent block. */
+const HAS_OTHER_VERSION = /missing|insufficient fee|txn-mempool-conflict/;
 /** Coins split between two vaults stop payouts. So the first move waits for a surplus of twice the total fees. */
 const FEE_MARGIN = 2n;
 
@@ -36,6 +38,8 @@ export class VaultMover {
   /** The Bitcoin heights at which there was last nothing to move, and nothing to forward. */
   #moveCheckHeight: number | undefined;
   #forwardCheckHeight: number | undefined;
+  /** By outpoint, the late deposits whose last forward was refused. `problem` is set if Bitcoin refused it. */
+  readonly #refusals = new Map<string, { readonly height: number; readonly problem?: string }>();
 
   constructor(context: BridgeContext, vaults: Vaults["list"]) {
     this.#context = context;
@@ -93,28 +97,46 @@ export class VaultMover {
    * the same coin for the same account, so it does not matter which is confirmed.
    */
   async forward(feeRate: () => Promise<number>): Promise<void> {
-    const { records, wallet, bitcoin, pause } = this.#context;
+    const { records, bitcoin } = this.#context;
     const height = scannedHeight(records);
     if (this.#forwardCheckHeight === height || rotatedScripts(records).length === 0 || !this.#forwardSigner.isDue())
       return;
-    const waiting = (await pendingLateDeposits(records, pause)).slice(0, MAX_FORWARDS);
-    const request = {
-      vaults: this.#vaults,
-      vaultScript: activeScript(records, wallet.script),
-      feeRate: await feeRate(),
-    };
+    const rate = await feeRate();
     let isDone = true;
-    for (const late of waiting) {
-      const planned = planForward(request, late);
-      if (!planned) continue;
-      const proposal = { kind: "forward", numbers: [], coin: late.outpoint, feeRate: request.feeRate } as const;
-      const transaction = await this.#forwardSigner.sign(planned, proposal);
-      if (transaction) await bitcoin.send(transaction);
-      else isDone = false;
+    for (const { coin, planned } of await this.#nextForwards(rate)) {
+      const transaction = await this.#forwardSigner.sign(planned, {
+        kind: "forward",
+        numbers: [],
+        coin,
+        feeRate: rate,
+      });
+      if (!transaction) {
+        this.#refusals.set(coin, { height });
+        isDone = false;
+        continue;
+      }
+      const reason = await bitcoin.send(transaction);
+      if (reason === undefined || HAS_OTHER_VERSION.test(reason)) this.#refusals.delete(coin);
+      else this.#refusals.set(coin, { height, problem: `Bitcoin refuses to forward ${coin}: ${reason}` });
     }
     if (!isDone) return;
     this.#forwardCheckHeight = height;
     await this.#forwardSigner.clear();
+    await report(this.#context, "forward", [...this.#refusals.values()].find(({ problem }) => problem)?.problem);
+  }
+
+  /** Largest first. Refused ones come last and take turns, so that they hold up no others. */
+  async #nextForwards(feeRate: number) {
+    const { records, wallet, pause } = this.#context;
+    const request = { vaults: this.#vaults, vaultScript: activeScript(records, wallet.script), feeRate };
+    const forwards = (await pendingLateDeposits(records, pause)).flatMap((late) => {
+      const planned = planForward(request, late);
+      return planned ? [{ coin: late.outpoint, planned }] : [];
+    });
+    const coins = new Set(forwards.map(({ coin }) => coin));
+    for (const coin of this.#refusals.keys()) if (!coins.has(coin)) this.#refusals.delete(coin);
+    const refusedAt = (coin: string) => this.#refusals.get(coin)?.height ?? 0;
+    return forwards.sort((a, b) => refusedAt(a.coin) - refusedAt(b.coin)).slice(0, MAX_FORWARDS);
   }
 }
 

@@ -1,11 +1,13 @@
 /** The bridge after its coins have moved from the sequencers' key to signers. */
-import { fromHex } from "@coracle/evm";
+import { type Bytes, fromHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
+import { readTransaction } from "../../src/bitcoin/block.ts";
 import { Bridge } from "../../src/bridge/bridge.ts";
 import { accountScript } from "../../src/bridge/deposits.ts";
 import { decodeJson, encodeJson, totalsIn } from "../../src/bridge/draft.ts";
+import { problemsIn } from "../../src/bridge/problems.ts";
 import { fieldsOf } from "../../src/bridge/wallet.ts";
 import { outcomeOf } from "../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
@@ -72,4 +74,20 @@ it("a rescan after the restore of an earlier version's backup follows the coins 
   withdraw();
   await lead();
   expect(state()).toEqual(before);
+});
+
+it("late deposits that Bitcoin refuses to forward are reported, and don't hold up smaller ones", async () => {
+  const { records, bitcoin, pay, lead } = await moved();
+  const { send } = bitcoin;
+  const large = Array.from({ length: 8 }, () => pay(0, 90_000n));
+  const small = pay(0, 20_000n);
+  for (let count = 0; count < 8; count++) pay(0, 400n);
+  const isForwarded = (id: string) => decodeJson(records.get(recordNames.late(`${id}:0`))).spentBy !== undefined;
+  bitcoin.send = async (raw: Bytes) =>
+    large.includes(readTransaction(raw).inputs[0].txid) ? "scriptpubkey" : send(raw);
+  await lead();
+  expect([isForwarded(small), problemsIn(records)]).toEqual([true, [expect.stringMatching(/^late .*scriptpubkey/)]]);
+  bitcoin.send = send;
+  await lead();
+  expect([large.every(isForwarded), problemsIn(records)]).toEqual([true, []]);
 });
