@@ -34,28 +34,51 @@ export async function branchFor(sources: AddressSources, type: AddressType, isCh
   throw new WalletError("no-addresses", `Error: No ${type} addresses available.`);
 }
 
-/** The types of accounts that the wallet lacks although they were paid. A locked wallet can't tell. */
-export function missedAccounts({ config, keychain }: AddressSources): AddressType[] {
+interface MissedAccount {
+  readonly type: AddressType;
+  readonly branches: readonly Branch[];
+}
+
+/** The accounts that the wallet lacks although they were paid. A locked wallet can't tell. */
+export function missedAccounts({ config, keychain }: AddressSources): MissedAccount[] {
   const { accounts, fingerprint } = keychain.record;
   const all = accounts && keychain.isOpen && keychain.accounts();
   if (!all) return [];
-  return purposes
-    .filter(
-      (purpose) =>
-        accounts[purpose] === undefined &&
-        isAccountUsed(config, { accounts: { [purpose]: all[purpose] }, fingerprint }),
-    )
-    .map(addressTypeOf);
+  return purposes.flatMap((purpose) => {
+    if (accounts[purpose] !== undefined) return [];
+    const branches = branchesOf(config, { accounts: { [purpose]: all[purpose] }, fingerprint });
+    return isUsed(config.chain, branches) ? [{ type: addressTypeOf(purpose), branches }] : [];
+  });
 }
 
-export function isAccountUsed(
-  { chain, network, gapLimit = GAP_LIMIT }: WalletConfig,
-  keys: Pick<WalletRecord, "accounts" | "fingerprint">,
-): boolean {
-  return isUsed(chain, new KeyPool(accountBranches({ ...keys, next: {}, birthday: 0 }, network, gapLimit)).branches);
+/** An account with pruned history can't be added. That is an error only if it may have been used from `height` on. */
+export async function addMissedAccount(sources: AddressSources, account: MissedAccount, height: number): Promise<void> {
+  try {
+    await addAccount(sources, account.type);
+  } catch (error) {
+    const isPruned = error instanceof WalletError && error.code === "pruned";
+    if (!isPruned || (await isUsedSince(sources.config.chain, account.branches, height))) throw error;
+  }
 }
 
-export async function addAccount(
+/** Rejects with `pruned` if the node can't tell. */
+async function isUsedSince(chain: WalletChain, branches: readonly Branch[], height: number): Promise<boolean> {
+  for (const { script } of branches.flatMap(({ scripts }) => scripts)) {
+    await chain.requireHistory(script, height);
+    for await (const _ of chain.historyOf(script, height)) return true;
+  }
+  return false;
+}
+
+type AccountKeys = Pick<WalletRecord, "accounts" | "fingerprint">;
+
+const branchesOf = ({ network, gapLimit = GAP_LIMIT }: WalletConfig, keys: AccountKeys): readonly Branch[] =>
+  new KeyPool(accountBranches({ ...keys, next: {}, birthday: 0 }, network, gapLimit)).branches;
+
+export const isAccountUsed = (config: WalletConfig, keys: AccountKeys): boolean =>
+  isUsed(config.chain, branchesOf(config, keys));
+
+async function addAccount(
   { config, keyPool, keychain, txStoreSync }: AddressSources,
   type: AddressType,
 ): Promise<void> {

@@ -16,7 +16,7 @@ import type { DescriptorRequest } from "./import/plan.ts";
 import { descriptorOf } from "./keys/derived-descriptor.ts";
 import { keyInfo, listDescriptors } from "./keys/key-info.ts";
 import { solutionOf } from "./keys/key-pool.ts";
-import { addAccount, branchFor, missedAccounts } from "./new-address.ts";
+import { addMissedAccount, branchFor, missedAccounts } from "./new-address.ts";
 import { Passphrase } from "./passphrase.ts";
 import { Rebroadcaster } from "./rebroadcaster.ts";
 import { recordOf } from "./record.ts";
@@ -359,7 +359,7 @@ export class ChainWallet implements Wallet {
   async rescan(fromHeight: number, toHeight?: number): Promise<void> {
     this.#txStoreSync.requireIdle();
     const sources = { ...this.#deps, txStoreSync: this.#txStoreSync };
-    for (const type of missedAccounts(sources)) await addAccount(sources, type);
+    for (const account of missedAccounts(sources)) await addMissedAccount(sources, account, fromHeight);
     await this.#txStoreSync.rescan({ first: fromHeight, last: toHeight });
     for (const wtx of this.#txStoreSync.txStore.wtxs()) lowerBirthdaysFor(this.#deps.keyPool, wtx, fromHeight);
     await this.#save();

@@ -51,3 +51,19 @@ it.each(["legacy", "p2sh-segwit"])("a rescan finds %s coins whose block came aft
   expect(restored.balances().trusted).toBe(5e8);
   expect((await node.reopen()).wallets.get("restored").balances().trusted).toBe(5e8);
 });
+
+it("a rescan of recent blocks passes over a missed account whose history is pruned", async () => {
+  const node = await openNode();
+  const original = await node.wallets.create("original");
+  const restored = await node.wallets.create("restored", { mnemonic: original.mnemonic(), birthday: 0 });
+  const old = node.scriptOf(await original.newAddress({ type: "legacy" }));
+  const recent = node.scriptOf(await original.newAddress({ type: "p2sh-segwit" }));
+  node.chain.mine(elsewhere, [foreignPayment([{ value: 5e8, script: old }], 1)]);
+  node.chain.mine(elsewhere, [foreignPayment([{ value: 2e8, script: recent }], 2)]);
+  node.chain.requireHistory = async (script, first) => {
+    if (script.equals(old) && first < 2) throw new WalletError("pruned", "pruned");
+  };
+  await restored.rescan(2);
+  expect(restored.balances().trusted).toBe(2e8);
+  await expect(restored.rescan(0)).rejects.toMatchObject({ code: "pruned" });
+});
