@@ -143,7 +143,7 @@ class SegmentedWal implements Wal {
   }
 
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
-    while (this.#draining && this.#isAheadOfDisk(from)) await this.#batch;
+    while (this.#draining && !this.#failure && this.#isAheadOfDisk(from)) await this.#batch;
     this.#throwIfFailed();
     if (from < this.firstIndex)
       throw new WalError(

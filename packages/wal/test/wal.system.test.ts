@@ -319,3 +319,11 @@ it("a log opens after a power loss that kept a new segment's size, but not its h
   expect(await all(wal)).toEqual(["a"]);
   await wal.close();
 });
+
+it("a read during a reset that fails rejects with the log's failure", async () => {
+  const wal = await open();
+  await rm(join(dir, (await segments())[0]));
+  const results = await Promise.allSettled([wal.reset(5), wal.append([text("new")]), wal.read(5, 50)]);
+  await wal.close();
+  expect(results.map(({ reason }) => reason.code ?? reason)).toEqual(["failed", "failed", "failed"]);
+});
