@@ -3,7 +3,7 @@
  * with the offset at which to resume. The rest follows as a stream. The stream's flow control limits the memory used on
  * both sides, and how long a heartbeat may have to wait.
  */
-import { open } from "node:fs/promises";
+import { open, rm } from "node:fs/promises";
 import type { WireEndpoint } from "@coracle/wire";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
@@ -98,6 +98,8 @@ export class SnapshotExchange {
     this.#logger.debug({ from, received, sizeBytes }, "a snapshot came in");
     const meta = await this.#store.check(part.path);
     await this.#hooks.received(from, term, meta, part.path);
+    // The file is still there if the snapshot was not needed.
+    await rm(part.path, { force: true });
     this.#metrics.snapshotReceived?.(from, sizeBytes, this.#hooks.now() - startedAt);
   }
 
