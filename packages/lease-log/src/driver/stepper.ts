@@ -33,7 +33,9 @@ export interface StepperHooks {
 export class Stepper {
   readonly #core: Core;
   readonly #hooks: StepperHooks;
-  readonly #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
+  #queue: { readonly input: Input; readonly payload: InputPayload }[] = [];
+  /** How many inputs of the queue were taken. `shift` would need seconds for those that a stalled disk piles up. */
+  #taken = 0;
   #isRunning = false;
   #isHalted = false;
   #idleWaiters: (() => void)[] = [];
@@ -58,7 +60,8 @@ export class Stepper {
   #run(): void {
     this.#isRunning = true;
     try {
-      for (let next = this.#queue.shift(); next; next = this.#queue.shift()) {
+      for (let next = this.#queue[this.#taken]; next; next = this.#queue[this.#taken]) {
+        this.#taken++;
         const { input, payload } = next;
         const batch = this.#core.step(input, this.#hooks.stepTime());
         const persisted = this.#hooks.persist(batch);
@@ -92,13 +95,15 @@ export class Stepper {
   }
 
   #becomeIdle(): void {
+    this.#queue = [];
+    this.#taken = 0;
     this.#isRunning = false;
     for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
 
   #halt(): void {
     this.#isHalted = true;
-    for (const { payload } of this.#queue.splice(0)) this.#hooks.drop(payload);
+    for (const { payload } of this.#queue.splice(this.#taken)) this.#hooks.drop(payload);
   }
 
   #fail(error: unknown): void {
