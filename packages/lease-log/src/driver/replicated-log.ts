@@ -70,6 +70,7 @@ export class LogDriver implements OpenReplicatedLog {
     );
     this.#proposals = new Proposals(settings.limits);
     const submit = (input: Input, payload?: InputPayload) => this.#stepper.submit(input, payload);
+    const fail = (error: LeaseLogError) => this.#fail(error);
     this.#compaction = new Compaction(core, storage, settings, diskFull, (empty) => this.propose(empty));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
@@ -79,12 +80,10 @@ export class LogDriver implements OpenReplicatedLog {
         ),
       withoutFlushes: (install) => this.#compaction.withoutFlushes(install),
       installed: (at) => submit({ type: "installed", at }),
+      fail,
     });
     this.#endpoint = createTransport(settings, submit, (...stream) => this.#snapshots.receive(...stream));
-    this.#appender = new Appender(core, storage, this.#proposals, {
-      durable: submit,
-      fail: (error) => this.#fail(error),
-    });
+    this.#appender = new Appender(core, storage, this.#proposals, { durable: submit, fail });
     this.#applier = new Applier(core, storage, this.#proposals, settings, () => submit({ type: "tick" }));
     this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit);
     const lease = new LeaseWatch(settings.election, settings.clock, submit, core);
@@ -95,10 +94,10 @@ export class LogDriver implements OpenReplicatedLog {
     });
     this.#stepper = new Stepper(core, {
       stepTime: () => this.#stepTime(),
-      persist: persistTo(this.#meta, storage, settings.logger, (error) => this.#fail(error)),
+      persist: persistTo(this.#meta, storage, settings.logger, fail),
       perform: (input, batch, payload) => this.#perform(input, batch, payload),
       drop: (payload) => this.#refuseAll(payload),
-      fail: (error) => this.#fail(error),
+      fail,
     });
   }
 

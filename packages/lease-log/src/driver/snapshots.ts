@@ -27,6 +27,8 @@ export interface SnapshotHooks {
   /** Runs `install`, which replaces the state, while no flush is under way. */
   withoutFlushes(install: () => Promise<void>): Promise<void>;
   installed(at: Position): void;
+  /** Reports a permanent failure of the disk. */
+  fail(error: LeaseLogError): void;
 }
 
 export class SnapshotExchange {
@@ -106,15 +108,24 @@ export class SnapshotExchange {
     const startedAt = clock.now();
     const counter = { bytes: 0 };
     try {
-      await this.#storage.reset(EMPTY_LOG_POSITION);
+      await this.#resetLog(EMPTY_LOG_POSITION);
       await stateMachine.restore(at, countingBytes(chunks, counter));
     } finally {
       const applied = stateMachine.applied();
-      await this.#storage.reset(applied);
+      await this.#resetLog(applied);
       this.#hooks.installed(applied);
     }
     metrics.snapshotInstalled?.(from, at, counter.bytes, clock.now() - startedAt);
     logger.info({ from, at, sizeBytes: counter.bytes }, "installed a snapshot");
+  }
+
+  async #resetLog(base: Position): Promise<void> {
+    try {
+      await this.#storage.reset(base);
+    } catch (cause) {
+      this.#hooks.fail(new LeaseLogError("failed", `the log can't be written: ${String(cause)}`, { cause }));
+      throw cause;
+    }
   }
 
   /** Aborts outgoing snapshots, and waits for the incoming one, whose stream `closeStreams` must close. */
