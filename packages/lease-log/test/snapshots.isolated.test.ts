@@ -43,3 +43,10 @@ it("a replica fails if its log can't be started again after a snapshot", async (
   await until(() => log.refusal()?.code === "failed", "the failure");
   expect(log.status().blocked).toContain("EIO");
 });
+
+it("a replica stops while its snapshot waits for room on the disk", async () => {
+  const log = await replicaFailingWith("ENOSPC");
+  await until(() => log.status().blocked?.includes("is full"), "the full disk");
+  await log.stop();
+  expect(log.refusal()?.code).toBe("closed");
+});

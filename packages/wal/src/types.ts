@@ -65,6 +65,8 @@ export interface Wal {
   exclusively(task: (log: Compactor) => Promise<void>): Promise<void>;
   /** Drops everything; the next record gets `nextIndex`. */
   reset(nextIndex: number): Promise<void>;
+  /** From now on, a full disk fails the log. For callers that wait for their writes before they call `close`. */
+  stopRetrying(): void;
   close(): Promise<void>;
 }
 

@@ -189,9 +189,13 @@ class SegmentedWal implements Wal {
     });
   }
 
-  async close(): Promise<void> {
+  stopRetrying(): void {
     this.#isClosing = true;
     this.#retryNow?.();
+  }
+
+  async close(): Promise<void> {
+    this.stopRetrying();
     await this.#draining;
     if (this.#failure?.code === "closed") return;
     this.#failure = new WalError("closed", `The log in ${this.#options.dir} is closed.`);

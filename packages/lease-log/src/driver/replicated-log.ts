@@ -151,6 +151,7 @@ export class LogDriver implements OpenReplicatedLog {
   async #close(): Promise<void> {
     for (const cleanUp of this.#cleanups.splice(0)) cleanUp();
     this.#diskFull.stop();
+    this.#storage.stopRetrying();
     this.#feeder.stop();
     await this.#stepper.halt();
     await this.#meta.done().catch(() => undefined);

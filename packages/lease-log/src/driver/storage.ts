@@ -182,6 +182,11 @@ export class Storage {
     return writeMeta(this.#metaPath, meta);
   }
 
+  /** Makes writes that wait for room fail. Unlike `close`, this keeps the folder locked. */
+  stopRetrying(): void {
+    this.#wal.stopRetrying();
+  }
+
   close(): Promise<void> {
     return this.#wal.close();
   }
