@@ -20,7 +20,7 @@ export async function replaceFile(path: string, chunks: Iterable<Uint8Array>): P
     () => false,
   );
   await rename(next, path);
-  await using(await open(dirname(path), "r"), (folder) => folder.sync());
+  await syncFolder(dirname(path));
   // Don't rename earlier: until the folder is synced, it may name the old file again after a power failure, so the old
   // file must not be overwritten.
   if (isKept) await rename(old, next);
@@ -75,6 +75,10 @@ const openSpare = (path: string): Promise<FileHandle> =>
     if (error.code === "ENOENT") return open(path, "w", 0o600);
     throw error;
   });
+
+export async function syncFolder(dir: string): Promise<void> {
+  await using(await open(dir, "r"), (folder) => folder.sync());
+}
 
 async function using(file: FileHandle, task: (file: FileHandle) => Promise<void>): Promise<void> {
   try {

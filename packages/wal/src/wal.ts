@@ -6,12 +6,13 @@
  * On a full disk, appends are retried, and operations that free space may overtake them. Any other write error fails
  * the log for good. The "reserve" is disk space allocated in advance after the last record (`reserveBytes`).
  */
-import { mkdir, open, readdir, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isNoSpace } from "@coracle/base";
 import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
 import { encodeRecord } from "./record.ts";
+import { syncFolder } from "./replace.ts";
 import { Segment } from "./segment.ts";
 import type { Compactor, Wal, WalOptions } from "./types.ts";
 
@@ -390,14 +391,5 @@ class SegmentedWal implements Wal {
     await segment.close();
     await rm(segment.path);
     await syncFolder(this.#options.dir);
-  }
-}
-
-async function syncFolder(dir: string): Promise<void> {
-  const folder = await open(dir, "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
   }
 }
