@@ -292,6 +292,7 @@ describe("the chain's disk", () => {
     const opening = database.reopen();
     await expect(chain.reconsider(chain.tip.hash)).rejects.toMatchObject({ code: "busy" });
     expect(() => chain.coin({ hash: Buffer.alloc(32), index: 0 })).toThrow(/try again/);
+    expect(() => database.scan({ gte: Buffer.of(0), lt: Buffer.of(1) })).toThrow(/try again/);
     await opening;
     expect(chain.state.kind).toBe("running");
     await chain.reconsider(chain.tip.hash);

@@ -103,6 +103,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
       ),
     write: (operations, { durable }) => translated(() => writeBatch(level, operations, durable)),
     scan: (range) => {
+      if (isReopening) throw reopenedError();
       const opened = openings;
       return scan(level, range, (error) => (opened === openings ? translateError(error) : reopenedError()));
     },
