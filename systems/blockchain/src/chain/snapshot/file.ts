@@ -43,11 +43,25 @@ export interface WrittenSnapshot {
   readonly hash: Buffer;
 }
 
+/** Two dumps to one path would write into the same temporary file. */
+const pathsInUse = new Set<string>();
+
 /**
  * Writes all coins of the chain. The file gets its name only when it is complete and on disk. Rejects with `exists` if
- * there is such a file, and with the signal's reason once it is aborted.
+ * there is such a file or it is being written, and with the signal's reason once it is aborted.
  */
 export async function writeSnapshot(
+  path: string,
+  chain: Pick<Chain, "scanCoins">,
+  signal?: AbortSignal,
+): Promise<WrittenSnapshot> {
+  if (pathsInUse.has(path))
+    throw new BlockchainError("exists", `${path} is being written. Wait, or name another file.`);
+  pathsInUse.add(path);
+  return writeCoins(path, chain, signal).finally(() => pathsInUse.delete(path));
+}
+
+async function writeCoins(
   path: string,
   chain: Pick<Chain, "scanCoins">,
   signal?: AbortSignal,
