@@ -5,8 +5,9 @@
  */
 
 import { existsSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/wal";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { ValidationConfig } from "../core/check.ts";
 import type { ChainState } from "../core/types.ts";
@@ -162,7 +163,7 @@ class StateSyncClient {
     const { trusted } = this.#asked;
     this.#asked = undefined;
     const offer = readOffer(this.#rules, trusted, header);
-    await writeFile(this.#markerPath, "");
+    await replaceFile(this.#markerPath, []);
     const { height, appHash } = offer.before;
     const restored = await application.snapshots.restore(BigInt(height), chunks, Buffer.from(appHash, "hex"));
     const hash = Buffer.from(restored).toString("hex");
