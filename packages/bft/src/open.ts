@@ -32,12 +32,13 @@ export async function openBft(options: BftOptions): Promise<Bft> {
     const config = coreConfigOf(settings, crypto);
     await syncState(settings, config, genesis, store);
     const applicationCalls = new ApplicationCalls(settings);
-    const recent = await store.recent();
-    const chain = await replay(recent.at(-1), applicationCalls, genesis);
+    const [last] = await store.read(store.lastHeight, 0);
+    const chain = await replay(last, applicationCalls, genesis);
+    const key = options.validatorKey;
     const core = new Core(config, {
       chain,
-      durable: options.validatorKey && ofThisChain(await readSignState(signStateFile), options.genesis.chainId),
-      lastSeenSigning: lastSigned(recent, options.validatorKey?.publicKey),
+      durable: key && ofThisChain(await readSignState(signStateFile), options.genesis.chainId),
+      lastSeenSigning: key ? await store.lastSignedBy(key.publicKey, settings.watchedHeights) : -1,
     });
     return new BftNode({ settings, core, store, applicationCalls, signStateFile, unlock });
   } catch (error) {
@@ -78,10 +79,4 @@ async function replay(
   if (!last) return genesis;
   const { block, commit, before } = last;
   return extend(before, { block, commit, hash: commit.hash }, await applicationCalls.commit(block, before));
-}
-
-function lastSigned(blocks: readonly StoredBlock[], publicKey: string | undefined): number {
-  const commits = blocks.flatMap(({ block, commit }) => [block.lastCommit, commit]);
-  const own = commits.filter((commit) => commit?.signatures.some(({ validator }) => validator === publicKey));
-  return Math.max(-1, ...own.map((commit) => commit?.height ?? -1));
 }

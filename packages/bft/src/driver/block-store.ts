@@ -6,7 +6,6 @@ import { pack, unpack } from "./codec.ts";
 import { JoiningNodes } from "./joining-nodes.ts";
 
 /** How many of the last blocks are read to see whether a key has signed lately. */
-const RECENT_BYTES = 16 << 20;
 const RECENT_BLOCKS = 100;
 
 export class BlockStore {
@@ -56,12 +55,15 @@ export class BlockStore {
     return records.map((record) => unpack(Buffer.from(record.buffer, record.byteOffset, record.length)) as StoredBlock);
   }
 
-  /** Returns the newest blocks in ascending order. */
-  async recent(): Promise<readonly StoredBlock[]> {
-    const last = await this.read(this.lastHeight, 0);
-    const from = Math.max(this.firstHeight, this.lastHeight - RECENT_BLOCKS);
-    const before = await this.read(from, RECENT_BYTES);
-    return [...before.filter(({ block }) => block.header.height < this.lastHeight), ...last];
+  /** The last height that this key signed, or -1. Searches the last `depth` blocks, and at least `RECENT_BLOCKS`. */
+  async lastSignedBy(publicKey: string, depth = 0): Promise<number> {
+    const oldest = Math.max(this.firstHeight, this.lastHeight - Math.max(depth, RECENT_BLOCKS));
+    for (let height = this.lastHeight; height >= oldest; height--) {
+      const [stored] = await this.read(height, 0);
+      for (const commit of [stored?.commit, stored?.block.lastCommit])
+        if (commit?.signatures.some(({ validator }) => validator === publicKey)) return commit.height;
+    }
+    return -1;
   }
 
   close(): Promise<void> {
