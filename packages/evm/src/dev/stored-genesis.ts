@@ -1,5 +1,6 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFileSync } from "@coracle/base/files";
 import { fromHex, toHex } from "../bytes/hex.ts";
 import type { Genesis } from "../chain/genesis.ts";
 import { EvmError } from "../errors.ts";
@@ -23,11 +24,7 @@ export function storedGenesis(dir: string, make: () => DevelopmentSetup): Develo
   if (kept === undefined) {
     const { genesis, accounts } = make();
     const keys = accounts.map(({ privateKey }) => toHex(privateKey));
-    writeFileSync(path, `${JSON.stringify({ genesis, keys }, undefined, 2)}\n`, {
-      mode: 0o600,
-      flag: "wx",
-      flush: true,
-    });
+    replaceFileSync(path, [`${JSON.stringify({ genesis, keys }, undefined, 2)}\n`]);
     return { genesis, accounts };
   }
   try {

@@ -1,6 +1,7 @@
 /** The key with which a prover signs. */
-import { writeFile } from "node:fs/promises";
+
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { type Bytes, fromHex, randomAccounts, toHex } from "@coracle/evm";
 import { readText } from "@coracle/kube/text";
 import { privateFolder } from "@coracle/pod";
@@ -19,7 +20,7 @@ export async function readOrCreateKey(dir: string): Promise<Bytes> {
   const [account] = randomAccounts(1);
   const key = account?.privateKey as Bytes;
   await privateFolder(dir);
-  await writeFile(file, `${toHex(key)}\n`, { mode: 0o600, flag: "wx" });
+  await replaceFile(file, `${toHex(key)}\n`);
   return key;
 }
 

@@ -7,14 +7,16 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 import { toHex } from "@coracle/evm";
 import { parseJson, readText } from "@coracle/kube/text";
 import type { PeerDirectory } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
 import { secp256k1 } from "@noble/curves/secp256k1.js";
-import { codeOf, MojaveError } from "../errors.ts";
+import { MojaveError } from "../errors.ts";
 
 const KEY_BYTES = 32;
 
@@ -25,14 +27,8 @@ const KEY_BYTES = 32;
 export async function nodeKeyIn(dir: string): Promise<Uint8Array> {
   const path = join(dir, "node.key");
   await privateFolder(dir);
-  const made = randomBytes(KEY_BYTES);
-  const key = await writeFile(path, made, { flag: "wx", mode: 0o600 }).then(
-    () => made,
-    (error: unknown) => {
-      if (codeOf(error) === "EEXIST") return readFile(path);
-      throw error;
-    },
-  );
+  if (!existsSync(path)) await replaceFile(path, randomBytes(KEY_BYTES));
+  const key = await readFile(path);
   if (key.length === KEY_BYTES) return key;
   throw new MojaveError("config", `${path} has ${key.length} bytes, not ${KEY_BYTES}. Remove it for a new one.`);
 }
