@@ -13,6 +13,8 @@ const variant: CommandOption = {
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
+const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, wipe; mezo: kill, halves, outage, wipe; \
+mojave: kill, delete, outage, wipe. A wipe deletes one member's data`;
 
 export const commands: readonly CommandDefinition[] = [
   {
@@ -82,7 +84,7 @@ export const commands: readonly CommandDefinition[] = [
       context,
       {
         flags: "--fault <names>",
-        description: `several by commas or repetition (default kill): ${FAULTS}`,
+        description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
         isList: true,
       },
       { flags: "--repeat <count>", description: "how often to inject each fault (default 1)" },

@@ -139,12 +139,19 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
   const scenarios = Array.from({ length: repeat }, () => named).flat();
   return async (drillRun) => {
     const { system, cluster, signal } = drillRun;
+    if (options.fault === undefined && named.includes("wipe")) process.stderr.write(`${wipeNotice(named)}\n`);
     const context = { ...drillRun.drillContext, ownFolder: folderOf(system, drillRun) };
     const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>
       runScenarios({ system: shortName(system), cluster, plugin, context, scenarios, ...common, signal, report: log }),
     );
     return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
   };
+}
+
+function wipeNotice(usual: readonly string[]): string {
+  const others = usual.filter((name) => name !== "wipe").join(",");
+  const advice = others && ` To leave it out, press Ctrl-C and add --fault ${others}`;
+  return `This drill includes wipe, which deletes one member's data.${advice}`;
 }
 
 /** Runs `run` as one step, with its own error if interrupted. On a terminal, `show` adds details to the last line. */
