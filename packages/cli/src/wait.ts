@@ -11,9 +11,11 @@ import { CliError } from "./errors.ts";
 import { followJobs, podsOfJobs } from "./jobs.ts";
 import {
   containerStates,
+  lacksRoom,
   optionalNote,
   podFatalReason,
   podPending,
+  ROOM_ADVICE,
   schedulingProblem,
   servicePending,
   statesWithoutProbe,
@@ -119,12 +121,20 @@ async function waitFor(
     const line = cause ? `${pending}; ${cause}` : pending;
     if (line !== last) report(line);
     last = line;
+    const allPods = [...pods, ...(await podsOfJobs(deployment))];
     const reason =
-      firstFatalReason([...pods, ...(await podsOfJobs(deployment))]) ??
-      (performance.now() > deadline ? `still waiting for ${pending}` : undefined);
+      firstFatalReason(allPods) ?? (performance.now() > deadline ? timeoutReason(pending, allPods) : undefined);
     if (reason) return giveUp(reason);
     await delay(pauseMs);
   }
+}
+
+/** A pod without a node comes first, since the others often only wait for it. */
+function timeoutReason(pending: string, pods: readonly Pod[]): string {
+  const problems = pods.flatMap((pod) => schedulingProblem(pod) ?? []);
+  const shortage = problems.find(lacksRoom);
+  const cause = shortage ? `${shortage}\nIt starts once there is room: ${ROOM_ADVICE}.` : problems[0];
+  return cause ? `${cause}\nStill waiting for ${pending}` : `still waiting for ${pending}`;
 }
 
 /** The optional parts that are missing now, each with the consequence from its manifest. */

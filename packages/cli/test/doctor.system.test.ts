@@ -1,11 +1,12 @@
 /** Tests what the doctor reports when a cluster or machine lacks something, and that it reports nothing otherwise. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { quantity } from "@coracle/kube";
+import { quantity, resources } from "@coracle/kube";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { applyRules } from "../src/commands/doctor.ts";
 import type { DeployedObject } from "../src/deployment.ts";
+import { inspectRoom } from "../src/doctor/cluster-facts.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
@@ -142,6 +143,7 @@ it.each<[string, Partial<ClusterFacts>, RegExp, RegExp]>([
     /db-0 is not ready/,
     /events/,
   ],
+  ["fault", { systems: [{ ...system, isUp: true, unready: ["3 Insufficient cpu."] }] }, /cpu/, /coracle down/],
 ])("doctor reports a %s for a cluster with %j", (level, change, what, fix) => {
   expect(applyRules(clusterRules, { ...good, ...change })).toEqual([
     { level, what: expect.stringMatching(what), means: expect.any(String), fix: expect.stringMatching(fix) },
@@ -198,4 +200,14 @@ it.each(await systemNames())("the guide gives the CPU and memory that %s request
   const [, cores, gib] = new RegExp(`^\\| ${name} \\| \\d+ \\| (\\S+) \\| (\\S+) GiB`, "m").exec(guide) ?? [];
   expect(Number(cores)).toBeCloseTo(cpu / 1000, 1);
   expect(Number(gib)).toBeCloseTo(memoryBytes / 2 ** 30, 1);
+});
+
+it.each([
+  ["1", [], [{ level: "warning", fix: expect.stringContaining("coracle down") }]],
+  ["2", [], []],
+  ["1", [{ metadata: { name: "db-0" } }], []],
+])("up warns only of a new system that does not fit: %s cores, pods %j", async (cpu, pods, findings) => {
+  const nodes = [{ status: { allocatable: { cpu, memory: "8Gi" } } }];
+  const kube = { list: async (kind: unknown) => ({ items: kind === resources.pods ? pods : nodes }) };
+  expect(await inspectRoom({ kube, system, items: system.items } as never)).toMatchObject(findings);
 });

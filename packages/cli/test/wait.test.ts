@@ -59,3 +59,15 @@ it("up fails at its timeout if endpoints change during every summary", async () 
   const waiting = waitUntilServing(deployment, async () => setReady(true), { timeoutMs: 0, report: () => {} });
   await expect(waiting).rejects.toThrow("one is not up: the endpoints of its Services keep changing");
 });
+
+it("up begins its error with the pod that has no room, and with the remedy", async () => {
+  const conditions = [{ reason: "Unschedulable", message: "3 Insufficient cpu." }];
+  const pods = ["a", "b", "c", "d"].map((name) => ({ metadata: { name }, status: name === "d" ? { conditions } : {} }));
+  const kube = {
+    get: async () => workload("db"),
+    list: async (resource: unknown) => ({ items: resource === resources.pods ? pods : [] }),
+  };
+  const deployment = { kube, system: { name: "db" }, items: [{ object: workload("db") }] };
+  const waiting = waitUntilServing(deployment as never, async () => {}, { timeoutMs: 0, report: () => {} });
+  await expect(waiting).rejects.toThrow(/^db is not up: pod\/d has no node: 3 Insufficient cpu.\n.*coracle down/);
+});

@@ -2,7 +2,7 @@ import { applyAll } from "../apply.ts";
 import { connect } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
 import { planDeployment } from "../deployment.ts";
-import { inspectImages } from "../doctor/cluster-facts.ts";
+import { inspectImages, inspectRoom } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { createMissing } from "../generated-manifests.ts";
@@ -34,7 +34,10 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   using kube = client;
   const deployment = await withShards(await planDeployment(kube, system));
   const objects = deployment.items.map(({ object }) => object);
-  const warnings = daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment);
+  const warnings = [
+    ...(daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment)),
+    ...(await inspectRoom(deployment)),
+  ];
   if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
   await rememberFolder(home, system);
   await runStep(`Apply ${system.name}`, async (report) => {

@@ -2,7 +2,7 @@
 
 import { type KubeClient, type KubeObject, quantity, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
-import { planDeployment, type SystemDeployment } from "../deployment.ts";
+import { planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { ignoring, nodes as nodeResource, trueCondition } from "../objects.ts";
 import type { System } from "../systems.ts";
@@ -10,7 +10,7 @@ import { publicImages } from "./public-images.ts";
 import { missingRights } from "./rights.ts";
 import { inspectSystem } from "./system-facts.ts";
 import type { ClusterFacts, Finding, NodeFacts } from "./types.ts";
-import { requestedBy } from "./workload-rules.ts";
+import { missingRoom, requestedBy } from "./workload-rules.ts";
 
 const EVERYWHERE = { namespace: "*" };
 /** Only the embedded cluster serves this. */
@@ -79,6 +79,19 @@ export async function inspectImages({ kube, items }: SystemDeployment): Promise<
   if (await isServed(kube, EMBEDDED_API)) return [];
   const nodes = (await ifAllowed(kube.list(nodeResource)))?.items.map((node) => nodeFacts(node, []));
   return publicImages(items, nodes);
+}
+
+/**
+ * Whether a system that is not up yet fits, for `coracle up`. Only a warning: an autoscaler may add nodes, and other pods
+ * may end or be preempted. Nodes that are not ready count, since the cluster may just have started.
+ */
+export async function inspectRoom(deployment: SystemDeployment): Promise<readonly Finding[]> {
+  const { kube, system, items } = deployment;
+  const nodes = await ifAllowed(kube.list(nodeResource));
+  if (!nodes || (await ifAllowed(podsOf(deployment)))?.length) return [];
+  const pods = (await ifAllowed(kube.list(resources.pods, EVERYWHERE)))?.items ?? [];
+  const usable = nodes.items.map((node) => nodeFacts(node, pods)).filter((node) => node.isSchedulable || !node.isReady);
+  return missingRoom({ name: system.name, items }, usable).map((finding) => ({ ...finding, level: "warning" }));
 }
 
 const isServed = (kube: KubeClient, path: string): Promise<boolean> =>

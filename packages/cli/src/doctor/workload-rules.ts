@@ -1,7 +1,8 @@
 /** Checks whether the systems' pods are accepted, have enough resources, and are ready. */
 import { quantity } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { ClusterFacts, Finding, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
+import { lacksRoom, ROOM_ADVICE } from "../readiness.ts";
+import type { ClusterFacts, Finding, NodeFacts, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
 
 /** How to solve the problem if the server refuses a pod with a matching message. */
 const REMEDIES: readonly (readonly [pattern: RegExp, fix: (namespace: string) => string])[] = [
@@ -28,21 +29,7 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
     if (usable === undefined) return [];
     if (usable.length === 0)
       return { level: "fault", what: "no node takes pods", means: "nothing starts", fix: `${kubectl} describe nodes` };
-    const free = usable.map((node) => node.free).reduce(add);
-    return systems
-      .filter(({ isUp }) => !isUp)
-      .flatMap((system): Finding[] => {
-        const wanted = totalRequests(system);
-        if (wanted.cpu <= free.cpu && wanted.memoryBytes <= free.memoryBytes) return [];
-        return [
-          {
-            level: "fault",
-            what: `${system.name} asks for ${format(wanted)}; the nodes have ${format(free)} left`,
-            means: "some of its pods stay Pending",
-            fix: "add a node, remove what is not needed, or lower `replicas` and `requests` in its manifests",
-          },
-        ];
-      });
+    return systems.filter(({ isUp }) => !isUp).flatMap((system) => missingRoom(system, usable));
   },
   ready: ({ systems, kubectl }) =>
     systems.flatMap(({ name, unready }) =>
@@ -50,10 +37,27 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
         level: "fault",
         what,
         means: `${name} is up, but not whole`,
-        fix: `look at its events: ${kubectl} get events -A --field-selector type=Warning`,
+        fix: lacksRoom(what)
+          ? ROOM_ADVICE
+          : `look at its events: ${kubectl} get events -A --field-selector type=Warning`,
       })),
     ),
 };
+
+/** A fault if the system requests more than these nodes have left. */
+export function missingRoom(system: Pick<SystemFacts, "name" | "items">, nodes: readonly NodeFacts[]): Finding[] {
+  const free = nodes.map((node) => node.free).reduce(add, { cpu: 0, memoryBytes: 0 });
+  const wanted = totalRequests(system);
+  if (wanted.cpu <= free.cpu && wanted.memoryBytes <= free.memoryBytes) return [];
+  return [
+    {
+      level: "fault",
+      what: `${system.name} asks for ${format(wanted)}; the nodes have ${format(free)} left`,
+      means: "some of its pods stay Pending until there is room",
+      fix: ROOM_ADVICE,
+    },
+  ];
+}
 
 const add = (a: ResourceAmounts, b: ResourceAmounts): ResourceAmounts => ({
   cpu: a.cpu + b.cpu,
