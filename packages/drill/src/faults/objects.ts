@@ -73,8 +73,10 @@ const EXTRA_REPLICAS = 2;
 const SCALE_DOWN_REPLICAS = 3;
 
 const scale = resizing("two replicas more, then as many as before", (before) => [before + EXTRA_REPLICAS]);
-const resize = resizing("two replicas more, then down to three at once, then as many as before", (before) =>
-  before > SCALE_DOWN_REPLICAS ? [before + EXTRA_REPLICAS, SCALE_DOWN_REPLICAS] : [before + EXTRA_REPLICAS],
+const resize = resizing(
+  "two replicas more, then down to three at once (if there were more than three before), then as many as before",
+  (before) =>
+    before > SCALE_DOWN_REPLICAS ? [before + EXTRA_REPLICAS, SCALE_DOWN_REPLICAS] : [before + EXTRA_REPLICAS],
 );
 
 export const objectFaults = { delete: deletePod, outage, wipe, restart, scale, resize };
