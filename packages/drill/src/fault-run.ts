@@ -10,7 +10,7 @@ import { type FaultName, faults } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
 import type { Members } from "./members.ts";
-import { missingReadyPods } from "./readiness.ts";
+import { findUnschedulable, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
 import type { TermTracker } from "./terms.ts";
@@ -259,7 +259,14 @@ export class FaultRun {
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
   #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs): Promise<void> {
-    return waitUntilNone(missing, { timeoutMs, pollMs: POLL_MS, signal: this.#options.signal, log: this.#log });
+    const findCause = () => findUnschedulable(this.#members.pods());
+    return waitUntilNone(missing, {
+      timeoutMs,
+      pollMs: POLL_MS,
+      signal: this.#options.signal,
+      log: this.#log,
+      findCause,
+    });
   }
 
   #sleep(forMs: number): Promise<void> {

@@ -10,3 +10,16 @@ export function missingReadyPods(pods: readonly Pod[], expectedPods: number): st
   const unready = pods.find((pod) => !isPodReady(pod) || pod.metadata?.deletionTimestamp !== undefined);
   return unready && `${unready.metadata?.name} to be ready`;
 }
+
+/** Names a pod for which the scheduler finds no node, and says why. Undefined if there is none. */
+export function findUnschedulable(pods: readonly Pod[]): string | undefined {
+  for (const { metadata, status } of pods) {
+    const message = status?.conditions?.find(({ reason }) => reason === "Unschedulable")?.message;
+    if (!message) continue;
+    const advice = /Insufficient (cpu|memory)|Too many pods/.test(message)
+      ? " (`coracle down` of another system makes room)"
+      : "";
+    return `${metadata?.name} has no node: ${message.replace(/\.$/, "")}${advice}`;
+  }
+  return undefined;
+}

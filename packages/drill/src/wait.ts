@@ -8,6 +8,8 @@ export interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
   /** Called every few seconds with what is still awaited. */
   readonly log?: (line: string) => void;
+  /** Finds a likely cause of a long wait. Called only for the log and on a timeout. */
+  readonly findCause?: () => string | undefined | Promise<string | undefined>;
 }
 
 /** Returns what is still missing, in words that follow "waiting for"; undefined if nothing is. */
@@ -21,10 +23,11 @@ const LOG_EVERY_MS = 5000;
  */
 export async function waitUntilNone(
   missing: PendingReason,
-  { timeoutMs, pollMs, signal, log }: WaitLimits,
+  { timeoutMs, pollMs, signal, log, findCause }: WaitLimits,
 ): Promise<void> {
   const startedAt = performance.now();
   let loggedAt = startedAt;
+  const withCause = async (reason: string): Promise<string> => [reason, await findCause?.()].filter(Boolean).join("; ");
   for (;;) {
     let code: "not-settled" | "unreachable" = "not-settled";
     let reason: string | undefined;
@@ -36,10 +39,11 @@ export async function waitUntilNone(
     }
     if (reason === undefined) return;
     const now = performance.now();
-    if (now - startedAt > timeoutMs) throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${reason}.`);
+    if (now - startedAt > timeoutMs)
+      throw new DrillError(code, `Waited ${timeoutMs / 1000} s in vain for ${await withCause(reason)}.`);
     if (now - loggedAt > LOG_EVERY_MS) {
       loggedAt = now;
-      log?.(`waiting for ${reason}`);
+      log?.(`waiting for ${await withCause(reason)}`);
     }
     await delay(pollMs, undefined, signal && { signal });
   }

@@ -1,5 +1,5 @@
 import type { KubeClient } from "@coracle/kube";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   DrillError,
   findLaggingMember,
@@ -32,8 +32,9 @@ const scenarios = {
   }),
 };
 
+const list = vi.fn(async () => ({ items: [] as object[] }));
 const context = {
-  kube: {} as KubeClient,
+  kube: { list } as unknown as KubeClient,
   namespace: "n",
   ownFolder: "",
   exec: async () => ({ code: 0, output: "" }),
@@ -114,6 +115,17 @@ describe("drill scenarios", () => {
     const report = await run("good", "bad");
     expect(report.broken).toEqual(["bad: it is gone"]);
     expect(scenarioSummary(report)).toMatch(/1 promises broken\n.*bad +BROKEN/s);
+  });
+
+  it("name a pod that has no node when they wait in vain", async () => {
+    const conditions = [{ reason: "Unschedulable", message: "3 Insufficient cpu." }];
+    list.mockResolvedValueOnce({ items: [{ metadata: { name: "db-1" }, status: { conditions } }] });
+    expect((await run("stuck")).broken[0]).toMatch(/db-1 has no node: 3 Insufficient cpu.*coracle down/);
+  });
+
+  it("report a timeout even if the pods can't be listed", async () => {
+    list.mockRejectedValueOnce(new RangeError("away"));
+    expect((await run("stuck")).broken).toEqual(["stuck: Waited 0 s in vain for what never comes."]);
   });
 
   it("stop after one that times out, and report the results so far", async () => {

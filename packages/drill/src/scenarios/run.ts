@@ -4,6 +4,7 @@ import { resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
 import type { ScenarioContext, WithSite } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
+import { findUnschedulable } from "../readiness.ts";
 import { NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
 import { waitUntilNone } from "../wait.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
@@ -91,6 +92,12 @@ async function runOrSkip(
 function contextOf(options: RunScenariosOptions, random: Random, log: (line: string) => void): ScenarioContext {
   const { context, holdMs, timeoutMs, signal } = options;
   const pause = (forMs: number): Promise<void> => delay(forMs, undefined, signal && { signal });
+  const pods = async () => {
+    const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
+    return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+  };
+  // The cause is only a hint, so an API that does not answer must not end the wait.
+  const findCause = () => pods().then(findUnschedulable, () => undefined);
   return {
     ...context,
     holdMs,
@@ -98,12 +105,15 @@ function contextOf(options: RunScenariosOptions, random: Random, log: (line: str
     say: log, // Former name
     pause,
     random: () => random.next(),
-    async pods() {
-      const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
-      return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-    },
+    pods,
     waitFor: (what, condition) =>
-      waitUntilNone(async () => ((await condition()) ? undefined : what), { timeoutMs, pollMs: POLL_MS, signal, log }),
+      waitUntilNone(async () => ((await condition()) ? undefined : what), {
+        timeoutMs,
+        pollMs: POLL_MS,
+        signal,
+        log,
+        findCause,
+      }),
   };
 }
 

@@ -101,7 +101,9 @@ async function checkPayments(context: ScenarioContext, monitor: DrillMonitor): P
   monitor.stopPaying();
   await context.waitFor("the last payments to be final", () => payments.waiting === 0);
   const goal = history.height;
-  await measureRecovery(context, "all validators to have them", () => findLaggingMember(validators.all, goal));
+  await measureRecovery(context, "all validators to have the last payments", () =>
+    findLaggingMember(validators.all, goal),
+  );
   const problems = await Promise.all(
     validators.all.map((validator) => payments.problemsAt(withRetries(context, validator), goal)),
   );

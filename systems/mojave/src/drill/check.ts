@@ -99,7 +99,9 @@ async function checkPayments(context: ScenarioContext, watch: Observation): Prom
   await context.waitFor("the last payments", () => payments.waiting === 0 || payments.overdue.length > 0);
   if (payments.overdue.length > 0) return checkGuarantees(context, watch);
   const goal = history.height;
-  await measureRecovery(context, "everybody to have them", () => findLaggingMember(members.all, goal));
+  await measureRecovery(context, "all sequencers and nodes to have the last payments", () =>
+    findLaggingMember(members.all, goal),
+  );
   const problems = await Promise.all(
     members.all.map((member) => payments.problemsAt(withRetries(context, member), goal)),
   );
