@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { CONTAINER } from "../src/drill/nodes.ts";
+import { Payments } from "../src/drill/payments.ts";
 import { scenario } from "../src/drill/scenario.ts";
 
 const pod = {
@@ -53,4 +54,8 @@ it.each([
   const mined = [8, 9].map((blockheight) => ({ generated: true, blockheight, amount: 0.2 }));
   const transactions = [...mined, { blockheight: 8, amount: 1 }];
   expect(await drill(balances(7, 50.1), after, { listsinceblock: { transactions } })).toEqual(verdict);
+});
+
+it("a drill without coins to spend says when to try again", () => {
+  expect(new Payments().missing).toContain("try again once `coracle status blockchain` shows a height above 100");
 });

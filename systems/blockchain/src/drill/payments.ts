@@ -11,7 +11,8 @@ interface Balances {
 
 export class Payments {
   readonly txids: string[] = [];
-  #refusal = "no coin is old enough to be spent";
+  #refusal =
+    "no coin is old enough to be spent. A reward needs 100 more blocks: on a new chain, try again once `coracle status blockchain` shows a height above 100";
 
   /** Why there were no payments. Undefined if there were some. */
   get missing(): string | undefined {
