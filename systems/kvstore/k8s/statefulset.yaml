@@ -87,6 +87,9 @@ spec:
               containerPort: 26379
             - name: bus
               containerPort: 5557
+          envFrom:
+            - configMapRef:
+                name: kvstore-config
           env:
             - name: POD_NAME
               valueFrom:
@@ -119,6 +122,9 @@ spec:
             # From the mounted ConfigMap, because edits reach a running pod only there, not in its environment.
             - name: MASTER_ORDINAL_FILE
               value: /config/MASTER_ORDINAL
+            # Hides the value from envFrom, which would apply again if the key were removed from the ConfigMap.
+            - name: MASTER_ORDINAL
+              value: ""
             - name: SHARDS_FILE
               value: /config/SHARDS
             - name: MEMBERS_PER_SHARD_FILE

@@ -76,6 +76,11 @@ describe("the Kubernetes manifests", () => {
     expect(claim.spec).not.toHaveProperty("storageClassName");
   });
 
+  it("pass on every key of the ConfigMap, but MASTER_ORDINAL only as a file", () => {
+    expect(container.envFrom).toEqual([{ configMapRef: { name: "kvstore-config" } }]);
+    expect(container.env).toContainEqual({ name: "MASTER_ORDINAL", value: "" });
+  });
+
   it("refer only to ConfigMap keys, volumes, ports and accounts that exist", () => {
     const suggested = readFileSync(`${folder}configmap.yaml`, "utf8").match(/(?<=^ {2}# )[A-Z_]+(?=: ")/gm) ?? [];
     const keys = [...Object.keys(find("ConfigMap", "kvstore-config").data), ...suggested];
