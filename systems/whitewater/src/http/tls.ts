@@ -1,7 +1,9 @@
 /** TLS files. They are read each time they are used, so that renewed files take effect without a restart. */
 import type { SecureContextOptions } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "@coracle/pod";
 import {
+  checkTlsCredentials,
   followTlsFiles,
   readTlsFiles,
   type TlsFiles as ServerFiles,
@@ -21,13 +23,41 @@ export interface TlsFiles extends ServerFiles {
 
 const withVersion = (read: TlsCredentials): SecureContextOptions => ({ ...read, minVersion: "TLSv1.3" });
 
-export function readTls(files: ServerFiles): SecureContextOptions {
+type Validity = ReturnType<typeof checkTlsCredentials>;
+
+const isValidNow = ({ from, to }: Validity): boolean => from <= Date.now() && Date.now() <= to;
+
+const periodOf = ({ from, to }: Validity): string =>
+  `from ${new Date(from).toISOString()} to ${new Date(to).toISOString()}`;
+
+/** Shared by a thread's listeners and dialers. The files' names stay plain data, because Raft's worker gets a copy. */
+const lastGood = new WeakMap<ServerFiles, { credentials: TlsCredentials; valid: Validity }>();
+
+/** Throws `config` if a certificate that is not valid now would replace one that is. */
+function accept(files: ServerFiles, credentials: TlsCredentials, valid: Validity): void {
+  const former = lastGood.get(files);
+  if (former && isValidNow(former.valid) && !isValidNow(valid))
+    throw new WhitewaterError("config", `${files.certFile} is only valid ${periodOf(valid)}.`);
+  lastGood.set(files, { credentials, valid });
+}
+
+function readCredentials(files: ServerFiles): TlsCredentials {
+  const former = lastGood.get(files)?.credentials;
+  let found: TlsCredentials | undefined;
   try {
-    return withVersion(readTlsFiles(files));
+    found = readTlsFiles(files);
+    if (!isDeepStrictEqual(found, former)) accept(files, found, checkTlsCredentials(files, found));
+    return found;
   } catch (cause) {
+    // With nothing to go back to, Node.js decides: it takes some files that the check refuses.
+    const fallback = former ?? found;
+    if (fallback) return fallback;
     throw new WhitewaterError("config", messageOf(cause), { cause });
   }
 }
+
+/** The present files or, while they can't be used, the last good ones. Throws `config` if there are neither. */
+export const readTls = (files: ServerFiles): SecureContextOptions => withVersion(readCredentials(files));
 
 /**
  * Calls `use` whenever the files have been renewed, until the returned function is called. Listeners need this, because
@@ -39,10 +69,14 @@ export const followTls = (
   use: (renewed: SecureContextOptions) => void,
 ): (() => void) =>
   followTlsFiles(files, {
-    current: readTlsFiles(files),
-    onRenewed: (renewed) => use(withVersion(renewed)),
+    current: readCredentials(files),
+    onRenewed: (renewed, valid) => {
+      accept(files, renewed, valid);
+      use(withVersion(renewed));
+      if (!isValidNow(valid)) logger.warn("the certificate in use is not valid now", { valid: periodOf(valid) });
+    },
     onProblem: (problem) =>
-      problem && logger.warn("the new files of TLS can't be used; a port keeps the former ones", { problem }),
+      problem && logger.warn("the new files of TLS can't be used; the former ones stay in use", { problem }),
   });
 
 interface Settings {
