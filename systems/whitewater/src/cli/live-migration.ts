@@ -4,6 +4,10 @@ import type { EtcdSource } from "./etcd-client.ts";
 import { changesAfter } from "./etcd-source.ts";
 import type { ChangeFollower } from "./restore.ts";
 
+const INPUT_ENDED =
+  "Standard input has ended, so the copy ends now. Later writes to etcd are not copied. If its writers still run, " +
+  "copy again with --replace and keep standard input open (kubectl exec -i).\n";
+
 /** After the snapshot, streams later writes at `source`, until the user presses Enter or `input` ends. */
 export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFollower {
   let isOver = false;
@@ -12,11 +16,16 @@ export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFol
     // An open input would keep the process alive.
     input.destroy();
   };
+  const endWithoutLine = (): void => {
+    if (!isOver) process.stderr.write(INPUT_ENDED);
+    end();
+  };
   return followChanges(
     source,
     () => isOver,
     () => {
-      input.once("data", end).once("end", end);
+      if (input.readableEnded) return endWithoutLine();
+      input.once("data", end).once("end", endWithoutLine);
       process.stderr.write(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
     },
   );

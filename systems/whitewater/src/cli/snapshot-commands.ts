@@ -71,7 +71,7 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
       "user name for that etcd, if authentication is on; the password comes from --from-password-file, ETCDCTL_PASSWORD or a prompt",
     )
     .option("--from-password-file <file>", "file with the password")
-    .option("--follow", "with --from, also copy later writes until a line arrives on standard input")
+    .option("--follow", "with --from, also copy later writes until standard input has a line or ends")
     .addHelpText("after", RESTORE_HELP)
     .action(async (file: string | undefined, options: RestoreOptions) => {
       const restored = await runRestore(globals(), file, options);
