@@ -81,7 +81,7 @@ spec:
       ports:
         - { port: 30303 }
         - { port: 30305 }
-    # For `mojave-node verify-l1`.
+    # Bitcoin, for the nodes' own checks and for `mojave-node verify-l1`.
     - ports:
         - { port: 18443 }
         - { port: 8332 }

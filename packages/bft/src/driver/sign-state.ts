@@ -1,8 +1,8 @@
 /**
  * Reads and writes the sign state: what this validator signed last, which keeps it from signing twice. The file has the
  * fields of CometBFT's `priv_validator_state.json`, so files made by CometBFT's tools can be read. Further fields hold
- * what this node needs to continue after a crash. Never restore this file from a backup, and never copy it: only the
- * newest version is safe.
+ * what this node needs to continue after a crash. Never restore this file from a backup: only the newest version is
+ * safe. To move a validator, copy it only after the node has stopped for good.
  */
 import { readFile } from "node:fs/promises";
 import { replaceFile } from "@coracle/wal";

@@ -167,7 +167,10 @@ function addRestore(command: Command): void {
     .option("--from-sni <name>", "with rediss://: name that the certificates of all its nodes must have")
     .option("--from-cert <file>", "with rediss://: client certificate")
     .option("--from-key <file>", "key of the client certificate")
-    .option("--replace", "first remove all present keys; a copy of them is saved beside the backup")
+    .option(
+      "--replace",
+      "replace all present keys at the end, in one step per shard; a copy of them is saved beside the backup",
+    )
     .option("--skip-unsupported", "go on without the keys of a dump that can't be kept, and name them")
     .option("--data-dir <folder>", "load into this empty data folder while no server uses it; not in Kubernetes")
     .addHelpText("after", "\nExample:\n  kvstore restore /backup --replace --host kvstore-master")

@@ -4,7 +4,7 @@ import type { CommandContext } from "./shared.ts";
 
 const ABOUT = `Runs the node whose files are in the home folder, until SIGTERM.
 
-It votes when the genesis names its validator key, and follows the chain otherwise. Health and metrics are on HEALTH_PORT (8080).`;
+It votes while its validator key is in the validator pool, and follows the chain otherwise. Health and metrics are on HEALTH_PORT (8080).`;
 
 export function addStartCommand(program: Command, { home }: CommandContext): void {
   program
