@@ -163,6 +163,8 @@ class NodeMiner implements Miner {
     while (!signal.aborted) {
       this.#round = new AbortController();
       const round = this.#round.signal;
+      // Easy blocks are found before the first tick of their round.
+      this.#rate.record(this.#hashPool.hashes, this.#options.clock.now());
       try {
         this.#waitingFor = this.#reasonNotToMine();
         if (this.#waitingFor) await this.#pause(TICK_MS, round);

@@ -208,6 +208,8 @@ describe("a miner", () => {
     node.clock.advance(9000);
     await expect.poll(() => node.miner.status.waitingFor, SOON).toBe("the next block's time");
     expect(node.chain.tip.height).toBe(first);
+    // No round lasted a second.
+    expect(node.miner.status.hashRate).toBeGreaterThan(0);
     // The miner checks once a second.
     await expect
       .poll(() => {
