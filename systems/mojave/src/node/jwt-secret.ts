@@ -1,10 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { replaceFile } from "@coracle/base/files";
 import { type Bytes, fromHex } from "@coracle/evm";
 import { readText } from "@coracle/kube/text";
 import { MojaveError } from "../errors.ts";
+import { createSecretFile } from "../secret-file.ts";
 
 /**
  * The secret of `authrpc`: 32 bytes in hexadecimal. Creates the file if it does not exist, readable only by this user.
@@ -12,10 +11,9 @@ import { MojaveError } from "../errors.ts";
  */
 export async function jwtSecret(dir: string, name: string): Promise<Bytes> {
   const file = resolve(dir, name);
-  if (!existsSync(file))
-    await replaceFile(file, randomBytes(32).toString("hex")).catch((error: Error) => {
-      throw new MojaveError("config", `${file} can't be written: ${error.message}`, { cause: error });
-    });
+  await createSecretFile(file, randomBytes(32).toString("hex")).catch((error: Error) => {
+    throw new MojaveError("config", `${file} can't be written: ${error.message}`, { cause: error });
+  });
   const text = (await readText(file)).trim();
   try {
     return fromHex(text.startsWith("0x") ? text : `0x${text}`, 32);

@@ -1,27 +1,25 @@
 /** The key with which a prover signs. */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFile } from "@coracle/base/files";
 import { type Bytes, fromHex, randomAccounts, toHex } from "@coracle/evm";
 import { readText } from "@coracle/kube/text";
 import { privateFolder } from "@coracle/pod";
-import { codeOf, MojaveError } from "../errors.ts";
+import { MojaveError } from "../errors.ts";
+import { createSecretFile } from "../secret-file.ts";
 
 /**
  * Reads the key in this folder, or creates it at the first start. Rejects with `config` if the file contains no key.
  */
 export async function readOrCreateKey(dir: string): Promise<Bytes> {
   const file = join(dir, "prover.key");
-  const text = await readText(file).catch((error: unknown) => {
-    if (codeOf(error) === "ENOENT") return undefined;
-    throw error;
-  });
-  if (text !== undefined) return keyIn(text.trim(), file);
-  const [account] = randomAccounts(1);
-  const key = account?.privateKey as Bytes;
-  await privateFolder(dir);
-  await replaceFile(file, `${toHex(key)}\n`);
-  return key;
+  if (!existsSync(file)) {
+    const [account] = randomAccounts(1);
+    const key = account?.privateKey as Bytes;
+    await privateFolder(dir);
+    await createSecretFile(file, `${toHex(key)}\n`);
+  }
+  return keyIn((await readText(file)).trim(), file);
 }
 
 function keyIn(text: string, file: string): Bytes {

@@ -7,16 +7,15 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { replaceFile } from "@coracle/base/files";
 import { toHex } from "@coracle/evm";
 import { parseJson, readText } from "@coracle/kube/text";
 import type { PeerDirectory } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
 import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { MojaveError } from "../errors.ts";
+import { createSecretFile } from "../secret-file.ts";
 
 const KEY_BYTES = 32;
 
@@ -27,7 +26,7 @@ const KEY_BYTES = 32;
 export async function nodeKeyIn(dir: string): Promise<Uint8Array> {
   const path = join(dir, "node.key");
   await privateFolder(dir);
-  if (!existsSync(path)) await replaceFile(path, randomBytes(KEY_BYTES));
+  await createSecretFile(path, randomBytes(KEY_BYTES));
   const key = await readFile(path);
   if (key.length === KEY_BYTES) return key;
   throw new MojaveError("config", `${path} has ${key.length} bytes, not ${KEY_BYTES}. Remove it for a new one.`);
