@@ -25,7 +25,7 @@ it.each([
   expect(setup(found, "--delete-keys")).toMatchObject({ status: 0, stdout: expect.stringMatching(/^delete\napply/) });
 });
 
-it("setup.sh replaces what it has applied itself", () => {
+it("setup.sh needs no --delete-keys if the namespace has only the Secret of its own manifests", () => {
   expect(setup("secret/sequencer-secrets").stdout).toMatch(/^delete\napply/);
 });
 

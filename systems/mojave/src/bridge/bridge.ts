@@ -159,7 +159,7 @@ export class Bridge {
 
   /** Copies the next withdrawals from the rollup's blocks to the records. Resolves with true if there may be more. */
   async #indexWithdrawals(): Promise<boolean> {
-    const { records, rollup, wallet, pause } = this.#context;
+    const { records, rollup, wallet, yieldNow } = this.#context;
     const [head, count, from] = [rollup.head(), rollup.count(), nextIndexed(records)];
     // Without new withdrawals, advance the cursor only now and then, so that queries have few blocks to search.
     if (from.number === count && head - from.height < BLOCKS_AT_ONCE) return false;
@@ -167,12 +167,12 @@ export class Bridge {
     let { number, height } = from;
     for (; number < count && height <= head && height - from.height < MAX_BLOCKS; height++) {
       if (draft.size >= MAX_CHANGES) break;
-      if (height % BLOCKS_AT_ONCE === 0n) await pause();
+      if (height % BLOCKS_AT_ONCE === 0n) await yieldNow();
       for (const withdrawal of rollup.withdrawalsAt(height)) {
         notePruned(draft, number, withdrawal.number);
         addWithdrawal(draft, { ...withdrawal, script: wallet.scriptOf(withdrawal.to) ?? EMPTY });
         number = withdrawal.number + 1n;
-        if (number % WITHDRAWALS_AT_ONCE === 0n) await pause();
+        if (number % WITHDRAWALS_AT_ONCE === 0n) await yieldNow();
       }
     }
     const isDone = number === count || height > head;
@@ -188,15 +188,15 @@ export class Bridge {
 
   /** Reads the next block that has enough confirmations, or undoes blocks. Resolves with false if there is nothing new. */
   async #readBlock(savedLocator: BlockLocator): Promise<boolean> {
-    const { records, wallet, pause, logger } = this.#context;
+    const { records, wallet, yieldNow, logger } = this.#context;
     const { undoneAbove, blocks, locator } = await nextBlocks(this.#confirmed, savedLocator, 1);
     if (undoneAbove === undefined && blocks.length === 0) return false;
     const draft = new Draft(records);
     if (undoneAbove !== undefined) {
       logger.warn("Bitcoin has undone blocks that counted as confirmed", { above: undoneAbove });
-      if (!(await undoAbove(draft, undoneAbove, pause))) await beginRescan(draft, pause);
+      if (!(await undoAbove(draft, undoneAbove, yieldNow))) await beginRescan(draft, yieldNow);
     }
-    for (const block of blocks) await connectBlock(draft, block, wallet.script, pause);
+    for (const block of blocks) await connectBlock(draft, block, wallet.script, yieldNow);
     draft.set(recordNames.bridgeLocator, encodeLocator(locator));
     await commit(this.#context, draft);
     return true;

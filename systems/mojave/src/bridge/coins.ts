@@ -2,7 +2,7 @@
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { type Draft, type Pause, PRESENT, walk } from "./draft.ts";
+import { type Draft, PRESENT, walk, type YieldNow } from "./draft.ts";
 
 export interface Coin {
   /** `ID:INDEX` of the output on Bitcoin. */
@@ -79,9 +79,9 @@ export const coinsIn = (records: Records): readonly Coin[] =>
     .filter(isUnspent)
     .sort(largestFirst);
 
-export async function unspentCoins(records: Records, pause: Pause): Promise<readonly Coin[]> {
+export async function unspentCoins(records: Records, yieldNow: YieldNow): Promise<readonly Coin[]> {
   const coins: Coin[] = [];
-  await walk({ records, pause }, COINS, (name, value) => {
+  await walk({ records, yieldNow }, COINS, (name, value) => {
     const coin = decodeCoin(name, value);
     if (isUnspent(coin)) coins.push(coin);
   });
@@ -99,10 +99,10 @@ export interface CoinOrder {
  * previous payout's change, or the oldest coin for the first payout. So two payouts built on the same state of Bitcoin
  * conflict, and only one can be confirmed, even if a restore lost one or it was abandoned after a reorganisation.
  */
-export async function anchorsFirst(records: Records, pause: Pause): Promise<CoinOrder> {
+export async function anchorsFirst(records: Records, yieldNow: YieldNow): Promise<CoinOrder> {
   const anchors: Coin[] = [];
   const others: Coin[] = [];
-  for (const coin of await unspentCoins(records, pause)) (coin.isAnchor ? anchors : others).push(coin);
+  for (const coin of await unspentCoins(records, yieldNow)) (coin.isAnchor ? anchors : others).push(coin);
   if (anchors.length === 0 && others.length > 0) anchors.push(...others.splice(others.indexOf(oldestOf(others)), 1));
   return { coins: anchors.concat(others.sort(largestFirst)), required: anchors.length };
 }

@@ -4,7 +4,7 @@ import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf
 import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
 import { applyDeposit, receivedIn, undoDeposit } from "./deposits.ts";
-import { type Draft, type Pause, walk } from "./draft.ts";
+import { type Draft, walk, type YieldNow } from "./draft.ts";
 import { applyLateDeposits, undoLateDeposits } from "./late-deposits.ts";
 import { applySpend, undoSpend } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
@@ -18,7 +18,7 @@ const WORK_PER_SLICE = 500;
 /** Calls `visit` for all transactions but the coinbase, whose coins can't be spent for 100 blocks. */
 export async function visitBlock(
   block: BitcoinBlock,
-  pause: Pause,
+  yieldNow: YieldNow,
   visit: (transaction: BitcoinTransaction) => void,
 ): Promise<void> {
   // Undefined at the first transaction, the coinbase.
@@ -28,7 +28,7 @@ export async function visitBlock(
     work = (work ?? 0) + transaction.inputs.length + transaction.outputs.length;
     if (work < WORK_PER_SLICE) continue;
     work = 0;
-    await pause();
+    await yieldNow();
   }
 }
 
@@ -36,12 +36,17 @@ export async function visitBlock(
  * Applies the next confirmed block. The cost depends on the block's size, not on the number of the bridge's coins.
  * `firstScript` is the script of the bridge's first address (vault).
  */
-export async function connectBlock(draft: Draft, block: BitcoinBlock, firstScript: Bytes, pause: Pause): Promise<void> {
+export async function connectBlock(
+  draft: Draft,
+  block: BitcoinBlock,
+  firstScript: Bytes,
+  yieldNow: YieldNow,
+): Promise<void> {
   const { height } = block;
   const formerScripts = [firstScript, ...rotatedScripts(draft)];
   let vaultScript = formerScripts.pop() as Bytes;
   forgetSpent(draft, height);
-  await visitBlock(block, pause, (transaction) => {
+  await visitBlock(block, yieldNow, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
     // Holders of an earlier vault's keys can spend what is left there, but that counts as neither a payout nor a move.
@@ -77,9 +82,9 @@ export async function connectBlock(draft: Draft, block: BitcoinBlock, firstScrip
  * Rolls back the confirmed blocks above this height after a deep reorganisation. Resolves with false if the coins did
  * not add up to the stored total, the only sign that an earlier version had already begun the rollback.
  */
-export async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<boolean> {
+export async function undoAbove(draft: Draft, height: number, yieldNow: YieldNow): Promise<boolean> {
   let uncounted = -draft.totals.held;
-  await walk({ records: draft, pause }, COINS, (name, value) => {
+  await walk({ records: draft, yieldNow }, COINS, (name, value) => {
     const coin = decodeCoin(name, value);
     if (coin.spentAt === undefined) uncounted += coin.satoshis;
     if (coin.height > height) {
@@ -88,12 +93,12 @@ export async function undoAbove(draft: Draft, height: number, pause: Pause): Pro
     } else if ((coin.spentAt ?? 0) > height) putCoin(draft, { ...coin, spentAt: undefined });
   });
   undoVaults(draft, height);
-  await undoLateDeposits(draft, height, pause);
+  await undoLateDeposits(draft, height, yieldNow);
   const after = recordNames.mined(height + 1, "");
   for (const [name] of [...draft.list("mined/", { after })]) {
     draft.delete(name);
     undoPayout(draft, name.slice(after.length));
-    await pause();
+    await yieldNow();
   }
   draft.totals.held += uncounted;
   return uncounted === 0n;

@@ -4,7 +4,7 @@
  */
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
-import type { Draft, Pause } from "./draft.ts";
+import type { Draft, YieldNow } from "./draft.ts";
 import type { RollupView } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import type { Wallet } from "./wallet.ts";
@@ -18,7 +18,7 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly vaults?: Vaults | undefined;
   /** Whether minting must wait until nodes validate blocks against Bitcoin: signers count earlier mints as unbacked. */
   readonly requiresChecks?: boolean;
-  readonly pause: Pause;
+  readonly yieldNow: YieldNow;
   /** The last block of the rollup whose withdrawals may be paid. */
   readonly settled: () => bigint | undefined;
   /** The number of confirmations on Bitcoin after which a transaction counts. */

@@ -6,7 +6,7 @@ import { recordNames } from "../records/names.ts";
 import type { ListOptions, NamedValue, RecordChange, Records } from "../records/records.ts";
 
 /** Yields to the event loop. */
-export type Pause = () => Promise<void>;
+export type YieldNow = () => Promise<void>;
 
 /** The value of a record that is only a flag. */
 export const PRESENT: Bytes = Uint8Array.of(1);
@@ -124,12 +124,12 @@ const PAGE = 500;
 
 /** Calls `visit` for each record with this prefix, and yields to the event loop between pages. */
 export async function walk(
-  { records, pause }: { readonly records: Records; readonly pause: Pause },
+  { records, yieldNow }: { readonly records: Records; readonly yieldNow: YieldNow },
   prefix: string,
   visit: (name: string, value: Bytes) => void,
   pageSize = PAGE,
 ): Promise<void> {
-  for (let after = prefix; ; await pause()) {
+  for (let after = prefix; ; await yieldNow()) {
     const page = [...records.list(prefix, { after, limit: pageSize })];
     for (const [name, value] of page) visit(name, value);
     if (page.length < pageSize) return;

@@ -8,7 +8,7 @@ import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { accountIn, receivedIn } from "./deposits.ts";
-import { type Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
+import { type Draft, decodeJson, encodeJson, walk, type YieldNow } from "./draft.ts";
 import type { LateDeposit } from "./vault-moves.ts";
 
 export interface StoredLateDeposit {
@@ -52,9 +52,9 @@ export function applyLateDeposits(
     draft.set(LATE + outpoint, encodeJson({ satoshis, script: toHex(script), to: toHex(to), height }));
 }
 
-/** After a Bitcoin reorg, reverts the deposits and spends above `height`. `pause` yields to the event loop. */
-export const undoLateDeposits = (draft: Draft, height: number, pause: Pause): Promise<void> =>
-  walk({ records: draft, pause }, LATE, (name, value) => {
+/** After a Bitcoin reorg, reverts the deposits and spends above `height`. */
+export const undoLateDeposits = (draft: Draft, height: number, yieldNow: YieldNow): Promise<void> =>
+  walk({ records: draft, yieldNow }, LATE, (name, value) => {
     const late = decodeJson<StoredLateDeposit>(value);
     if (late.height > height) draft.delete(name);
     else if ((late.spentAt ?? 0) > height)
@@ -62,9 +62,9 @@ export const undoLateDeposits = (draft: Draft, height: number, pause: Pause): Pr
   });
 
 /** The late deposits that are not forwarded yet, largest first. */
-export async function pendingLateDeposits(records: Records, pause: Pause): Promise<readonly LateDeposit[]> {
+export async function pendingLateDeposits(records: Records, yieldNow: YieldNow): Promise<readonly LateDeposit[]> {
   const waiting: LateDeposit[] = [];
-  await walk({ records, pause }, LATE, (name, value) => {
+  await walk({ records, yieldNow }, LATE, (name, value) => {
     const { satoshis, script, to, height, spentBy } = decodeJson<StoredLateDeposit>(value);
     const outpoint = name.slice(LATE.length);
     if (!spentBy)

@@ -269,14 +269,14 @@ export class Payer {
   }
 
   async #coinOrder(records: Records): Promise<VaultCoinOrder> {
-    const { wallet, maxInputs, pause } = this.#context;
+    const { wallet, maxInputs, yieldNow } = this.#context;
     const { quorum, script: vaultScript } = this.#vault as Vault;
     if (quorum)
       return vaultCoinOrder(
-        { coins: await unspentCoins(records, pause), vaultScript, head: headIn(records) },
+        { coins: await unspentCoins(records, yieldNow), vaultScript, head: headIn(records) },
         wallet.script,
       );
-    const order = await anchorsFirst(records, pause);
+    const order = await anchorsFirst(records, yieldNow);
     const required = Math.min(maxInputs, order.required + MAX_FORMER_LARGEST);
     return { ...(followsEarlierVersion(records) ? withFormerLargest(order, required) : order), unmoved: [] };
   }

@@ -62,11 +62,11 @@ export class RecentBlocks {
   }
 
   async #read(blockRef: BlockRef): Promise<RecentBlock> {
-    const { bitcoin, records, wallet, pause } = this.#context;
+    const { bitcoin, records, wallet, yieldNow } = this.#context;
     const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
     const vaultScript = activeScript(records, wallet.script);
-    await visitBlock(block, pause, (transaction) => {
+    await visitBlock(block, yieldNow, (transaction) => {
       const received = receivedIn(transaction, vaultScript);
       const spends = transaction.inputs.map(outpointOf);
       const isPayout = spends.some((outpoint) => coinAt(records, outpoint));

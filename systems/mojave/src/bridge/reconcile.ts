@@ -15,7 +15,7 @@ import { FINAL_AFTER } from "./coins.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { nextIndexed } from "./cursors.ts";
 import type { UncreditedDeposit } from "./deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause, PRESENT, walk } from "./draft.ts";
+import { Draft, decodeJson, encodeJson, PRESENT, walk, type YieldNow } from "./draft.ts";
 import { fits, type Payment, paymentsIn, undoSpend } from "./payments.ts";
 import {
   decodePayout,
@@ -69,7 +69,7 @@ export const reconcile = (context: BridgeContext): Promise<void> => new Reconcil
 
 class Reconciliation {
   readonly #context: BridgeContext;
-  readonly #source: { readonly records: Records; readonly pause: Pause };
+  readonly #source: { readonly records: Records; readonly yieldNow: YieldNow };
   /** Changes that are valid independently of each other, and so may be written in several batches. */
   readonly #corrections: Draft;
   /** Changes that must be written together with the end of the rescan. */
@@ -84,9 +84,9 @@ class Reconciliation {
     this.#context = context;
     this.#corrections = new Draft(records);
     this.#draft = new Draft(records);
-    const pause = () =>
-      this.#corrections.size > MAX_CHANGES ? record(this.#corrections.drainChanges()) : context.pause();
-    this.#source = { records, pause };
+    const yieldNow = () =>
+      this.#corrections.size > MAX_CHANGES ? record(this.#corrections.drainChanges()) : context.yieldNow();
+    this.#source = { records, yieldNow };
   }
 
   async run(): Promise<void> {
@@ -170,7 +170,7 @@ class Reconciliation {
     const undone: NamedPayout[] = [];
     // Of two payouts with the same coins, the later one was made after Bitcoin had undone the other.
     for (const [index, { name, numbers, payoutKey }] of payouts.reverse().entries()) {
-      if (index % PAYOUTS_AT_ONCE === 0) await this.#source.pause();
+      if (index % PAYOUTS_AT_ONCE === 0) await this.#source.yieldNow();
       const spending = this.#confirmedSpends.get(payoutKey);
       if (!spending || spending.payout) {
         undone.push(payoutIn(records, name) as NamedPayout);
@@ -196,7 +196,7 @@ class Reconciliation {
     const unmatchedSpends = [...this.#confirmedSpends.values()].filter(({ payments }) => payments.length > 0);
     for (const isNamed of [true, false])
       for (const withdrawal of this.#unmatchedWithdrawals.values()) {
-        await this.#source.pause();
+        await this.#source.yieldNow();
         const isMatch = (payment: Payment) => fits(records, payment, withdrawal);
         const spending = unmatchedSpends.find(
           ({ id, payments }) => (!isNamed || id === withdrawal.transaction) && payments.some(isMatch),

@@ -15,7 +15,7 @@ import { sumOf } from "./coins.ts";
 import { visitBlock } from "./connect-block.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { encodeUncredited, receivedIn } from "./deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause, walk } from "./draft.ts";
+import { Draft, decodeJson, encodeJson, walk, type YieldNow } from "./draft.ts";
 import { vaultMoveIn } from "./payout-tag.ts";
 import { type RescannedSpend, reconcile } from "./reconcile.ts";
 
@@ -37,16 +37,16 @@ const DELETED_AT_ONCE = 2_000;
 export const isRescanning = (records: Records): boolean => records.get(recordNames.rescanLocator) !== undefined;
 
 /** Schedules a rescan, unless one is under way or the bridge has never read Bitcoin. */
-export async function beginRescan(draft: Draft, pause: Pause): Promise<void> {
+export async function beginRescan(draft: Draft, yieldNow: YieldNow): Promise<void> {
   const locator = draft.get(recordNames.bridgeLocator);
   if (!locator || isRescanning(draft)) return;
-  await forgetAbove(draft, -1, pause);
+  await forgetAbove(draft, -1, yieldNow);
   draft.set(recordNames.rescanLocator, encodeLocator([decodeLocator(locator).at(-1) as BlockRef]));
 }
 
 /** Does the next step towards `lastRead`, the bridge's newest block. Resolves with false if there is none. */
 export async function rescan(context: BridgeContext, bitcoin: BlockSource, lastRead: BlockRef): Promise<boolean> {
-  const { records, record, wallet, pause } = context;
+  const { records, record, wallet, yieldNow } = context;
   const storedLocator = records.get(recordNames.rescanLocator);
   if (!storedLocator) {
     const leftovers = [...records.list(RESCAN_PREFIX, { limit: DELETED_AT_ONCE })];
@@ -62,8 +62,8 @@ export async function rescan(context: BridgeContext, bitcoin: BlockSource, lastR
   const { undoneAbove, blocks, locator } = await nextBlocks(bitcoin, progress, count);
   if (undoneAbove === undefined && blocks.length === 0) return false;
   const draft = new Draft(records);
-  if (undoneAbove !== undefined) await forgetAbove(draft, undoneAbove, pause);
-  for (const block of blocks) await connectBlock(draft, block, wallet.script, pause);
+  if (undoneAbove !== undefined) await forgetAbove(draft, undoneAbove, yieldNow);
+  for (const block of blocks) await connectBlock(draft, block, wallet.script, yieldNow);
   draft.set(recordNames.rescanLocator, encodeLocator(locator));
   await commit(context, draft);
   return true;
@@ -73,11 +73,11 @@ export async function rescan(context: BridgeContext, bitcoin: BlockSource, lastR
  * Follows the coins from vault to vault, as `connect-block.ts` does. Spent coins are kept, so that all records of a rescan
  * are undone by their height alone.
  */
-function connectBlock(draft: Draft, block: BitcoinBlock, firstScript: Bytes, pause: Pause): Promise<void> {
+function connectBlock(draft: Draft, block: BitcoinBlock, firstScript: Bytes, yieldNow: YieldNow): Promise<void> {
   const { height } = block;
   let vault = lastMove(draft)?.vault;
   let vaultScript = vault ? fromHex(vault) : firstScript;
-  return visitBlock(block, pause, (transaction) => {
+  return visitBlock(block, yieldNow, (transaction) => {
     const { id, inputs, outputs, bytes } = transaction;
     const spent = inputs.flatMap((input) => {
       const coin = draft.get(recordNames.rescanned("coin", outpointOf(input)));
@@ -109,7 +109,7 @@ const lastMove = (records: Records): RescannedMove | undefined =>
     .sort((a, b) => a.height - b.height)
     .at(-1);
 
-const forgetAbove = (draft: Draft, height: number, pause: Pause): Promise<void> =>
-  walk({ records: draft, pause }, RESCAN_PREFIX, (name, value) => {
+const forgetAbove = (draft: Draft, height: number, yieldNow: YieldNow): Promise<void> =>
+  walk({ records: draft, yieldNow }, RESCAN_PREFIX, (name, value) => {
     if (decodeJson<Pick<BlockRef, "height">>(value).height > height) draft.delete(name);
   });

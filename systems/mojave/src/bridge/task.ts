@@ -61,11 +61,11 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
     const bitcoin = onSameChain(options.bitcoin, term);
     const { chain } = await bitcoin.tip();
     await requirePreconditions(term, chain, options);
-    const pause = () => setImmediate(undefined, { signal });
-    const wallet = openWallet(term.key, chain, pause);
+    const yieldNow = () => setImmediate(undefined, { signal });
+    const wallet = openWallet(term.key, chain, yieldNow);
     const open = (custody: CustodyConfig | undefined) =>
       new Bridge({
-        ...{ records, record, logger, bitcoin, pause, confirmations, maxFeeRate, maxInputs, startHeight },
+        ...{ records, record, logger, bitcoin, yieldNow, confirmations, maxFeeRate, maxInputs, startHeight },
         rollup: rollupOf(term.chain),
         wallet: { ...wallet, ...custody?.vaults.list[0] },
         settled: () => settled(records),

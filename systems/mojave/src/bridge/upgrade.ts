@@ -30,12 +30,12 @@ import { dueIn, endWithdrawal, outcomeOf, putDue, reopenWithdrawal } from "./wit
 const MAX_CHANGES = 2_000;
 
 export async function upgradeRecords(
-  context: Pick<BridgeContext, "records" | "record" | "rollup" | "pause">,
+  context: Pick<BridgeContext, "records" | "record" | "rollup" | "yieldNow">,
 ): Promise<void> {
   const { records, record, rollup } = context;
   const draft = new Draft(records);
-  const pause = () => (draft.size > MAX_CHANGES ? record(draft.drainChanges()) : context.pause());
-  const source = { records, pause };
+  const yieldNow = () => (draft.size > MAX_CHANGES ? record(draft.drainChanges()) : context.yieldNow());
+  const source = { records, yieldNow };
   let shortfall = draft.totals.owed - draft.totals.held;
   await walk(source, "mined/", (name) => markMinedAsPending(draft, name));
   await walk(
@@ -45,14 +45,18 @@ export async function upgradeRecords(
     PAYOUTS_AT_ONCE,
   );
   // An earlier version may have deleted a payout. A later payout with the same record name must not count as pending.
-  await walk({ records: draft, pause }, PENDING, (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name));
+  await walk(
+    { records: draft, yieldNow },
+    PENDING,
+    (name) => draft.get(name.slice(PENDING.length)) ?? draft.delete(name),
+  );
   await walk(source, "credit/", (name, value) => {
     const { origin, source: number } = decodeMint(value);
     if (origin === origins.returned)
       endWithdrawal(draft, BigInt(number), { state: "returned", credit: String(numberOf(name)) });
   });
   // From here on all is written at once, since the totals depend on it.
-  const singleWrite = { records: draft, pause: context.pause };
+  const singleWrite = { records: draft, yieldNow: context.yieldNow };
   await walk(singleWrite, recordNames.advance(""), (name, value) => {
     shortfall += migrateAdvance(draft, name, value, rollup.count());
   });
@@ -71,7 +75,7 @@ export async function upgradeRecords(
   Object.assign(draft.totals, { held, due, owed: held + shortfall });
   matchPayments(draft);
   if (records.get(recordNames.bridgeLocator)) draft.set(recordNames.bridgeUpgraded, PRESENT);
-  await beginRescan(draft, context.pause);
+  await beginRescan(draft, context.yieldNow);
   await record(draft.changes());
 }
 

@@ -127,9 +127,9 @@ export class VaultMover {
 
   /** Largest first. Refused ones come last and take turns, so that they hold up no others. */
   async #nextForwards(feeRate: number) {
-    const { records, wallet, pause } = this.#context;
+    const { records, wallet, yieldNow } = this.#context;
     const request = { vaults: this.#vaults, vaultScript: activeScript(records, wallet.script), feeRate };
-    const forwards = (await pendingLateDeposits(records, pause)).flatMap((late) => {
+    const forwards = (await pendingLateDeposits(records, yieldNow)).flatMap((late) => {
       const planned = planForward(request, late);
       return planned ? [{ coin: late.outpoint, planned }] : [];
     });

@@ -7,7 +7,7 @@ import { RawOutput } from "@scure/btc-signer/script.js";
 import { tagSchnorr, taprootTweakPrivKey } from "@scure/btc-signer/utils.js";
 import { type BitcoinTransaction, parseOutpoint, REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
 import { bitcoinKey, networkOf, taprootOf } from "../bitcoin/keys.ts";
-import type { Pause } from "./draft.ts";
+import type { YieldNow } from "./draft.ts";
 import { scriptOf } from "./payout.ts";
 import { tagFields } from "./payout-tag.ts";
 import type { UnsignedTransaction } from "./plan.ts";
@@ -27,7 +27,7 @@ const NO_RANDOMNESS = new Uint8Array(32);
 const NO_CODE_SEPARATOR = Uint8Array.of(0, 0xff, 0xff, 0xff, 0xff);
 
 /** `chain` is the name of the Bitcoin chain. Signing pauses after each input. */
-export function openWallet(sequencersKey: Bytes, chain: string, pause: Pause): Wallet {
+export function openWallet(sequencersKey: Bytes, chain: string, yieldNow: YieldNow): Wallet {
   const { address, script } = taprootOf(bitcoinKey(sequencersKey, "deposits"), chain);
   const signHash = keySigner(sequencersKey);
   return {
@@ -38,7 +38,7 @@ export function openWallet(sequencersKey: Bytes, chain: string, pause: Pause): W
       const hashFor = signatureHashes(transaction, script);
       const witnesses: Bytes[][] = [];
       for (const index of transaction.coins.keys()) {
-        await pause();
+        await yieldNow();
         witnesses.push([signHash(hashFor(index))]);
       }
       return withWitnesses(transaction, witnesses);

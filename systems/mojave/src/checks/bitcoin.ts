@@ -15,7 +15,7 @@ import {
 import { sumOf } from "../bridge/coins.ts";
 import { visitBlock } from "../bridge/connect-block.ts";
 import { accountIn, isCover, receivedIn } from "../bridge/deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
+import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/draft.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import { addForced, findForced, undoForced } from "../forced/queue.ts";
@@ -30,7 +30,7 @@ export interface ReadOptions {
   /** Has only the confirmed blocks. */
   readonly bitcoin: BlockSource;
   readonly chainId: bigint;
-  readonly pause: Pause;
+  readonly yieldNow: YieldNow;
 }
 
 interface Coin {
@@ -66,23 +66,28 @@ export async function readToTip(options: ReadOptions, onChange: () => void): Pro
   for await (const step of blockByBlock(bitcoin, locator)) await applyAndNotify(step);
 }
 
-async function applyUpdate({ store, activation, chainId, pause }: ReadOptions, step: ChainUpdate): Promise<void> {
+async function applyUpdate({ store, activation, chainId, yieldNow }: ReadOptions, step: ChainUpdate): Promise<void> {
   const draft = new Draft(store);
-  if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, pause);
+  if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, yieldNow);
   for (const block of step.blocks) {
-    await applyBlock(draft, block, activation, pause);
-    // Nothing may pause from here to the write: a block of the rollup could name one of these meanwhile.
-    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, pause));
+    await applyBlock(draft, block, activation, yieldNow);
+    // Nothing may yield from here to the write: a block of the rollup could name one of these meanwhile.
+    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, yieldNow));
   }
   const changes = draft.drainChanges();
   store.write([...changes, ...rechecksAfter(store, changes), [names.locator, encodeLocator(step.locator)]]);
 }
 
 /** Applies a block, and writes an undo record with the values that it overwrites. */
-async function applyBlock(outer: Draft, block: BitcoinBlock, activation: Activation, pause: Pause): Promise<void> {
+async function applyBlock(
+  outer: Draft,
+  block: BitcoinBlock,
+  activation: Activation,
+  yieldNow: YieldNow,
+): Promise<void> {
   const draft = new Draft(outer);
   let vaultScript = depositScript(draft, activation);
-  await visitBlock(block, pause, (transaction) => {
+  await visitBlock(block, yieldNow, (transaction) => {
     vaultScript = applyTransaction(draft, transaction, vaultScript, block.height >= activation.from);
   });
   const changes = draft.drainChanges();
@@ -142,14 +147,14 @@ function addPayments(draft: Draft, transaction: BitcoinTransaction, spent: reado
   }
 }
 
-async function undoAbove(draft: Draft, height: number, pause: Pause): Promise<void> {
+async function undoAbove(draft: Draft, height: number, yieldNow: YieldNow): Promise<void> {
   const after = height < 0 ? "undo/" : names.undo(height);
   for (const [name, value] of [...draft.list("undo/", { after })].reverse()) {
     for (const [key, before] of decodeRlp(value) as [Bytes, Bytes][]) put(draft, Buffer.from(key).toString(), before);
     draft.delete(name);
-    await pause();
+    await yieldNow();
   }
-  await undoForced(draft, height, pause);
+  await undoForced(draft, height, yieldNow);
 }
 
 function put(draft: Draft, name: string, value: Bytes | undefined): void {

@@ -28,7 +28,7 @@ import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import { COVER_ACCOUNT } from "../bridge/deposits.ts";
-import { Draft, decodeJson, encodeJson, type Pause } from "../bridge/draft.ts";
+import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { type RollupView, rollupOf } from "../bridge/rollup.ts";
 import { BlockRejectedError } from "../errors.ts";
@@ -55,7 +55,7 @@ export interface CheckerOptions extends CheckSettings, Partial<Pick<MintRules, "
   readonly records: CheckerStore;
   /** With all its blocks, confirmed or not. */
   readonly bitcoin: BlockSource;
-  readonly pause?: Pause;
+  readonly yieldNow?: YieldNow;
 }
 
 export interface AdmitOptions {
@@ -104,7 +104,7 @@ export class Checker {
   readonly #store: CheckerStore;
   readonly #rules: MintRules;
   readonly #rollup: RollupView;
-  readonly #pause: Pause;
+  readonly #yieldNow: YieldNow;
   #progress: CheckerProgress = { height: 0, hash: "", needed: 0 };
   #activation: Activation | undefined;
   #deficit: Deficit | undefined;
@@ -116,11 +116,11 @@ export class Checker {
   #updating: Promise<void> | undefined;
 
   constructor(options: CheckerOptions) {
-    const { isRequired = false, testCoins = 0n, node, records, pause = () => setImmediate() } = options;
+    const { isRequired = false, testCoins = 0n, node, records, yieldNow = () => setImmediate() } = options;
     this.#options = options;
     this.#store = checkerStoreIn(records);
     this.#rollup = rollupOf(node.chain);
-    this.#pause = pause;
+    this.#yieldNow = yieldNow;
     const scripts = options.scriptOf ?? ((address, chain) => scriptOf(address, networkOf(chain)));
     this.#rules = { isRequired, testGwei: testCoins * 10n ** 9n, scriptOf: scripts };
   }
@@ -143,7 +143,7 @@ export class Checker {
       if (!this.#indexStoredBlock(height) && height < firstHeight(chain)) return this.resume();
       if (Number(height) === first + ACTIVATION_SEARCH_BLOCKS && !this.#activation && !this.#rules.isRequired)
         mayFollow?.();
-      if (height % 64n === 0n) await this.#pause();
+      if (height % 64n === 0n) await this.#yieldNow();
     }
     this.#updateDeficit();
   }
@@ -164,7 +164,7 @@ export class Checker {
   async forget(): Promise<void> {
     // No block has this hash, so after a crash `resume` finishes the deletion.
     this.#store.write([[names.progress, encodeJson({ height: 0, hash: "forgetting" })]]);
-    for (; ; await this.#pause()) {
+    for (; ; await this.#yieldNow()) {
       const entries = [...this.#store.list("", { limit: 1_000 })].filter(([name]) => name !== names.progress);
       if (entries.length === 0) break;
       this.#store.write(entries.map(([name]) => [name, undefined]));
@@ -186,7 +186,13 @@ export class Checker {
     if (!activation) return;
     const { bitcoin: allBlocks, node } = this.#options;
     const bitcoin = confirmed(allBlocks, activation.confirmations);
-    const options = { store: this.#store, activation, bitcoin, chainId: node.chain.reader.chainId, pause: this.#pause };
+    const options = {
+      store: this.#store,
+      activation,
+      bitcoin,
+      chainId: node.chain.reader.chainId,
+      yieldNow: this.#yieldNow,
+    };
     try {
       const chainIdentity = `${(await allBlocks.tip()).chain} ${await allBlocks.hashAt(0)}`;
       if (chainIdentity !== activation.chain)

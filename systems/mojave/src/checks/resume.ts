@@ -8,8 +8,8 @@ export async function resumeChecker(
   signal: AbortSignal,
   mayFollow?: () => void,
 ): Promise<Checker | undefined> {
-  const pause = () => setImmediate(undefined, { signal });
-  const checker = new Checker({ ...options, bitcoin: options.bitcoin.until(signal), pause });
+  const yieldNow = () => setImmediate(undefined, { signal });
+  const checker = new Checker({ ...options, bitcoin: options.bitcoin.until(signal), yieldNow });
   try {
     await checker.resume(mayFollow);
     return checker;

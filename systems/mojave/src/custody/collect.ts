@@ -2,10 +2,10 @@
  * Collects a threshold of signatures for a bridge transaction. All signers are asked at once, so a slow or dishonest
  * one causes no delay.
  */
-import { pause as sleep } from "@coracle/base/async";
+import { pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
-import type { Pause } from "../bridge/draft.ts";
+import type { YieldNow } from "../bridge/draft.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { VaultInput } from "./inputs.ts";
 import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";
@@ -13,7 +13,7 @@ import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";
 export interface CollectOptions {
   readonly signers: readonly RemoteSigner[];
   readonly timeoutMs: number;
-  readonly pause: Pause;
+  readonly yieldNow: YieldNow;
   readonly signal: AbortSignal;
 }
 
@@ -52,7 +52,7 @@ export async function collect(
       }
       unanswered.delete(signer);
       if (isComplete() || unanswered.size === 0) done.abort();
-      else if (!hasSigned) await sleep(RETRY_MS, signal);
+      else if (!hasSigned) await pause(RETRY_MS, signal);
     }
   };
   const timer = setTimeout(() => done.abort(), timeoutMs);
@@ -65,7 +65,7 @@ export async function collect(
   throw new MojaveError("refused", `too few signers sign (${details})`);
 }
 
-async function verifyAnswer(answer: unknown, inputs: readonly VaultInput[], { pause, signal }: CollectOptions) {
+async function verifyAnswer(answer: unknown, inputs: readonly VaultInput[], { yieldNow, signal }: CollectOptions) {
   const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;
   if (typeof refusal === "string") throw new MojaveError("refused", refusal);
   const isMember = ({ vault }: VaultInput) => vault.quorum?.keys.includes(key as string);
@@ -73,7 +73,7 @@ async function verifyAnswer(answer: unknown, inputs: readonly VaultInput[], { pa
     throw new MojaveError("invalid", "its answer has no signatures by a key of the vault");
   const valid: (Bytes | undefined)[] = [];
   for (const [index, input] of inputs.entries()) {
-    await pause();
+    await yieldNow();
     signal.throwIfAborted();
     const signature = isMember(input) ? signatureIn(signatures[index]) : undefined;
     if (isMember(input) && !(signature && schnorr.verify(signature, input.hash, Buffer.from(key, "hex"))))

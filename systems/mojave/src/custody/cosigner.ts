@@ -4,7 +4,7 @@ import { schnorr } from "@noble/curves/secp256k1.js";
 import type { BlockSource } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
-import type { Pause } from "../bridge/draft.ts";
+import type { YieldNow } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
@@ -29,7 +29,7 @@ export interface CosignerOptions {
   readonly maxFeeRate: number;
   /** Whether the rollup may begin with test coins. */
   readonly allowsUnbacked: boolean;
-  readonly pause: Pause;
+  readonly yieldNow: YieldNow;
   /** Must be the leader's. Default: 200. */
   readonly maxInputs?: number;
   /** Default: by the addresses of the chain. */
@@ -67,7 +67,7 @@ export class Cosigner {
   /** Reads what is new on both chains. Don't call it twice at once. */
   async update(): Promise<void> {
     await this.#reader.update();
-    await this.#options.rollup.update(this.#options.pause);
+    await this.#options.rollup.update(this.#options.yieldNow);
   }
 
   decide(proposal: SigningProposal): Decision {
@@ -80,7 +80,7 @@ export class Cosigner {
     if (!inputs.some(({ vault }) => this.#isMemberOf(vault))) return { refusal: "its key is not one of this vault" };
     const signatures: string[] = [];
     for (const { vault, hash } of inputs) {
-      await this.#options.pause();
+      await this.#options.yieldNow();
       signatures.push(
         this.#isMemberOf(vault) ? Buffer.from(schnorr.sign(hash, this.#options.key)).toString("hex") : "",
       );

@@ -44,8 +44,8 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
     if (text === undefined) return undefined;
     if (opened.get(term)?.text !== text) {
       const { fromHeight, vaults: list } = parseCustody(text, chain);
-      const pause = () => setImmediate(undefined, { signal });
-      const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs: SIGN_TIMEOUT_MS, pause, signal });
+      const yieldNow = () => setImmediate(undefined, { signal });
+      const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs: SIGN_TIMEOUT_MS, yieldNow, signal });
       // If the first vault is a multisig, its signers refuse mints made before validation against Bitcoin is on.
       const requiresChecks = list[0].quorum !== undefined;
       opened.set(term, { text, vaults, maxInputs, startHeight: fromHeight, requiresChecks });

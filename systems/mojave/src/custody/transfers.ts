@@ -1,6 +1,6 @@
 /** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
-import type { Pause } from "../bridge/draft.ts";
+import type { YieldNow } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
@@ -19,7 +19,7 @@ export interface SettledTransfers {
   readonly withdrawals: readonly IncludedWithdrawal[];
   /** Counts the changes of the lists. */
   readonly version: number;
-  update(pause: Pause): Promise<void>;
+  update(yieldNow: YieldNow): Promise<void>;
 }
 
 const BLOCKS_AT_ONCE = 250n;
@@ -42,8 +42,8 @@ class ChainTransfers implements SettledTransfers {
     this.#verified = verified;
   }
 
-  async update(pause: Pause): Promise<void> {
-    for (; ; await pause()) {
+  async update(yieldNow: YieldNow): Promise<void> {
+    for (; ; await yieldNow()) {
       const verified = this.#verified();
       const isReplaced = this.#hash && !areEqual(this.#hash, this.#chain.reader.hashAt(this.#height) ?? EMPTY);
       if (isReplaced || verified < this.#height) this.#forget();
@@ -66,6 +66,7 @@ class ChainTransfers implements SettledTransfers {
     };
     const hash = required(reader.hashAt(height));
     const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = required(reader.header(hash));
+    // Mints are in the block's `withdrawals` (EIP-4895), with their kind as `validatorIndex`. Real withdrawals are logs.
     const mints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (required(reader.block(hash)).withdrawals ?? []);
     const withdrawals = mayContain(logsBloom, WITHDRAWALS_ADDRESS)
       ? withdrawalsIn(required(reader.receipts(hash)))

@@ -15,7 +15,7 @@ export interface VaultsOptions extends Omit<CollectOptions, "signers"> {
 }
 
 export function openVaults(options: VaultsOptions): Vaults {
-  const { list, pause } = options;
+  const { list, yieldNow } = options;
   const signByKey = keySigner(options.sequencersKey);
 
   async function sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes> {
@@ -30,7 +30,7 @@ export function openVaults(options: VaultsOptions): Vaults {
     const signatures = await collect(collectOptions, { ...proposal, txid: withoutSignatures(transaction).id }, inputs);
     const witnesses: Bytes[][] = [];
     for (const [index, { vault, hash }] of inputs.entries()) {
-      await pause();
+      await yieldNow();
       witnesses.push(vault.quorum ? witnessOf(vault.quorum, (key) => signatures.get(key)?.[index]) : [signByKey(hash)]);
     }
     return withWitnesses(transaction, witnesses);

@@ -7,7 +7,7 @@
  * Like values are put side by side, so that they compress well although two thirds of a transfer are its signature:
  *
  * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, mints]. The
- *   transactions are only counted. A mint is [number, origin, account, gwei, source].
+ *   transactions are only counted. A mint is [number, kind, recipient, gwei, the deposit or withdrawal it is for].
  * - Column 1 has two bytes for each transaction: its type, and the number of its fields.
  * - Columns 2 + 2n and 3 + 2n have the fields that are nth from the end, in RLP: the first byte of each, and the rest.
  */

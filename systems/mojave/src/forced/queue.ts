@@ -9,7 +9,7 @@
 import { type Bytes, decodeRlp, encodeRlp, type Header, toInteger } from "@coracle/evm";
 import { type BitcoinBlock, mentions, timeOf } from "../bitcoin/block.ts";
 import { visitBlock } from "../bridge/connect-block.ts";
-import { type Draft, type Pause, PRESENT, walk } from "../bridge/draft.ts";
+import { type Draft, PRESENT, walk, type YieldNow } from "../bridge/draft.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
@@ -76,10 +76,10 @@ export function forcedQueueChanges(header: Pick<Header, "number" | "extraData">)
 }
 
 /** The forced transactions in a block of Bitcoin. Most blocks need no parsing for that. */
-export async function findForced(block: BitcoinBlock, chainId: bigint, pause: Pause): Promise<readonly Bytes[]> {
+export async function findForced(block: BitcoinBlock, chainId: bigint, yieldNow: YieldNow): Promise<readonly Bytes[]> {
   const found: Bytes[] = [];
   if (!mentions(block, FORCED_PROTOCOL_ID)) return found;
-  await visitBlock(block, pause, ({ inputs }) => {
+  await visitBlock(block, yieldNow, ({ inputs }) => {
     const raw = forcedIn(inputs[0]?.witness ?? []);
     if (raw && whyIgnored(raw, chainId) === undefined) found.push(raw);
   });
@@ -105,8 +105,8 @@ export function addForced(draft: Draft, block: BitcoinBlock, found: readonly Byt
 }
 
 /** Bitcoin has undone the blocks above this height. */
-export async function undoForced(draft: Draft, height: number, pause: Pause): Promise<void> {
-  await walk({ records: draft, pause }, QUEUE, (name, value) => {
+export async function undoForced(draft: Draft, height: number, yieldNow: YieldNow): Promise<void> {
+  await walk({ records: draft, yieldNow }, QUEUE, (name, value) => {
     if (decodeForced(name, value).height > height) draft.delete(name);
   });
   const after = height < 0 ? SLOTS : recordNames.forcedSlot(BigInt(height));

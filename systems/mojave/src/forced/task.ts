@@ -1,7 +1,7 @@
 /** The leader's task that reads forced transactions from Bitcoin and queues them for inclusion in the next blocks. */
 
 import { setImmediate } from "node:timers/promises";
-import { pause as sleep } from "@coracle/base/async";
+import { pause } from "@coracle/base/async";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import {
   type BlockSource,
@@ -11,7 +11,7 @@ import {
   nextBlocks,
   startLocator,
 } from "../bitcoin/follow.ts";
-import { Draft, type Pause } from "../bridge/draft.ts";
+import { Draft, type YieldNow } from "../bridge/draft.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { activationIn } from "../records/activation.ts";
 import { nextMintNumber, unusedMintNumber } from "../records/mints.ts";
@@ -22,11 +22,11 @@ import { addForced, findForced, undoForced } from "./queue.ts";
 export interface ReadContext extends Pick<Term, "records" | "record"> {
   readonly bitcoin: BlockSource;
   readonly chainId: bigint;
-  readonly pause: Pause;
+  readonly yieldNow: YieldNow;
 }
 
 /** Reads the next confirmed block, or undoes blocks. Resolves with false if there is nothing to do. */
-export async function readForced({ records, record, bitcoin, chainId, pause }: ReadContext): Promise<boolean> {
+export async function readForced({ records, record, bitcoin, chainId, yieldNow }: ReadContext): Promise<boolean> {
   const activation = activationIn(records);
   const savedLocator = records.get(recordNames.forcedLocator);
   // No block may name a transaction before the activation message is in the chain.
@@ -39,9 +39,9 @@ export async function readForced({ records, record, bitcoin, chainId, pause }: R
   );
   if (step.undoneAbove === undefined && step.blocks.length === 0) return false;
   const draft = new Draft(records);
-  if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, pause);
+  if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, yieldNow);
   for (const block of step.blocks)
-    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, pause));
+    if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, yieldNow));
   await record([...draft.drainChanges(), [recordNames.forcedLocator, encodeLocator(step.locator)]]);
   return true;
 }
@@ -57,10 +57,10 @@ export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000): Lea
       record,
       bitcoin: onSameChain(anyChainBitcoin, term),
       chainId: chain.reader.chainId,
-      pause: () => setImmediate(undefined, { signal }),
+      yieldNow: () => setImmediate(undefined, { signal }),
     };
     try {
-      for (; !signal.aborted; await sleep(everyMs, signal)) {
+      for (; !signal.aborted; await pause(everyMs, signal)) {
         while (await readForced(context));
         onWorking?.();
       }

@@ -134,7 +134,7 @@ export class Signer {
       ...{ key: key.privateKey, custody, chain, maxFeeRate, allowsUnbacked },
       bitcoin: confirmed(this.#options.bitcoin.until(signal), confirmations),
       rollup: settledTransfers(derived, () => finalityOf(derived).finalized),
-      pause: () => setImmediate(undefined, { signal }),
+      yieldNow: () => setImmediate(undefined, { signal }),
     });
     this.#cosigner = cosigner;
     await Promise.all([node.run(signal), this.#follow(cosigner, signal)]);

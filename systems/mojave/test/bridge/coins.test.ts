@@ -13,8 +13,8 @@ import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 
 const KEY = new Uint8Array(32).fill(3);
-const pause = async () => undefined;
-const { script: vaultScript } = openWallet(KEY, "regtest", pause);
+const yieldNow = async () => undefined;
+const { script: vaultScript } = openWallet(KEY, "regtest", yieldNow);
 const coinsOf = (count, satoshis) =>
   Array.from({ length: count }, (_, n) => ({ outpoint: `${String(n).padStart(64, "a")}:${n}`, satoshis, height: 1 }));
 const claimOf = (satoshis, number) => ({
@@ -45,7 +45,7 @@ it("reading a Bitcoin block takes as many database reads with 500 bridge UTXOs a
     const read = [];
     const get = (name) => read.push(name) && records.get(name);
     const list = (...given) => [...records.list(...given)].filter(([name]) => read.push(name));
-    await connectBlock(new Draft({ get, list }), { ...block, height: 900_000 }, vaultScript, pause);
+    await connectBlock(new Draft({ get, list }), { ...block, height: 900_000 }, vaultScript, yieldNow);
     return read.length;
   };
   expect(await reads(500)).toBe(await reads(1));

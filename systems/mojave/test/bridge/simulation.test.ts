@@ -91,7 +91,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     [
       "does not recheck what an earlier version recorded as paid",
       "bridge/upgrade",
-      "await beginRescan(draft, context.pause);",
+      "await beginRescan(draft, context.yieldNow);",
       "",
       25,
     ],

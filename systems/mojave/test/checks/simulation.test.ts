@@ -34,7 +34,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
     [
       "keeps deposits that Bitcoin has undone",
       "checks/bitcoin",
-      "await undoAbove(draft, step.undoneAbove, pause);",
+      "await undoAbove(draft, step.undoneAbove, yieldNow);",
       ";",
       7,
     ],

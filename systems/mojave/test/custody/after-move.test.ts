@@ -35,7 +35,7 @@ async function moved() {
       ...{ ...limits, records, rollup, bitcoin, logger: silentLogger, vaults: signers.vaults },
       wallet: { ...signers.list[0], scriptOf: fromHex, sign },
       record: async (changes) => records.write(changes),
-      pause: async () => undefined,
+      yieldNow: async () => undefined,
       settled: () => rollup.settled,
     });
     for (let block = 0; block < 4; block++) {

@@ -45,7 +45,7 @@ afterAll(async () => {
 
 function signer(name: string, key: Uint8Array, custody: string): RemoteSigner {
   const cosigner = new Cosigner({
-    ...{ key, chain: "regtest", maxFeeRate: 200, maxInputs: MAX_INPUTS, allowsUnbacked: false, pause: setImmediate },
+    ...{ key, chain: "regtest", maxFeeRate: 200, maxInputs: MAX_INPUTS, allowsUnbacked: false, yieldNow: setImmediate },
     custody: parseCustody(custody, "regtest"),
     bitcoin: confirmed(node.bitcoin, CONFIRMATIONS),
     rollup: settledTransfers(chain, () => chain.head.number),

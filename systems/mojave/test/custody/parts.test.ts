@@ -93,7 +93,7 @@ describe("collecting signatures", () => {
     answering(`s${index}`, { key: publicKeys[index], signatures: [signatureBy(index)] });
   const ask = (signers: readonly RemoteSigner[], timeoutMs = 3_600_000) =>
     collect(
-      { signers, timeoutMs, pause: async () => undefined, signal: new AbortController().signal },
+      { signers, timeoutMs, yieldNow: async () => undefined, signal: new AbortController().signal },
       { kind: "accept", address: vault.address },
       [{ vault, hash }],
     );

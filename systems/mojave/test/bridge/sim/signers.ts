@@ -135,7 +135,7 @@ export class Signers {
       bitcoin: confirmed(node, confirmations),
       rollup: transfersOf(rollup),
       scriptOf: (address) => (address.startsWith("0x") ? fromHex(address) : undefined),
-      pause: async () => undefined,
+      yieldNow: async () => undefined,
     });
   }
 }

@@ -298,7 +298,7 @@ class World implements BridgeWorld {
       mayCrash();
     };
     return new Bridge({
-      ...{ records, record, rollup, logger: silentLogger, wallet: this.#wallet, pause: async () => undefined },
+      ...{ records, record, rollup, logger: silentLogger, wallet: this.#wallet, yieldNow: async () => undefined },
       ...{ confirmations: CONFIRMATIONS, maxFeeRate: MAX_FEE_RATE, maxInputs: MAX_INPUTS },
       bitcoin: onSameChain(this.#node(), { records, record, signal }),
       settled: () => rollup.settled,

@@ -6,7 +6,7 @@ import { SealedChain } from "../../../src/node/blocks.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
 import type { Network } from "../../bridge/sim/bitcoin.ts";
 import { SEQUENCER, type TestRollup } from "../../support/rollup.ts";
-import { bitcoinNode, pause, type Sequencer, scriptOf, sealed } from "./sequencer.ts";
+import { bitcoinNode, type Sequencer, scriptOf, sealed, yieldNow } from "./sequencer.ts";
 
 export type Commitment = Awaited<ReturnType<Sequencer["commitment"]>>;
 
@@ -33,7 +33,7 @@ export class Reader {
   /** Begins again with what is on its disk. */
   async start(settings: CheckSettings = { isRequired: true }): Promise<this> {
     const { node, chain, records } = this.rollup;
-    this.checker = new Checker({ ...settings, node, records, bitcoin: this.node.bitcoin, scriptOf, pause });
+    this.checker = new Checker({ ...settings, node, records, bitcoin: this.node.bitcoin, scriptOf, yieldNow });
     await this.checker.resume();
     this.blocks = Object.assign(new SealedChain({ chain, records, sealer: SEQUENCER }), { checker: this.checker });
     return this;

@@ -27,7 +27,7 @@ export const CONFIRMATIONS = 3;
 export const OWN = fromHex(`0x5120${"bb".repeat(32)}`);
 /** In the model, an address is its script in hex. */
 export const scriptOf = (address: string) => (address.startsWith("0x") ? fromHex(address) : undefined);
-export const pause = async () => undefined;
+export const yieldNow = async () => undefined;
 export const named = (account: Bytes) => ({ amount: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), account]) });
 export const sealed = (block: Block) => ({
   block: encodeBlock(block),
@@ -81,12 +81,12 @@ export class Sequencer {
     const bitcoin = onSameChain(this.#bitcoin, { records, record, signal });
     const wallet = { address: "the bridge", script: OWN, scriptOf, sign: async (planned) => encode(fieldsOf(planned)) };
     const bridge = new Bridge({
-      ...{ records, record, bitcoin, wallet, pause, rollup: rollupOf(chain), logger: silentLogger, startHeight: 1 },
+      ...{ records, record, bitcoin, wallet, yieldNow, rollup: rollupOf(chain), logger: silentLogger, startHeight: 1 },
       ...{ confirmations: CONFIRMATIONS, maxFeeRate: 90, maxInputs: MAX_INPUTS, settled: () => chain.head.number },
     });
     try {
       while (await bridge.round());
-      while (await readForced({ records, record, bitcoin, pause, chainId: 1729n }));
+      while (await readForced({ records, record, bitcoin, yieldNow, chainId: 1729n }));
     } catch (error) {
       if (!(error instanceof BitcoinError)) throw error;
     }
