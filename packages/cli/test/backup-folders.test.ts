@@ -28,7 +28,7 @@ it("restore takes another cluster's backup only by its name", async () => {
   expect(await find("shop-20260102T000000Z-b", "production")).toBe("shop-20260102T000000Z-b");
 });
 
-it("the latest backup may be of unknown origin, but not of another system with a similar name", async () => {
+it("latest accepts a backup with no recorded cluster, and ignores those of a system with a similar name", async () => {
   const { dir, find } = await openBackups();
   for (const name of ["shop-20260102T000000Z-a", "shop-cart-20260101T000000Z-a", "shop-old"])
     mkdirSync(join(dir, "backups", name), { recursive: true });

@@ -214,7 +214,7 @@ describe("a primary with fast failover", () => {
   }
   const canRead = (node: Stepper) => node.core.canRead({ now: node.now, termLeftMs: node.termLeftMs }, 11);
 
-  it("records that all replicas promised not to take the Lease; an expired promise then only pauses reads", () => {
+  it("pauses reads but keeps leading when a replica's recorded promise not to take the Lease expires", () => {
     const node = primary(true);
     const { record } = node.step({ type: "tick" });
     expect(record).toEqual({ ...setOf(5, ["a", "b"], 1), isPromised: true });

@@ -6,8 +6,10 @@ import { badRequest, jsonBody, type RouteRequest } from "./call.ts";
 import type { RunningMember } from "./context.ts";
 import { json, type RouteResponse } from "./response.ts";
 
+/** With `?copy`, the parts are a full backup, with history, leases and users. Otherwise they are keys and values. */
 export async function beginRestore({ raft, kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const isCopy = call.query.has("copy");
+  // A member that can't restore at all gives an empty reply. One that can't restore a full backup gives an older one.
   await checkMembers(raft, (answer) => (isCopy ? answer === featureReplies["knows-restore"] : answer !== ""));
   const { partBytes } = kv.restores;
   return json({ id: await kv.restores.begin(call.signal, isCopy), partBytes, isCopy }, 201);
@@ -21,7 +23,9 @@ async function checkMembers(
   raft: Pick<Raft, "status" | "request">,
   hasFeature: (answer: string) => boolean,
 ): Promise<void> {
-  const outdated = (await membersWithoutFeature(raft, "knows-restore", hasFeature)).filter(({ isSilent }) => !isSilent);
+  const outdated = (await membersWithoutFeature(raft, "knows-restore", hasFeature)).filter(
+    ({ isUnreachable }) => !isUnreachable,
+  );
   if (outdated.length === 0) return;
   const names = outdated.map(({ name }) => name).join(", ");
   throw new WhitewaterError("conflict", `${names}: an older version, which can't restore. Upgrade it first.`);
@@ -38,6 +42,7 @@ export async function addPart({ kv }: RunningMember, call: RouteRequest): Promis
   return json({ parts: await kv.restores.add({ id, number: Number(number), body }, call.signal) });
 }
 
+/** `sum` is the checksum of the parts. With `isFirst`, the restore is refused if the store has keys. */
 export async function finishRestore({ kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
   const { parts, sum, isFirst = false } = await jsonBody(call);
   if (!isCount(parts) || !isCount(sum) || typeof isFirst !== "boolean")

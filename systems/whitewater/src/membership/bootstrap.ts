@@ -1,6 +1,6 @@
 /**
- * Polls the other pods until this one belongs to a cluster, as `formation.ts` and `rejoin.ts` decide. In wire names, a
- * "seat" is a place as a member, the "roster" is the first members, and "standing" asks only for a pod's state.
+ * Polls the other pods until this one belongs to a cluster. The founders agree on the first members by single-decree
+ * Paxos (`formation.ts`); later pods ask to join. A removed member wipes its disk and takes a new id (`rejoin.ts`).
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";
@@ -21,6 +21,7 @@ import {
 const PAUSE_MS = 100;
 const MAX_PAUSE_MS = 1000;
 const MAX_FIRST_ANSWER_MS = 2000;
+const STATUS_ONLY: BootstrapAction = { kind: "standing" };
 
 export interface BootstrapOptions {
   readonly memberRecord: MemberRecord;
@@ -44,7 +45,7 @@ export interface BootstrapOptions {
 export async function bootstrap(options: BootstrapOptions, signal: AbortSignal): Promise<InitialCluster> {
   const { memberRecord } = options;
   await checkRejoin(options, signal);
-  let action: BootstrapAction = { kind: "standing" };
+  let action: BootstrapAction = STATUS_ONLY;
   let lastReason = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
     const record = memberRecord.record;
@@ -61,9 +62,9 @@ export async function bootstrap(options: BootstrapOptions, signal: AbortSignal):
     };
     const step = nextStep({ ...view, others: options.others(), reports });
     const wasJoining = action.kind === "join";
-    action = step.kind === "ask" ? step.ask : { kind: "standing" };
+    action = step.kind === "ask" ? step.ask : STATUS_ONLY;
     if (step.kind === "start") await memberRecord.recordCluster(step.roster);
-    if (step.kind === "renew") await memberRecord.renew();
+    if (step.kind === "renew") await memberRecord.takeNewId();
     const reason = describeStep(step.kind === "wait" ? step.reason : step.kind === "ask" ? step.ask.kind : step.kind);
     if (reason !== lastReason) options.logger.info("not a member yet", { step: reason });
     lastReason = reason;
@@ -92,7 +93,7 @@ async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Prom
     ...memberRecord.identity,
   });
   await options.wipeData();
-  await memberRecord.renew();
+  await memberRecord.takeNewId();
 }
 
 /** Whether peers report this member as removed. Rejects with `wrong-cluster` if they have formed another cluster. */
@@ -100,7 +101,7 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
   const { memberRecord } = options;
   const { cluster } = memberRecord.record;
   if (!cluster) return false;
-  const reports = await pollPods(options, { kind: "standing" }, signal);
+  const reports = await pollPods(options, STATUS_ONLY, signal);
   reports.delete(memberRecord.identity.name);
   const decision = decideRejoin(cluster, [...reports.values()]);
   if (decision.kind === "refuse") throw new WhitewaterError("wrong-cluster", decision.reason);

@@ -15,7 +15,7 @@ const REQUEST_TIMEOUT_MS = 1000;
 export interface OutdatedMember {
   readonly name: string;
   /** The member did not answer, so its version is unknown. */
-  readonly isSilent: boolean;
+  readonly isUnreachable: boolean;
 }
 
 export async function membersWithoutFeature(
@@ -32,7 +32,7 @@ export async function membersWithoutFeature(
   );
   return others.flatMap(({ name }, index): OutdatedMember[] => {
     const answer = answers[index];
-    if (answer === undefined) return [{ name, isSilent: true }];
-    return hasFeature(Buffer.from(answer).toString()) ? [] : [{ name, isSilent: false }];
+    if (answer === undefined) return [{ name, isUnreachable: true }];
+    return hasFeature(Buffer.from(answer).toString()) ? [] : [{ name, isUnreachable: false }];
   });
 }

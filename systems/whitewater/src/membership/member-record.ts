@@ -79,7 +79,7 @@ export class MemberRecord {
   }
 
   /** Gives the disk a new id after it has been emptied. */
-  renew(): Promise<void> {
+  takeNewId(): Promise<void> {
     return this.#change(() => ({ disk: newDiskId(), promised: NO_BALLOT }));
   }
 

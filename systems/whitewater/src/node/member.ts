@@ -217,7 +217,7 @@ async function checkMembersSupportUsers(raft: Raft): Promise<void> {
   const outdated = await membersWithoutFeature(raft, "knows-users");
   if (outdated.length === 0) return;
   const reasons = outdated
-    .map(({ name, isSilent }) => `${name} ${isSilent ? "does not answer" : "is older"}`)
+    .map(({ name, isUnreachable }) => `${name} ${isUnreachable ? "does not answer" : "is older"}`)
     .join(", ");
   throw refuse("users-not-known", {}, reasons);
 }

@@ -347,7 +347,7 @@ class Server {
     this.#member = undefined;
     await member.stop();
     await rm(raftDir(this.#settings.dataDir), { recursive: true, force: true });
-    await memberRecord.renew();
+    await memberRecord.takeNewId();
     void pod.stop("removed from the cluster; starts again to join it with an empty disk", 1);
   }
 

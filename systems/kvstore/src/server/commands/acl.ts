@@ -1,5 +1,5 @@
 /**
- * The ACL command. Work on large users is written as generators (`Steps`), which run at once or, if `takesTurns` says
+ * The ACL command. Work on large users is written as generators (`Steps`), which run at once or, if `mayYield` says
  * so, in time slices between which other clients are served.
  */
 import { randomBytes } from "node:crypto";
@@ -301,7 +301,7 @@ function* list({ server: { users } }: Session): Steps<Reply> {
 /** Up to this size of rules or names, a subcommand runs without yielding to other clients. */
 const SHORT_BYTES = 32 * 1024;
 
-function takesTurns({ server: { users } }: Session, args: Args): boolean {
+function mayYield({ server: { users } }: Session, args: Args): boolean {
   const word = keyword(args[0]);
   if (word === "LIST") return users.totals.sizeBytes > SHORT_BYTES;
   return (word === "GETUSER" || word in CHANGES) && bytesOfWords(args) + users.sizeOf(latin1(args[1])) > SHORT_BYTES;
@@ -310,14 +310,14 @@ function takesTurns({ server: { users } }: Session, args: Args): boolean {
 const readHandler =
   (show: (session: Session, args: Args) => Steps<Reply>): Handler =>
   (session, args) =>
-    (takesTurns(session, args) ? inTurns : atOnce)(show(session, args));
+    (mayYield(session, args) ? inTurns : atOnce)(show(session, args));
 
 /** Runs a change atomically. A large one returns LONG to restart in time slices, while other writes wait. */
 const changeHandler =
   (change: Change): Handler =>
   (session, args) => {
     const plan: FirstAttempt = (_, __, context) =>
-      takesTurns(session, args) ? LONG : atOnce(change(session, args, context));
+      mayYield(session, args) ? LONG : atOnce(change(session, args, context));
     return runPlanned(plan, session, args, async (_, __, context) => inTurns(change(session, args, context)));
   };
 
@@ -349,7 +349,7 @@ function plan(session: Session, args: Args, context: ExecutionContext): CommandR
   return change ? atOnce(change(session, args, context)) : asCommandResult(run(session, args) as Reply);
 }
 
-function planInTurns(session: Session, args: Args, context: ExecutionContext): MaybePromise<CommandResult> {
+function planYielding(session: Session, args: Args, context: ExecutionContext): MaybePromise<CommandResult> {
   const change = CHANGES[keyword(args[0])];
   return change ? inTurns(change(session, args, context)) : andThen(run(session, args), asCommandResult);
 }
@@ -363,6 +363,6 @@ export const ACL_COMMAND: SessionCommand = {
   subcommands,
   run,
   plan,
-  planInTurns,
-  takesTurns,
+  planYielding,
+  mayYield,
 };

@@ -17,7 +17,7 @@ import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
-import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, someTakeTurns, takesTurns } from "./transaction-replies.ts";
+import { MANY_COMMANDS, mayYield, type QueuedInDatabase, ReplyBudget, someTakeTurns } from "./transaction-replies.ts";
 
 /** Longer than other time slices, since exceeding it throws away the work done so far. */
 const FIRST_ATTEMPT_MS = 40;
@@ -133,8 +133,8 @@ export class PlannedTransaction {
     const session = this.#session;
     const { args } = item;
     if (!context.offload) return runSessionCommand(session, command, args, context);
-    if (command.planInTurns) return command.planInTurns(session, args, context);
-    if (takesTurns(session, item)) return andThen(command.run(session, args), asCommandResult);
+    if (command.planYielding) return command.planYielding(session, args, context);
+    if (mayYield(session, item)) return andThen(command.run(session, args), asCommandResult);
     if (!command.planLong) return runSessionCommand(session, command, args, context);
     if (this.#needsThreads) return command.planLong(session, args, context);
     const deadline = performance.now() + session.server.longScript.timeSliceMs;

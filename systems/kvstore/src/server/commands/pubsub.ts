@@ -43,7 +43,7 @@ const subscribeCommand = (word: string, kind: ChannelKind, summary: string): Ses
   arity: -2,
   channelArgs: kind === "pattern" ? "patterns" : "all",
   summary,
-  takesTurns: (_, names) => names.length > FEW_CHANNELS,
+  mayYield: (_, names) => names.length > FEW_CHANNELS,
   run: (session, names) =>
     checkNotReplica(session) ??
     confirm(
@@ -61,7 +61,7 @@ const unsubscribeCommand = (word: string, kind: ChannelKind, summary: string): S
   name: word,
   arity: -1,
   summary,
-  takesTurns: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
+  mayYield: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
   run: (session, given) => {
     const ids = given.length > 0 ? given.map(latin1) : [...session.subscriptions[kind]];
     if (ids.length === 0) return new PushMessage([word, null, subscriptionCount(session, kind)]);

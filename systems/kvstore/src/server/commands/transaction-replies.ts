@@ -16,16 +16,16 @@ export interface QueuedInDatabase extends QueuedCommand {
 }
 
 /** Whether the command has so much work that it yields to other clients before it is done. */
-export const takesTurns = (session: Session, { command, args }: QueuedCommand): boolean =>
-  command.kind === "session" && command.takesTurns?.(session, args) === true;
+export const mayYield = (session: Session, { command, args }: QueuedCommand): boolean =>
+  command.kind === "session" && command.mayYield?.(session, args) === true;
 
-/** Predicts `takesTurns` for a whole transaction, in which an UNSUBSCRIBE may undo many earlier SUBSCRIBEs. */
+/** Predicts `mayYield` for a whole transaction, in which an UNSUBSCRIBE may undo many earlier SUBSCRIBEs. */
 export function someTakeTurns(session: Session, queued: readonly QueuedCommand[]): boolean {
   let channels = countOf(session) + session.subscriptions.shard.size;
   return queued.some((item) => {
     const { name, channelArgs } = item.command;
     if (channelArgs === "all" || channelArgs === "patterns") channels += item.args.length;
-    return takesTurns(session, item) || (channels > FEW_CHANNELS && name.endsWith("unsubscribe"));
+    return mayYield(session, item) || (channels > FEW_CHANNELS && name.endsWith("unsubscribe"));
   });
 }
 

@@ -24,7 +24,7 @@ import { isOperation, type Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
-import { MANY_COMMANDS, type QueuedInDatabase, ReplyBudget, takesTurns } from "./transaction-replies.ts";
+import { MANY_COMMANDS, mayYield, type QueuedInDatabase, ReplyBudget } from "./transaction-replies.ts";
 
 const command = (definition: Omit<SessionCommand, "kind" | "insideMulti">): SessionCommand => ({
   ...definition,
@@ -192,7 +192,7 @@ function readOnThisThread(session: Session, queued: readonly QueuedInDatabase[])
     const { command, args, database } = item;
     if (command.kind === "write") return null;
     if (command.kind === "read") return budget.read(() => session.runRead(command, args, database));
-    isDeferring ||= turn.isOver() || takesTurns(session, item);
+    isDeferring ||= turn.isOver() || mayYield(session, item);
     return isDeferring && !isTrackingCommand(item) ? DEFERRED : runInSession(session, item, budget);
   });
   return finish(session, queued, replies, budget, turn);
@@ -227,7 +227,7 @@ async function finish(
     // The server is stopping, or has lost its role.
     if (session.isDemoted && !connectionOf(session)) return undefined;
     const item = queued[index] as QueuedCommand;
-    const isAwaited = takesTurns(session, item);
+    const isAwaited = mayYield(session, item);
     const reply = runInSession(session, item, budget);
     replies[index] = reply;
     // Commands such as WAIT do their work at once, and may wait side by side.

@@ -1,4 +1,7 @@
-/** The types of command table entries that need the client's session, such as CLIENT and EVAL. */
+/**
+ * The types of command table entries that need the client's session, such as CLIENT and EVAL. To plan a command is to
+ * run it on a throwaway overlay of the data, which gives its reply and the operations to log.
+ */
 import type { Reply } from "../../reply.ts";
 import type { MaybePromise } from "../../turns.ts";
 import type {
@@ -22,15 +25,14 @@ export interface SessionCommand extends SessionCommandSpec {
   readonly plan?: PlanCommand;
   /** An asynchronous `plan`, used if that exceeds its time slice. Meanwhile reads continue and other writes wait. */
   readonly planLong?: LongPlanCommand;
-  /** Replaces `plan` in a transaction that was restarted as slow. May yield to other clients. */
-  readonly planInTurns?: (session: Session, args: Args, context: ExecutionContext) => MaybePromise<CommandResult>;
+  /** Replaces `plan` in a transaction that exceeded its time slice and is planned again. May yield to other clients. */
+  readonly planYielding?: (session: Session, args: Args, context: ExecutionContext) => MaybePromise<CommandResult>;
   /** Whether `run` may yield to other clients before it is done (turns.ts). */
-  readonly takesTurns?: (session: Session, args: Args) => boolean;
+  readonly mayYield?: (session: Session, args: Args) => boolean;
   /** Whether the command certainly changes nothing, such as a script that says so. */
   readonly onlyReads?: (session: Session, args: Args) => boolean;
 }
 
-/** Runs the command on the context's throwaway overlay of the data, and returns its reply and the operations to log. */
 export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => CommandResult;
 
 export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<CommandResult>;
