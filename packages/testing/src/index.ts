@@ -13,7 +13,7 @@ export { type HeldWrites, holdWrites } from "./disk.ts";
 export { compileExample } from "./example.ts";
 export { pathsOpenToOthers } from "./modes.ts";
 export { freePort, freePorts } from "./ports.ts";
-export { libraries, ownProgram, program, programIn } from "./programs.ts";
+export { GO_CLIENT_ENV, libraries, ownProgram, program, programIn } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";
 export { isQuickRun, seedCount, testSeed } from "./seeds.ts";
 export { importsOf, readSources, root, type SourceFile } from "./sources.ts";

@@ -22,6 +22,9 @@ export function program(name: string): string | undefined {
   );
 }
 
+/** For the environment of kubectl and helm. A short call spends much of its CPU time on Go's collector and scheduler. */
+export const GO_CLIENT_ENV = { GOGC: "400", GOMAXPROCS: "1" };
+
 /** Like `program`, for a certain version, whose path must be in this environment variable. */
 export const programIn = (variable: string, what: string): string | undefined =>
   process.env[variable] || missing(what, `${variable} does not name it`);

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { joinNetwork } from "@coracle/cluster/ports";
-import { root } from "@coracle/testing";
+import { GO_CLIENT_ENV, root } from "@coracle/testing";
 
 export interface Outcome {
   readonly code: number | null;
@@ -64,6 +64,7 @@ export async function install(settings = "", variables: Readonly<Record<string, 
   await writeFile(join(home, "config.yaml"), `net: ${net}\n${settings}`);
   const env = {
     ...process.env,
+    ...GO_CLIENT_ENV,
     ...variables,
     CORACLE_HOME: home,
     KUBECONFIG: join(home, "kubeconfig"),

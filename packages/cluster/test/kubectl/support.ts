@@ -8,7 +8,7 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { GO_CLIENT_ENV, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startCluster } from "../../src/cluster.ts";
 import type { ClusterOptions } from "../../src/options.ts";
@@ -75,7 +75,7 @@ export function kubectlRows(title: string, files: Files, rows: readonly Row[], s
 
     const run = (line: string): Promise<{ code: number; text: string }> =>
       new Promise((resolve) => {
-        const env = { PATH: process.env.PATH ?? "", HOME: home, KUBECONFIG: join(home, "config") };
+        const env = { ...GO_CLIENT_ENV, PATH: process.env.PATH ?? "", HOME: home, KUBECONFIG: join(home, "config") };
         const { EDITOR, rest } = /^(?:EDITOR='(?<EDITOR>[^']*)' )?(?<rest>.*)$/s.exec(line)?.groups ?? {};
         const options = { env: { ...env, ...(EDITOR && { EDITOR }) }, cwd: home, timeout: 60_000 };
         execFile(kubectl as string, words(rest ?? ""), options, (error, out, err) =>
