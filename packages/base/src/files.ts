@@ -1,5 +1,5 @@
 /** Replaces files as a whole: after a crash or a power failure there is the old content or the new, never a mixture. */
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, linkSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { type FileHandle, link, open, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -11,7 +11,8 @@ export interface ReplaceOptions {
   readonly mode?: number;
   /**
    * Where the content is written first, in the same folder. What a crash left there is removed. Calls in one thread are
-   * serialized; other threads need their own path. Default: the path with `.new` added.
+   * serialized; other threads need their own path. Default: the path with `.new` added, and without `overwrite` the
+   * process id too, since processes may race to create the file.
    */
   readonly draft?: string;
   /** If false, an existing file stays as it is, and the call rejects with EEXIST. Default: true. */
@@ -29,13 +30,20 @@ const lastCalls = new Map<string, Promise<void>>();
  * system's error or the content's, and leaves no temporary file, which might fill the disk.
  */
 export function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
-  const { mode = OWNER_ONLY, draft = `${path}.new`, overwrite = true, durable = true } = options;
-  const run = () => replace(path, content, { mode, draft, overwrite, durable });
+  const resolved = withDefaults(path, options);
+  const { draft } = resolved;
+  const run = () => replace(path, content, resolved);
   const replaced = (lastCalls.get(draft) ?? Promise.resolve()).then(run, run).finally(() => {
     if (lastCalls.get(draft) === replaced) lastCalls.delete(draft);
   });
   lastCalls.set(draft, replaced);
   return replaced;
+}
+
+function withDefaults(path: string, options: ReplaceOptions): Required<ReplaceOptions> {
+  const { mode = OWNER_ONLY, overwrite = true, durable = true } = options;
+  const draft = options.draft ?? (overwrite ? `${path}.new` : `${path}.new-${process.pid}`);
+  return { mode, draft, overwrite, durable };
 }
 
 async function replace(
@@ -61,16 +69,12 @@ async function replace(
 }
 
 /** Like `replaceFile`, for content that must be read without a turn of the event loop. */
-export function replaceFileSync(
-  path: string,
-  chunks: Iterable<Chunk>,
-  { mode = OWNER_ONLY, durable = true } = {},
-): void {
-  const draft = `${path}.new`;
+export function replaceFileSync(path: string, chunks: Iterable<Chunk>, options: ReplaceOptions = {}): void {
+  const { mode, draft, overwrite, durable } = withDefaults(path, options);
   rmSync(draft, { force: true });
   try {
     writeAndClose(openSync(draft, "wx", mode), chunks, durable);
-    renameSync(draft, path);
+    (overwrite ? renameSync : linkSync)(draft, path);
   } finally {
     rmSync(draft, { force: true });
   }

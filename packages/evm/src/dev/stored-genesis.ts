@@ -16,7 +16,7 @@ const FILE_NAME = "development.json";
 
 /**
  * Loads the setup from `dir`. If there is none, calls `make` and saves the result. Only the user can read the file,
- * because it contains the keys.
+ * because it contains the keys. Throws EEXIST instead of replacing what another process has just saved.
  */
 export function storedGenesis(dir: string, make: () => DevelopmentSetup): DevelopmentSetup {
   const path = join(dir, FILE_NAME);
@@ -24,7 +24,7 @@ export function storedGenesis(dir: string, make: () => DevelopmentSetup): Develo
   if (kept === undefined) {
     const { genesis, accounts } = make();
     const keys = accounts.map(({ privateKey }) => toHex(privateKey));
-    replaceFileSync(path, [`${JSON.stringify({ genesis, keys }, undefined, 2)}\n`]);
+    replaceFileSync(path, [`${JSON.stringify({ genesis, keys }, undefined, 2)}\n`], { overwrite: false });
     return { genesis, accounts };
   }
   try {

@@ -51,7 +51,7 @@ export async function readOrCreateKey(file: string): Promise<SignerKey> {
   if (found) return found;
   const key = keyOf(schnorr.utils.randomSecretKey());
   await privateFolder(dirname(file));
-  await createFile(file, keyText(key));
+  await replaceFile(file, keyText(key), { overwrite: false });
   return key;
 }
 
@@ -70,12 +70,7 @@ export async function importKey(file: string, text: string): Promise<ImportResul
   if (former !== undefined && parseKey(former)?.publicKey === publicKey) return { publicKey };
   const formerFile = `${file}.replaced-${Date.now()}`;
   await privateFolder(dirname(file));
-  if (former !== undefined) await createFile(formerFile, former);
+  if (former !== undefined) await replaceFile(formerFile, former, { overwrite: false });
   await replaceFile(file, keyText(key));
   return { publicKey, ...(former !== undefined && { formerFile }) };
-}
-
-/** Rejects with EEXIST instead of replacing a key that another process has just created. */
-async function createFile(file: string, text: string): Promise<void> {
-  await replaceFile(file, text, { overwrite: false, draft: `${file}.new-${process.pid}` });
 }
