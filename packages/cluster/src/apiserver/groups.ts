@@ -1,4 +1,6 @@
-/** The API groups of Kubernetes with their priority. In this order, kubectl tries them and shows their objects. */
+/**
+ * The built-in API groups with their `groupPriorityMinimum`. Discovery lists them, and kubectl tries them, in order.
+ */
 const groupPriorities: ReadonlyMap<string, number> = new Map([
   ["", 18000],
   ["apiregistration.k8s.io", 18000],

@@ -11,7 +11,7 @@ type Check = (context: ApiContext) => boolean;
 
 const alwaysPasses: Check = () => true;
 
-const commonChecks: Readonly<Record<string, Check>> = {
+const livenessChecks: Readonly<Record<string, Check>> = {
   ping: alwaysPasses,
   log: alwaysPasses,
   etcd: ({ registry }) => Number(registry.resourceVersion) > 0,
@@ -25,9 +25,9 @@ const commonChecks: Readonly<Record<string, Check>> = {
 const shutdown: Check = ({ stopping }) => !stopping.aborted;
 
 const checksByEndpoint: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
-  healthz: commonChecks,
-  livez: commonChecks,
-  readyz: { ...commonChecks, shutdown },
+  healthz: livenessChecks,
+  livez: livenessChecks,
+  readyz: { ...livenessChecks, shutdown },
 };
 
 export const isHealthPath = (first: string | undefined): first is string =>

@@ -12,7 +12,7 @@ export type ServedSubresource = readonly [name: string, row: SubresourceDescript
 
 export interface ServedResource extends ResourceDescriptor {
   /** The subresources of a resource that an aggregated API server (APIService) serves. */
-  readonly described?: readonly ServedSubresource[];
+  readonly remoteSubresources?: readonly ServedSubresource[];
 }
 
 export interface ServedVersion {

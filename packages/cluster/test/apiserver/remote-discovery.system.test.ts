@@ -34,6 +34,6 @@ it("the resource list of an aggregated API server is parsed in linear time", () 
   const names = Array.from({ length: 500 }, (_, index) => `boats${index}`);
   const resources = names.flatMap((name) => [row(`${name}/status`), row(name)]);
   const described = describeResources("sea.example", "v1", { resources });
-  expect(described.map((each) => each.described?.map(([name]) => name))).toEqual(names.map(() => ["status"]));
+  expect(described.map((each) => each.remoteSubresources?.map(([name]) => name))).toEqual(names.map(() => ["status"]));
   expect(reads).toBeLessThanOrEqual(4 * resources.length);
 });

@@ -9,16 +9,16 @@ const stringsOf = (value: unknown): string[] => (Array.isArray(value) ? value.ma
 /** Converts an APIResourceList. Whatever is missing counts as empty. */
 export function describeResources(group: string, version: string, list: unknown): readonly ServedResource[] {
   const resources: ApiObject[] = [];
-  const described = new Map<string, ServedSubresource[]>();
+  const subresourcesByParent = new Map<string, ServedSubresource[]>();
   for (const row of items(isObject(list) ? list.resources : undefined)) {
-    const [owner = "", ...subresource] = nameOf(row).split("/");
+    const [parent = "", ...subresource] = nameOf(row).split("/");
     if (subresource.length === 0) {
       resources.push(row);
       continue;
     }
-    const ofOwner = described.get(owner) ?? [];
-    described.set(owner, ofOwner);
-    ofOwner.push([subresource.join("/"), subresourceOf(group, version, row)]);
+    const siblings = subresourcesByParent.get(parent) ?? [];
+    subresourcesByParent.set(parent, siblings);
+    siblings.push([subresource.join("/"), subresourceOf(group, version, row)]);
   }
   return resources.map((row) => ({
     group,
@@ -31,7 +31,7 @@ export function describeResources(group: string, version: string, list: unknown)
     categories: stringsOf(row.categories),
     verbs: stringsOf(row.verbs),
     subresources: [],
-    described: described.get(nameOf(row)) ?? [],
+    remoteSubresources: subresourcesByParent.get(nameOf(row)) ?? [],
   }));
 }
 

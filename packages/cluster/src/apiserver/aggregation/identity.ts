@@ -26,7 +26,7 @@ export function identityHeaders({ username, uid, groups, extra = {} }: UserInfo)
 /** Node writes headers in Latin-1. This way, the bytes are those of UTF-8, as in Go. */
 const asHeader = (text: string): string => Buffer.from(text, "utf8").toString("latin1");
 
-/** Headers that say who the client is, or wants to be. Only this server may tell that to others. */
+/** Headers that are stripped from a client's request: the aggregated server trusts them to name the user. */
 const IDENTITY_HEADER = /^(host|impersonate-.*|x-remote-.*)$/;
 
 export const withoutIdentity = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>

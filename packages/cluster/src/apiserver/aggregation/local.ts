@@ -45,7 +45,7 @@ export function registerLocalApis(registry: ApiRegistry, report: (error: unknown
 const isWriteRace = (error: unknown): boolean =>
   isStatus(error, "AlreadyExists") || isStatus(error, "NotFound") || isStatus(error, "Conflict");
 
-/** A version may have an APIService that somebody else wrote. It stays as it is, as does one that names a Service. */
+/** Creates or updates the APIService. Leaves it alone if a user created it, or pointed it at a Service. */
 async function ensureApiService(registry: ApiRegistry, api: ApiObject): Promise<void> {
   const name = api.metadata?.name ?? "";
   const present: StoredObject | undefined = registry.get<string>(RESOURCE, "", name);

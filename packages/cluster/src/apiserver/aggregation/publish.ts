@@ -1,6 +1,6 @@
 /**
- * Publishes how other API servers recognize this one, and who may read that: the ConfigMap
- * `extension-apiserver-authentication` and a role in kube-system.
+ * Publishes the ConfigMap `extension-apiserver-authentication` in kube-system, and a Role for reading it. It tells
+ * aggregated API servers how to authenticate the requests that this server proxies to them.
  */
 import { ignoreAlreadyExists } from "../../machinery/errors.ts";
 import type { Registry } from "../../machinery/types.ts";

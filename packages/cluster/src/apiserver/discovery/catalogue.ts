@@ -56,7 +56,7 @@ function priority(version: string): [stage: number, major: number, minor: number
 
 /** The subresources of a resource that are really served. */
 export const servedSubresources = (resource: ServedResource): readonly ServedSubresource[] =>
-  resource.described ??
+  resource.remoteSubresources ??
   resource.subresources.flatMap((name): ServedSubresource[] => {
     const row = findSubresource(keyOfResource(resource), name);
     return row === undefined ? [] : [[name, row]];

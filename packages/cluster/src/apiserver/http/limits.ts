@@ -3,7 +3,6 @@ import type { ServerOptions } from "node:https";
 import type { Duplex } from "node:stream";
 import { closeSoon } from "../../network/proxy/close-soon.ts";
 
-/** All values are in milliseconds, except for `headBytes` and `connections`. */
 export interface ConnectionLimits {
   readonly handshakeTimeoutMs: number;
   /** From the first byte of a request to the end of its headers. */
@@ -41,8 +40,7 @@ export const serverOptions = (limits: ConnectionLimits): ServerOptions => ({
   maxHeaderSize: limits.headBytes,
 });
 
-/** The responses to certain errors of the HTTP parser. All others get 400. */
-const answers: Readonly<Record<string, string>> = {
+const statusByErrorCode: Readonly<Record<string, string>> = {
   HPE_HEADER_OVERFLOW: "431 Request Header Fields Too Large",
   ERR_HTTP_REQUEST_TIMEOUT: "408 Request Timeout",
 };
@@ -54,7 +52,7 @@ export function refuseConnection(error: NodeJS.ErrnoException, socket: Duplex): 
   // The response was already sent, but the client continues to send.
   if (socket.writableEnded && error.code !== "ECONNRESET") return;
   if (error.code === "ECONNRESET" || !socket.writable) return void socket.destroy();
-  const status = answers[error.code ?? ""] ?? "400 Bad Request";
+  const status = statusByErrorCode[error.code ?? ""] ?? "400 Bad Request";
   const text = `${status}\n`;
   const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain\r\nContent-Length: ${text.length}\r\nConnection: close\r\n\r\n`;
   socket.end(head + text);

@@ -99,8 +99,8 @@ function oneOf<T extends string>(
   throw invalidOption(kind, field, `Unsupported value: ${JSON.stringify(value)}`, `supported values: ${supported}`);
 }
 
-export function invalidOption(kind: string, field: string, what: string, why: string): StatusError {
-  const message = `${what}: ${why}`;
+export function invalidOption(kind: string, field: string, problem: string, detail: string): StatusError {
+  const message = `${problem}: ${detail}`;
   const details = { group: "meta.k8s.io", kind, causes: [{ reason: "FieldValueInvalid", message, field }] };
   return new StatusError("Invalid", `${kind}.meta.k8s.io "" is invalid: ${field}: ${message}`, details);
 }

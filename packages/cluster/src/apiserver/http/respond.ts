@@ -41,8 +41,8 @@ export async function sendLarge(
   pieces: readonly Buffer[],
 ): Promise<void> {
   const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  const isWanted = sizeBytes >= MIN_COMPRESSED_BYTES && request.headers["accept-encoding"]?.includes("gzip");
-  if (!isWanted) return sendPieces(response, pieces, sizeBytes);
+  const shouldCompress = sizeBytes >= MIN_COMPRESSED_BYTES && request.headers["accept-encoding"]?.includes("gzip");
+  if (!shouldCompress) return sendPieces(response, pieces, sizeBytes);
   const compressed = await compress(Buffer.concat(pieces), { level: 1 });
   response.setHeader("Content-Encoding", "gzip");
   response.setHeader("Vary", "Accept-Encoding");

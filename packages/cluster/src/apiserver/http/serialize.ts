@@ -41,31 +41,30 @@ export function eventBytes(registry: Encoder, type: WatchEventType, object: Stor
 const encodedItems = new WeakMap<readonly StoredObject[], Buffer>();
 
 /**
- * Encodes a list in two pieces: `head`, an object that gets `items` as its last field, and the items. `implied` is the
- * beginning of an item's JSON that the list's kind already implies. It is removed, since Kubernetes omits the kind in
- * lists of built-in kinds.
+ * Encodes a list as two buffers: the fields of `head`, and its last field, `items`. `omittedPrefix` (from `kindPrefix`)
+ * is cut from each item, since Kubernetes omits apiVersion and kind in lists of built-in kinds.
  */
 export function listBytes(
   registry: Encoder,
   head: object,
   items: readonly StoredObject[],
-  implied?: Buffer,
+  omittedPrefix?: Buffer,
 ): readonly Buffer[] {
   let tail = encodedItems.get(items);
   if (!tail) {
-    tail = joinItems(registry, items, implied);
+    tail = joinItems(registry, items, omittedPrefix);
     encodedItems.set(items, tail);
   }
   return [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"items":[`), tail];
 }
 
-function joinItems(registry: Encoder, items: readonly StoredObject[], implied: Buffer | undefined): Buffer {
+function joinItems(registry: Encoder, items: readonly StoredObject[], omittedPrefix: Buffer | undefined): Buffer {
   const parts: Buffer[] = [];
   items.forEach((item, index) => {
     if (index > 0) parts.push(comma);
     const bytes = registry.json(item);
-    const isImplied = implied !== undefined && bytes.subarray(0, implied.length).equals(implied);
-    if (isImplied) parts.push(objectStart, bytes.subarray(implied.length));
+    const hasPrefix = omittedPrefix !== undefined && bytes.subarray(0, omittedPrefix.length).equals(omittedPrefix);
+    if (hasPrefix) parts.push(objectStart, bytes.subarray(omittedPrefix.length));
     else parts.push(bytes);
   });
   parts.push(listEnd);

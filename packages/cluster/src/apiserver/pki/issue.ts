@@ -61,7 +61,7 @@ export function issueAuthority(): KeyedCertificate {
     extension(oids.subjectKeyId, der.octets(keyId(publicKey))),
   ];
   const signer = { name: AUTHORITY_NAME, key: privateKey };
-  return keyed(
+  return toPemPair(
     certificate({ subject: AUTHORITY_NAME, seconds: AUTHORITY_SECONDS, publicKey, extensions }, signer),
     privateKey,
   );
@@ -83,7 +83,7 @@ export function issueServingCertificate(
     extension(oids.authorityKeyId, der.sequence(der.tagged(0x80, keyId(issuerKey)))),
   ];
   const signer = { name: AUTHORITY_NAME, key: createPrivateKey(authority.keyPem) };
-  return keyed(certificate({ subject, seconds: SERVING_SECONDS, publicKey, extensions }, signer), privateKey);
+  return toPemPair(certificate({ subject, seconds: SERVING_SECONDS, publicKey, extensions }, signer), privateKey);
 }
 
 /** Issues a client certificate with a new key, for this server itself. */
@@ -152,7 +152,7 @@ const keyId = (publicKey: KeyObject): Buffer =>
     .digest()
     .subarray(0, 20);
 
-const keyed = (certificateDer: Buffer, key: KeyObject): KeyedCertificate => ({
+const toPemPair = (certificateDer: Buffer, key: KeyObject): KeyedCertificate => ({
   certificatePem: pem(certificateDer),
   keyPem: key.export({ type: "pkcs8", format: "pem" }).toString(),
 });

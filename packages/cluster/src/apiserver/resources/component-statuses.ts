@@ -36,14 +36,14 @@ const items = ["controller-manager", "scheduler", "etcd-0"].map(
 );
 
 function serve(context: ApiContext, { info, request, response }: ApiCall): void {
-  const form = responseFormatOf(context, request, info.query, resource);
+  const format = responseFormatOf(context, request, info.query, resource);
   if (info.name === "") {
     const metadata = { resourceVersion: context.registry.resourceVersion };
     const list = { kind: "ComponentStatusList", apiVersion: "v1", metadata, items };
-    sendJson(response, 200, form?.list(items, metadata) ?? list);
+    sendJson(response, 200, format?.list(items, metadata) ?? list);
     return;
   }
   const item = items.find(({ metadata }) => metadata.name === info.name);
   if (item === undefined) throw notFound(resource, info.name);
-  sendJson(response, 200, form?.one(item) ?? item);
+  sendJson(response, 200, format?.one(item) ?? item);
 }

@@ -73,13 +73,13 @@ const lister =
 const watcher =
   ({ group, version, kind }: Names, { toServed }: Conversion): ResourceHandler =>
   (context, call, resource) => {
-    const form = responseFormatOf(context, call.request, call.info.query, resource);
+    const format = responseFormatOf(context, call.request, call.info.query, resource);
     // An object without a name is a bookmark, which has only a resourceVersion and can't be converted.
     const convert = (object: StoredObject): object =>
       object.metadata.name === undefined
         ? { kind, apiVersion: `${group}/${version}`, metadata: object.metadata }
         : toServed(object);
-    serveWatch(context, call, resource, form?.events() ?? convert);
+    serveWatch(context, call, resource, format?.events() ?? convert);
   };
 
 const MAX_TRIES = 5;

@@ -34,9 +34,9 @@ export function checkSigner(
   if (!isCsr(resource) || verb === undefined) return;
   const request = registry.get("certificatesigningrequests.certificates.k8s.io", "", info.name);
   const signer = request?.spec.signerName ?? "";
-  const about = { verb, group: "certificates.k8s.io", resource: "signers", subresource: "", namespace: "" };
+  const attributes = { verb, group: "certificates.k8s.io", resource: "signers", subresource: "", namespace: "" };
   const names = [signer, `${signer.split("/")[0]}/*`]; // RBAC can also grant all signers of a domain
-  if (names.some((name) => rbac.decide(user, { ...about, name }).isAllowed)) return;
+  if (names.some((name) => rbac.decide(user, { ...attributes, name }).isAllowed)) return;
   throw forbiddenObject(
     resource,
     info.name,

@@ -15,7 +15,7 @@ const VERSION = "v1beta1";
 const API_VERSION = `${GROUP}/${VERSION}`;
 const WINDOW = "15s";
 
-const traits = {
+const commonFields = {
   group: GROUP,
   version: VERSION,
   singular: "",
@@ -26,8 +26,8 @@ const traits = {
 };
 
 export const metricsResources: readonly VirtualResource[] = [
-  { ...traits, kind: "NodeMetrics", plural: "nodes", namespaced: false, serve: serveNodes },
-  { ...traits, kind: "PodMetrics", plural: "pods", namespaced: true, serve: servePods },
+  { ...commonFields, kind: "NodeMetrics", plural: "nodes", namespaced: false, serve: serveNodes },
+  { ...commonFields, kind: "PodMetrics", plural: "pods", namespaced: true, serve: servePods },
 ];
 
 async function servePods(context: ApiContext, { info, response }: ApiCall): Promise<void> {
@@ -38,7 +38,7 @@ async function servePods(context: ApiContext, { info, response }: ApiCall): Prom
   const pod = context.registry.get("pods", info.namespace, info.name);
   const metrics = pod && (await podMetrics(context, pod));
   if (pod === undefined) throw notFound({ group: "", plural: "pods" }, info.name);
-  if (metrics === undefined) throw missing("podmetrics", `${info.namespace}/${info.name}`);
+  if (metrics === undefined) throw metricsNotFound("podmetrics", `${info.namespace}/${info.name}`);
   sendJson(response, 200, metrics);
 }
 
@@ -67,7 +67,7 @@ async function podMetrics({ kubelet, clock }: ApiContext, pod: Stored<Pod>) {
     kind: "PodMetrics",
     apiVersion: API_VERSION,
     metadata: metadata(clock.now(), name, namespace, labels),
-    ...measured(clock.now()),
+    ...sampleTime(clock.now()),
     containers,
   };
 }
@@ -97,7 +97,7 @@ async function nodeMetrics({ registry, kubelet, clock }: ApiContext, node: strin
     kind: "NodeMetrics",
     apiVersion: API_VERSION,
     metadata: metadata(clock.now(), node, undefined, labels),
-    ...measured(clock.now()),
+    ...sampleTime(clock.now()),
     usage: quantities(total),
   };
 }
@@ -122,7 +122,7 @@ const quantities = ({ cpuNanoCores, memoryBytes }: Omit<ContainerUsage, "name">)
   memory: `${Math.round(memoryBytes / 1024)}Ki`,
 });
 
-const measured = (now: number) => ({ timestamp: timestamp(now), window: WINDOW });
+const sampleTime = (now: number) => ({ timestamp: timestamp(now), window: WINDOW });
 
 const metadata = (now: number, name: string, namespace?: string, labels?: Record<string, string>) => ({
   name,
@@ -131,5 +131,5 @@ const metadata = (now: number, name: string, namespace?: string, labels?: Record
   creationTimestamp: timestamp(now),
 });
 
-const missing = (kind: string, name: string) =>
+const metricsNotFound = (kind: string, name: string) =>
   new StatusError("NotFound", `${kind}.${GROUP} "${name}" not found`, { name, group: GROUP, kind });

@@ -37,9 +37,9 @@ export function responseFormatOf(
   query: URLSearchParams,
   resource: ResourceDescriptor,
 ): ResponseFormat | undefined {
-  const form = negotiate(headers.accept);
-  if (form === "object") return undefined;
-  return form === "table" ? tables(context, query, resource) : partials;
+  const format = negotiate(headers.accept);
+  if (format === "object") return undefined;
+  return format === "table" ? tables(context, query, resource) : partials;
 }
 
 /** Sends one object in the form that the request asks for. */
@@ -50,9 +50,9 @@ export function sendObject(
   code: number,
   object: StoredObject,
 ): void {
-  const form = responseFormatOf(context, request, info.query, resource);
-  if (form === undefined) sendBytes(response, code, context.registry.json(object));
-  else sendJson(response, code, form.one(object));
+  const format = responseFormatOf(context, request, info.query, resource);
+  if (format === undefined) sendBytes(response, code, context.registry.json(object));
+  else sendJson(response, code, format.one(object));
 }
 
 const partials: ResponseFormat = {

@@ -22,7 +22,7 @@ export interface Subresource extends SubresourceDescriptor {
 const readWrite = ["get", "patch", "update"];
 const core = (kind: string) => ({ group: "", version: "v1", kind });
 
-/** Requests that switch to a streaming protocol are handled before; this one did not ask for that. */
+/** For exec, attach and port-forward without an Upgrade header. Requests with one go to ../upgrades.ts instead. */
 const upgradeRequired: ResourceHandler = () => {
   throw new StatusError("BadRequest", "Upgrade request required");
 };

@@ -38,11 +38,11 @@ function get(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): 
 
 async function list(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {
   const { info, request, response } = call;
-  const form = responseFormatOf(context, request, info.query, resource);
+  const format = responseFormatOf(context, request, info.query, resource);
   const listing = pageOptions(info.query, info.namespace, resource);
   const page = await whenConverted(() => context.registry.page(resource, listing));
   const metadata = listMetadataOf(page);
-  if (form !== undefined) return sendJson(response, 200, form.list(page.items, metadata));
+  if (format !== undefined) return sendJson(response, 200, format.list(page.items, metadata));
   const head = { kind: `${resource.kind}List`, apiVersion: apiVersionOf(resource), metadata };
   await sendLarge(request, response, listBytes(context.registry, head, page.items, impliedKind(resource)));
 }
@@ -55,8 +55,8 @@ const pageOptions = (query: URLSearchParams, namespace: string, resource: Resour
   listOptions(query, resource.namespaced ? namespace : "");
 
 function watch(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): void {
-  const form = responseFormatOf(context, call.request, call.info.query, resource);
-  serveWatch(context, call, resource, form?.events());
+  const format = responseFormatOf(context, call.request, call.info.query, resource);
+  serveWatch(context, call, resource, format?.events());
 }
 
 async function create(context: ApiContext, call: ApiCall, resource: ResourceDescriptor): Promise<void> {

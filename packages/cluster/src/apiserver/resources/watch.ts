@@ -76,7 +76,7 @@ class WatchStream {
   readonly #response: ServerResponse;
   readonly #resource: ResourceDescriptor;
   readonly #convert: ObjectConverter | undefined;
-  #isLive = false;
+  #hasSentInitialEvents = false;
 
   constructor(
     registry: ApiRegistry,
@@ -97,7 +97,7 @@ class WatchStream {
       return subscribe((message) => this.#deliver(message));
     } finally {
       this.#response.uncork();
-      this.#isLive = true;
+      this.#hasSentInitialEvents = true;
     }
   }
 
@@ -116,8 +116,8 @@ class WatchStream {
     const annotations = { "k8s.io/initial-events-end": "true" };
     const metadata = { resourceVersion, creationTimestamp: null, ...(isInitialEventsEnd && { annotations }) };
     const object = { kind: this.#resource.kind, apiVersion: apiVersionOf(this.#resource), metadata };
-    const formed = this.#convert === undefined ? object : this.#convert(object as unknown as StoredObject);
-    this.#write(`${JSON.stringify({ type: "BOOKMARK", object: formed })}\n`);
+    const converted = this.#convert === undefined ? object : this.#convert(object as unknown as StoredObject);
+    this.#write(`${JSON.stringify({ type: "BOOKMARK", object: converted })}\n`);
   }
 
   fail(error: StatusError): void {
@@ -128,7 +128,7 @@ class WatchStream {
   #write(line: Buffer | string): void {
     const response = this.#response;
     if (response.writableEnded || response.destroyed) return;
-    if (this.#isLive && response.writableLength > MAX_BACKLOG_BYTES) response.destroy();
+    if (this.#hasSentInitialEvents && response.writableLength > MAX_BACKLOG_BYTES) response.destroy();
     else response.write(line);
   }
 }
