@@ -1,7 +1,7 @@
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import { describe, expect, it } from "vitest";
 import type { OwnedSet } from "../../src/controllers/deployment/replica-sets.ts";
-import { bounds, planRollout } from "../../src/controllers/deployment/rollout.ts";
+import { planRollout, rolloutLimits } from "../../src/controllers/deployment/rollout.ts";
 import { choosePodsToDelete } from "../../src/controllers/replicaset/deletion-order.ts";
 import { container, pod, template } from "./support/manifests.ts";
 import { openWorld, type World, worldWith } from "./support/world.ts";
@@ -100,7 +100,7 @@ describe("the next step of a Deployment's rollout", () => {
     [0, 0, 3, { surge: 0, unavailable: 1 }],
     ["30%", 0, 10, { surge: 3, unavailable: 0 }],
   ])("resolves maxSurge %s and maxUnavailable %s for %d replicas", (maxSurge, maxUnavailable, replicas, expected) => {
-    expect(bounds(deployment({ replicas, strategy: { rollingUpdate: { maxSurge, maxUnavailable } } }))).toEqual(
+    expect(rolloutLimits(deployment({ replicas, strategy: { rollingUpdate: { maxSurge, maxUnavailable } } }))).toEqual(
       expected,
     );
   });

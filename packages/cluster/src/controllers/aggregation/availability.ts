@@ -10,8 +10,7 @@ const RESOURCE = "apiservices.apiregistration.k8s.io";
 const SLICES = "endpointslices.discovery.k8s.io";
 const NAME_LABEL = "kubernetes.io/service-name";
 
-/** How soon a server is asked again if it answered, and if it did not. */
-const recheckMs = { answered: 30_000, silent: 2_000 };
+const recheckMs = { available: 30_000, unavailable: 2_000 };
 
 export function apiServiceController({ registry, clock, options }: ControllerContext): Controller {
   return {
@@ -23,7 +22,7 @@ export function apiServiceController({ registry, clock, options }: ControllerCon
       const problem = problemOf(registry, api.spec.service) ?? (await discoveryFailureOf(name, options.discoverApi));
       const condition = { type: "Available", status: problem ? "False" : "True", ...(problem ?? passed) };
       await writeConditions({ registry, clock }, RESOURCE, api, condition);
-      return problem ? recheckMs.silent : recheckMs.answered;
+      return problem ? recheckMs.unavailable : recheckMs.available;
     },
   };
 }
@@ -64,7 +63,7 @@ async function discoveryFailureOf(name: string, discover: ((name: string) => Pro
 const nameOf = ({ metadata }: ApiObject): string | undefined => metadata?.name;
 const serviceOfSlice = ({ metadata }: EndpointSlice): string | undefined => metadata?.labels?.[NAME_LABEL];
 
-/** Reports the APIServices whose Service is the changed object, or is named by it. */
+/** When a Service or one of its EndpointSlices changes, queues the APIServices that it backs. */
 const watchBackend = <R extends "services" | typeof SLICES>(
   kind: R,
   serviceOf: (object: never) => string | undefined,

@@ -65,11 +65,11 @@ class Autoscaler {
     const { metrics = [] } = hpa.spec!;
     const target = this.#targetOf(hpa);
     if (!target) {
-      report.noTarget();
+      report.targetNotFound();
       return {};
     }
     const current: number = target.spec?.replicas ?? 1;
-    report.target(current);
+    report.targetFound(current);
     if (current === 0) return { currentReplicas: 0, desiredReplicas: 0 };
     this.#initHistory(evaluation.key, current);
     const bound = outOfBounds(hpa, current);
@@ -77,7 +77,7 @@ class Autoscaler {
     const samples = await this.#sample(namespace, target.spec?.selector);
     const competitors = this.#hpasOf(namespace, samples);
     if (competitors.length > 1) {
-      report.ambiguous(formatSelector(selectorOf(target.spec?.selector)), competitors);
+      report.selectorAmbiguous(formatSelector(selectorOf(target.spec?.selector)), competitors);
       return { currentReplicas: current };
     }
     const now = this.#context.clock.now();
@@ -137,21 +137,21 @@ class Autoscaler {
     const failure = measurements.find((each): each is Unmeasured => !isMeasured(each));
     const successes = measurements.filter(isMeasured);
     const desired = Math.max(...successes.map(({ replicas }) => replicas));
-    if (failure) report.unmeasured(failure.failure);
+    if (failure) report.metricFailed(failure.failure);
     // If some metrics are missing, it is safe to grow, but not to shrink.
     if (successes.length === 0 || (failure && desired <= current)) return { currentReplicas: current };
     const highest = successes.find(({ replicas }) => replicas === desired) ?? successes[0]!;
-    if (!failure) report.measured(highest.what);
+    if (!failure) report.metricChosen(highest.metricName);
     const now = this.#context.clock.now();
     const history = this.#historyOf(key, now);
     const result = recommend(hpa.spec!, desired, current, history, now);
     const change = result.replicas - current;
     const recommendations = [...history.recommendations, { atMs: now, replicas: desired }];
     this.#histories.set(key, { ...withChange(history, change, now), recommendations });
-    report.limits(result, current);
+    report.limitsApplied(result, current);
     if (change !== 0) {
       await this.#scale(target, result.replicas);
-      report.rescaled(result.replicas, change > 0 ? `${highest.what} above target` : "All metrics below target");
+      report.rescaled(result.replicas, change > 0 ? `${highest.metricName} above target` : "All metrics below target");
     }
     return {
       currentReplicas: current,

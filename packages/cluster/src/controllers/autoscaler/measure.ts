@@ -16,8 +16,7 @@ export interface Sample {
 export interface Measured {
   readonly replicas: number;
   readonly status: MetricStatus;
-  /** The metric's name in conditions and events. */
-  readonly what: string;
+  readonly metricName: string;
 }
 
 export interface Unmeasured {
@@ -143,7 +142,7 @@ function byUtilization(
   };
   return {
     replicas: replicasFor(current / utilization, groups, replicas, ratioIncluding),
-    what: `${resource} resource utilization (percentage of request)`,
+    metricName: `${resource} resource utilization (percentage of request)`,
     status: { type: "Resource", resource: { name: resource, current: { averageUtilization: current, averageValue } } },
   };
 }
@@ -158,7 +157,7 @@ function byValue({ resource, unit, averageValue = 0 }: Target, groups: PodGroups
   };
   return {
     replicas: replicasFor(average / averageValue, groups, replicas, ratioIncluding),
-    what: `${resource} resource`,
+    metricName: `${resource} resource`,
     status: { type: "Resource", resource: { name: resource, current: { averageValue: unit.format(average) } } },
   };
 }

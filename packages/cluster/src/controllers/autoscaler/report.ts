@@ -10,15 +10,14 @@ export const NAME = "horizontal-pod-autoscaler";
 export type Hpa = Stored<HorizontalPodAutoscaler>;
 
 export interface StatusReporter {
-  noTarget(): void;
-  /** The target was found and has this many replicas. */
-  target(replicas: number): void;
-  unmeasured(failure: string): void;
+  targetNotFound(): void;
+  targetFound(replicas: number): void;
+  metricFailed(failure: string): void;
   /** Several autoscalers control the pods. */
-  ambiguous(selector: string, hpas: readonly string[]): void;
-  /** The metric `what` determined the result. */
-  measured(what: string): void;
-  limits(result: Recommendation, current: number): void;
+  selectorAmbiguous(selector: string, hpas: readonly string[]): void;
+  /** This metric determined the replica count. */
+  metricChosen(metricName: string): void;
+  limitsApplied(result: Recommendation, current: number): void;
   rescaled(replicas: number, cause: string): void;
   /** The previous conditions, updated with everything reported since. */
   conditions(): HorizontalPodAutoscalerStatus["conditions"];
@@ -45,14 +44,14 @@ export function createStatusReporter(
   };
   const warn = (reason: string, message: string): void => record(hpa, "Warning", reason, message, NAME);
   return {
-    noTarget() {
+    targetNotFound() {
       const { kind, name: target } = hpa.spec!.scaleTargetRef;
       const message = `${kind.toLowerCase()}s "${target}" not found`;
       const failure = `the HPA controller was unable to get the target's current scale: ${message}`;
       setCondition("AbleToScale", "False", "FailedGetScale", failure);
       warn("FailedGetScale", message);
     },
-    target(replicas) {
+    targetFound(replicas) {
       setCondition(
         "AbleToScale",
         "True",
@@ -62,7 +61,7 @@ export function createStatusReporter(
       const disabled = "scaling is disabled since the replica count of the target is zero";
       if (replicas === 0) setCondition("ScalingActive", "False", "ScalingDisabled", disabled);
     },
-    unmeasured(failure) {
+    metricFailed(failure) {
       const { metrics } = hpa.spec!;
       const metric = metrics?.[0]?.resource?.name ?? "";
       const message = `the HPA was unable to compute the replica count: ${failure}`;
@@ -71,17 +70,17 @@ export function createStatusReporter(
       const all = `invalid metrics (1 invalid out of ${metrics?.length ?? 1}), first error is: failed to get ${metric} resource metric value: ${failure}`;
       warn("FailedComputeMetricsReplicas", all);
     },
-    ambiguous(selector, hpas) {
+    selectorAmbiguous(selector, hpas) {
       const failure = `pods by selector ${selector} are controlled by multiple HPAs: [${hpas.join(" ")}]`;
       setCondition("ScalingActive", "False", "AmbiguousSelector", failure);
       warn("AmbiguousSelector", failure);
       warn("FailedComputeMetricsReplicas", failure);
     },
-    measured(what) {
-      const message = `the HPA was able to successfully calculate a replica count from ${what}`;
+    metricChosen(metricName) {
+      const message = `the HPA was able to successfully calculate a replica count from ${metricName}`;
       setCondition("ScalingActive", "True", "ValidMetricFound", message);
     },
-    limits({ stabilized, limit, replicas }, current) {
+    limitsApplied({ stabilized, limit, replicas }, current) {
       setCondition("ScalingLimited", limit.isLimited ? "True" : "False", limit.reason, limit.message);
       if (replicas !== current) return;
       const matches = { reason: "ReadyForNewScale", message: "recommended size matches current size" };

@@ -21,7 +21,7 @@ import {
   setAnnotations,
   setsBeyondHistoryLimit,
 } from "./replica-sets.ts";
-import { bounds, planRollout } from "./rollout.ts";
+import { planRollout, rolloutLimits } from "./rollout.ts";
 import { deadlineInMs, deploymentStatus, type ObservedDeployment } from "./status.ts";
 
 const NAME = "deployment-controller";
@@ -102,7 +102,7 @@ async function rollOut(context: ControllerContext, deployment: Stored<Deployment
 const annotationsFor = (deployment: Stored<Deployment>, oldSets: readonly OwnedSet[]): SetAnnotations => ({
   revision: nextRevision(oldSets),
   desired: replicasOf(deployment),
-  max: replicasOf(deployment) + bounds(deployment).surge,
+  max: replicasOf(deployment) + rolloutLimits(deployment).surge,
 });
 
 /** A different template has the same hash. This counter changes the hash of the next attempt. */

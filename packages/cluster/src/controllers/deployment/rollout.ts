@@ -1,4 +1,7 @@
-/** Decides how many replicas each ReplicaSet of a Deployment should have next. Pure. */
+/**
+ * Decides how many replicas each ReplicaSet of a Deployment should have next. The "new set" has the Deployment's
+ * current template; all others are old sets. Pure.
+ */
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import { resolveIntOrPercent } from "../harness/int-or-percent.ts";
 import {
@@ -25,7 +28,7 @@ export type ReplicasBySet = ReadonlyMap<OwnedSet, number>;
  * How many pods a rolling update may have above the wanted number, and how many may be unavailable. At least one of
  * them must be positive, or the update could not make progress.
  */
-export function bounds({ spec }: Deployment): { readonly surge: number; readonly unavailable: number } {
+export function rolloutLimits({ spec }: Deployment): { readonly surge: number; readonly unavailable: number } {
   const replicas = spec?.replicas ?? 1;
   if (spec?.strategy?.type === "Recreate") return { surge: 0, unavailable: 0 };
   const { maxSurge = "25%", maxUnavailable = "25%" } = spec?.strategy?.rollingUpdate ?? {};
@@ -70,12 +73,12 @@ function scaleUpNewSet({ deployment, oldSets }: Rollout, newSet: OwnedSet): Repl
   const desired = replicasOf(deployment);
   const current = replicasOf(newSet);
   if (current >= desired) return changeTo(newSet, desired);
-  const allowedIncrease = desired + bounds(deployment).surge - totalReplicas([...oldSets, newSet]);
+  const allowedIncrease = desired + rolloutLimits(deployment).surge - totalReplicas([...oldSets, newSet]);
   return allowedIncrease > 0 ? changeTo(newSet, current + Math.min(allowedIncrease, desired - current)) : new Map();
 }
 
 function scaleDownOldSets({ deployment, oldSets }: Rollout, newSet: OwnedSet): ReplicasBySet {
-  const minAvailable = replicasOf(deployment) - bounds(deployment).unavailable;
+  const minAvailable = replicasOf(deployment) - rolloutLimits(deployment).unavailable;
   const newUnavailable = replicasOf(newSet) - availableOf(newSet);
   const active = oldSets.filter(isActive).sort(byCreation);
   let removable = totalReplicas([...active, newSet]) - minAvailable - newUnavailable;
@@ -109,7 +112,7 @@ function planScaling({ deployment, newSet, oldSets }: Rollout): ReplicasBySet {
   const [only] = active.length > 0 ? active : newSet ? [newSet] : [];
   if (only && active.length <= 1) return changeTo(only, wanted);
   if (newSet && isSaturated(newSet, wanted)) return new Map(oldSets.filter(isActive).map((set) => [set, 0]));
-  const allowed = wanted > 0 ? wanted + bounds(deployment).surge : 0;
+  const allowed = wanted > 0 ? wanted + rolloutLimits(deployment).surge : 0;
   return scaleProportionally(deployment, active, allowed - totalReplicas(active), allowed);
 }
 

@@ -3,7 +3,7 @@ import type { Deployment, DeploymentCondition, DeploymentStatus } from "kubernet
 import { parseTime, SECOND_MS, timestamp } from "../../machinery/time.ts";
 import { findCondition, withCondition, withoutCondition } from "../harness/conditions.ts";
 import { availableOf, type OwnedSet, replicasOf } from "./replica-sets.ts";
-import { bounds } from "./rollout.ts";
+import { rolloutLimits } from "./rollout.ts";
 
 export interface ObservedDeployment {
   readonly deployment: Deployment;
@@ -34,7 +34,7 @@ function availableCondition(
   { deployment }: ObservedDeployment,
   { availableReplicas }: ReplicaCounts,
 ): DeploymentCondition {
-  const isAvailable = availableReplicas >= replicasOf(deployment) - bounds(deployment).unavailable;
+  const isAvailable = availableReplicas >= replicasOf(deployment) - rolloutLimits(deployment).unavailable;
   return isAvailable
     ? {
         type: "Available",

@@ -38,8 +38,8 @@ export function flowSchemaController({ registry, clock }: ControllerContext): Co
 }
 
 function danglingCondition(level: string, isPresent: boolean): Condition {
-  const what = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
+  const prefix = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
   return isPresent
-    ? { type: "Dangling", status: "False", reason: "Found", message: `${what} and it exists` }
-    : { type: "Dangling", status: "True", reason: "NotFound", message: `${what} but there is no such object` };
+    ? { type: "Dangling", status: "False", reason: "Found", message: `${prefix} and it exists` }
+    : { type: "Dangling", status: "True", reason: "NotFound", message: `${prefix} but there is no such object` };
 }

@@ -12,10 +12,10 @@ import type { Controller, ControllerContext } from "../harness/controller.ts";
 import { isDeleting } from "../harness/owners.ts";
 import { formatKey, type ObjectKey, type Watch } from "../harness/watch.ts";
 import {
-  blocks,
+  blocksOwnerDeletion,
   decideGcAction,
   FOREGROUND_FINALIZER,
-  isForeground,
+  isDeletingInForeground,
   isOrphaning,
   ORPHAN_FINALIZER,
   type OwnerState,
@@ -32,7 +32,7 @@ export function garbageCollector({ registry }: ControllerContext): Controller {
     const object = registry.get<string>(resource, namespace, name);
     if (!object) return undefined;
     if (isOrphaning(object)) return orphanDependents(registry, graph, ref, object);
-    if (isForeground(object)) return awaitDependents(registry, graph, ref, object);
+    if (isDeletingInForeground(object)) return awaitDependents(registry, graph, ref, object);
     if (!isDeleting(object)) await collectIfOwnerless(registry, graph, ref, object);
     return undefined;
   }
@@ -58,7 +58,7 @@ const watchGraph =
       else if (affectsOwnership(change)) add(formatKey(ref));
       // Former owners may have waited for this object.
       if (previous && !jsonEqual(ownersOf(object), ownersOf(previous)))
-        for (const owner of ownersIn(registry, previous)) add(formatKey(owner));
+        for (const owner of resolvedOwnersOf(registry, previous)) add(formatKey(owner));
     });
 
 const affectsOwnership = ({ type, object, previous }: Change<ApiObject>) =>
@@ -70,13 +70,13 @@ const affectsOwnership = ({ type, object, previous }: Change<ApiObject>) =>
 
 /** The object's dependents, which have lost an owner, and its owners, which may have waited for it to be deleted. */
 function affectedByDeletion(registry: ApiRegistry, graph: OwnerGraph, object: StoredObject): ObjectRef[] {
-  return [...graph.dependentsOf(object.metadata.uid), ...ownersIn(registry, object)];
+  return [...graph.dependentsOf(object.metadata.uid), ...resolvedOwnersOf(registry, object)];
 }
 
-const ownersIn = (registry: ApiRegistry, object: StoredObject): ObjectRef[] =>
-  ownersOf(object).flatMap((reference) => ownerRef(registry, reference, object.metadata.namespace ?? "") ?? []);
+const resolvedOwnersOf = (registry: ApiRegistry, object: StoredObject): ObjectRef[] =>
+  ownersOf(object).flatMap((reference) => resolveOwner(registry, reference, object.metadata.namespace ?? "") ?? []);
 
-function ownerRef(
+function resolveOwner(
   registry: ApiRegistry,
   { apiVersion, kind, name }: OwnerReference,
   namespace: string,
@@ -86,11 +86,11 @@ function ownerRef(
 }
 
 function ownerState(registry: ApiRegistry, reference: OwnerReference, namespace: string): OwnerState {
-  const ref = ownerRef(registry, reference, namespace);
+  const ref = resolveOwner(registry, reference, namespace);
   if (!ref) return "unknown";
   const owner = registry.get<string>(ref.resource, ref.namespace, ref.name);
   if (owner?.metadata.uid !== reference.uid) return "gone";
-  return isForeground(owner) ? "waiting" : "present";
+  return isDeletingInForeground(owner) ? "waiting" : "present";
 }
 
 async function collectIfOwnerless(
@@ -124,7 +124,7 @@ async function collectIfOwnerless(
 const mayBeInCycle = (registry: ApiRegistry, graph: OwnerGraph, uid: string): boolean =>
   graph.dependentsOf(uid).some(({ resource, namespace, name }) => {
     const dependent = registry.get<string>(resource, namespace, name);
-    return dependent !== undefined && isForeground(dependent);
+    return dependent !== undefined && isDeletingInForeground(dependent);
   });
 
 const unblockOwners = (registry: ApiRegistry, { resource, namespace, name }: ObjectRef) =>
@@ -161,7 +161,8 @@ async function awaitDependents(
     const object = registry.get<string>(each.resource, each.namespace, each.name);
     return object ? [{ ref: each, object }] : [];
   });
-  if (!present.some(({ object }) => blocks(object, uid))) return removeFinalizer(registry, ref, FOREGROUND_FINALIZER);
+  if (!present.some(({ object }) => blocksOwnerDeletion(object, uid)))
+    return removeFinalizer(registry, ref, FOREGROUND_FINALIZER);
   const staying = present.filter(({ object }) => !isDeleting(object));
   await Promise.all(staying.map(({ ref: each, object }) => collectIfOwnerless(registry, graph, each, object)));
 }

@@ -37,12 +37,12 @@ const hasFinalizer = ({ metadata }: ApiObject, finalizer: string) =>
   metadata?.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(finalizer);
 
 /** Whether the object's deletion waits until its blocking dependents are gone. */
-export const isForeground = (object: ApiObject) => hasFinalizer(object, FOREGROUND_FINALIZER);
+export const isDeletingInForeground = (object: ApiObject) => hasFinalizer(object, FOREGROUND_FINALIZER);
 
 /** Whether the object's deletion waits until its dependents no longer refer to it. */
 export const isOrphaning = (object: ApiObject) => hasFinalizer(object, ORPHAN_FINALIZER);
 
-export const blocks = (dependent: ApiObject, ownerUid: string) =>
+export const blocksOwnerDeletion = (dependent: ApiObject, ownerUid: string) =>
   (dependent.metadata?.ownerReferences ?? []).some(
     ({ uid, blockOwnerDeletion }) => uid === ownerUid && blockOwnerDeletion,
   );

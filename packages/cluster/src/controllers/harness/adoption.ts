@@ -26,11 +26,12 @@ function classifyByOwnership<T extends WithMetadata>(
   const owned: Stored<T>[] = [];
   const adopt: Stored<T>[] = [];
   const release: Stored<T>[] = [];
-  const isLeaving = isDeleting(owner);
+  const isOwnerDeleting = isDeleting(owner);
   for (const candidate of candidates) {
     const isSelected = selects(selector, candidate.metadata.labels);
-    if (isControlledBy(candidate, owner)) (isSelected || isLeaving ? owned : release).push(candidate);
-    else if (isSelected && !controllerOf(candidate) && !isDeleting(candidate) && !isLeaving) adopt.push(candidate);
+    if (isControlledBy(candidate, owner)) (isSelected || isOwnerDeleting ? owned : release).push(candidate);
+    else if (isSelected && !controllerOf(candidate) && !isDeleting(candidate) && !isOwnerDeleting)
+      adopt.push(candidate);
   }
   return { owned, adopt, release };
 }
@@ -50,11 +51,11 @@ export async function claimChildren<R extends ResourceName>(
   const namespace = owner.metadata.namespace ?? "";
   const candidates = registry.list<string>(resource, { namespace }).filter(accepts) as Stored<WithMetadata>[];
   const { owned, adopt, release } = classifyByOwnership(owner, selector, candidates);
-  const setOwners = (child: Stored<WithMetadata>, own: boolean) =>
+  const setOwners = (child: Stored<WithMetadata>, isOwned: boolean) =>
     registry.modify<string>(resource, namespace, child.metadata.name, (draft) => {
       if (draft.metadata?.uid !== child.metadata.uid) return false;
       const others = (draft.metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid);
-      draft.metadata.ownerReferences = own ? [...others, controllerReference(owner)] : others;
+      draft.metadata.ownerReferences = isOwned ? [...others, controllerReference(owner)] : others;
       return undefined;
     });
   await Promise.all(release.map((child) => setOwners(child, false)));

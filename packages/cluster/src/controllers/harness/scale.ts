@@ -24,7 +24,7 @@ export function scaleOf(registry: Registry, owner: OwnerReference, namespace: st
   const resource = lookup(scalableResources, owner.kind);
   const object = resource && registry.get<string>(resource, namespace, owner.name);
   if (!object || object.metadata.uid !== owner.uid) return undefined;
-  const above = controllerOf(object);
-  const higher = above && scaleOf(registry, above, namespace);
-  return higher ?? { uid: owner.uid, replicas: object.spec?.replicas ?? 1 };
+  const parent = controllerOf(object);
+  const parentScale = parent && scaleOf(registry, parent, namespace);
+  return parentScale ?? { uid: owner.uid, replicas: object.spec?.replicas ?? 1 };
 }

@@ -47,7 +47,7 @@ export function jobController(context: ControllerContext): Controller {
   async function carryOut(
     job: Stored<Job>,
     owned: readonly Stored<Pod>[],
-    { create, remove, verdict }: JobPlan,
+    { create, remove, outcome }: JobPlan,
   ): Promise<void> {
     const failed = owned.filter((pod) => podOutcome(pod, job) === "failed");
     const failures = (index: number | undefined) =>
@@ -56,7 +56,7 @@ export function jobController(context: ControllerContext): Controller {
     // Pods stopped by suspension or lower parallelism are released first, so that they don't count as failed.
     await Promise.all(
       remove.map(async (pod) => {
-        if (!verdict) await removeTrackingFinalizer(context, pod);
+        if (!outcome) await removeTrackingFinalizer(context, pod);
         await pods.remove(job, pod);
       }),
     );
@@ -98,7 +98,7 @@ async function releaseOrphans(context: ControllerContext, namespace: string, job
 async function writeStatus(
   context: ControllerContext,
   job: Stored<Job>,
-  { counted, isSettled }: PodTally,
+  { counted, areEndedPodsCounted }: PodTally,
   plan: JobPlan,
 ) {
   const { registry, clock } = context;
@@ -107,7 +107,7 @@ async function writeStatus(
   const change = (draft: Job) => {
     if (draft.metadata?.uid !== uid) return false;
     const current = { ...draft, status: { ...draft.status, ...counted } };
-    draft.status = jobStatus({ job: current, pods, plan, isSettled, now: clock.now() });
+    draft.status = jobStatus({ job: current, pods, plan, areEndedPodsCounted, now: clock.now() });
     return undefined;
   };
   const written = await modifyStatus(registry, RESOURCE, job, change);

@@ -26,7 +26,7 @@ export interface JobOutcome {
 
 export interface JobPlan {
   /** The final result, once it is decided. Running pods are stopped first. */
-  readonly verdict?: JobOutcome;
+  readonly outcome?: JobOutcome;
   /** The pods to create: one entry for each, which is its completion index if the job is indexed. */
   readonly create: readonly (number | undefined)[];
   /** Active pods to delete. */
@@ -141,30 +141,30 @@ function chooseIndexes({ job, pods }: ObservedJob, count: number): (number | und
  * Up to `count` pods whose back-off is over, and the milliseconds to wait for others (0 or MAX_SAFE_INTEGER if none).
  * If failures are counted per index, each index has its own back-off.
  */
-function choosePodsToCreate(observed: ObservedJob, count: number): { create: (number | undefined)[]; wait: number } {
+function choosePodsToCreate(observed: ObservedJob, count: number): { create: (number | undefined)[]; waitMs: number } {
   if (!countsByIndex(observed.job)) {
-    const wait = backOffInMs(observed);
-    return { create: wait === 0 ? chooseIndexes(observed, count) : [], wait };
+    const waitMs = backOffInMs(observed);
+    return { create: waitMs === 0 ? chooseIndexes(observed, count) : [], waitMs };
   }
   const backOffs = chooseIndexes(observed, observed.job.spec?.completions ?? 0).map((index) => ({
     index,
-    wait: backOffInMs({ ...observed, pods: observed.pods.filter((pod) => indexOf(pod) === index) }),
+    waitMs: backOffInMs({ ...observed, pods: observed.pods.filter((pod) => indexOf(pod) === index) }),
   }));
-  const due = backOffs.filter(({ wait }) => wait === 0).slice(0, count);
-  const pendingWaitsMs = backOffs.flatMap(({ wait }) => (wait > 0 ? [wait] : []));
-  return { create: due.map(({ index }) => index), wait: Math.min(...pendingWaitsMs, Number.MAX_SAFE_INTEGER) };
+  const due = backOffs.filter(({ waitMs }) => waitMs === 0).slice(0, count);
+  const pendingWaitsMs = backOffs.flatMap(({ waitMs }) => (waitMs > 0 ? [waitMs] : []));
+  return { create: due.map(({ index }) => index), waitMs: Math.min(...pendingWaitsMs, Number.MAX_SAFE_INTEGER) };
 }
 
 export function planJob(observed: ObservedJob): JobPlan {
   const { job, pods } = observed;
   const active = pods.filter(isActive);
   if (isDeleting(job) || isFinished(job)) return { create: [], remove: [] };
-  const verdict = recordedOutcome(job) ?? decideOutcome(observed);
-  if (verdict) return { verdict, create: [], remove: active };
+  const outcome = recordedOutcome(job) ?? decideOutcome(observed);
+  if (outcome) return { outcome, create: [], remove: active };
   const deadline = deadlineInMs(observed);
   const wanted = Math.max(0, wantedActive(observed));
   const missing = wanted - active.length - pods.filter((pod) => blocksReplacement(pod, job)).length;
-  const { create, wait } = missing > 0 ? choosePodsToCreate(observed, missing) : { create: [], wait: 0 };
-  const againInMs = shortestDelay([deadline, wait < Number.MAX_SAFE_INTEGER ? wait : undefined]);
+  const { create, waitMs } = missing > 0 ? choosePodsToCreate(observed, missing) : { create: [], waitMs: 0 };
+  const againInMs = shortestDelay([deadline, waitMs < Number.MAX_SAFE_INTEGER ? waitMs : undefined]);
   return { create, remove: active.slice(wanted), ...(againInMs !== undefined && { againInMs }) };
 }

@@ -32,8 +32,7 @@ export interface PodTally {
   readonly counted: Pick<JobStatus, "succeeded" | "failed" | "uncountedTerminatedPods" | "completedIndexes">;
   /** Pods whose finalizer can be removed after that write. */
   readonly release: readonly Stored<Pod>[];
-  /** Whether every pod that ended has been counted. */
-  readonly isSettled: boolean;
+  readonly areEndedPodsCounted: boolean;
 }
 
 export function tallyFinishedPods(job: Job, pods: readonly Stored<Pod>[]): PodTally {
@@ -79,7 +78,7 @@ export function tallyFinishedPods(job: Job, pods: readonly Stored<Pod>[]): PodTa
       ...(failedIndexesText !== undefined && { failedIndexes: failedIndexesText }),
     },
     release,
-    isSettled: release.length === 0,
+    areEndedPodsCounted: release.length === 0,
   };
 }
 

@@ -13,8 +13,7 @@ interface JobStatusInputs {
   /** The job's pods after the plan was carried out. */
   readonly pods: readonly Pod[];
   readonly plan: JobPlan;
-  /** Whether every pod that ended has been counted. */
-  readonly isSettled: boolean;
+  readonly areEndedPodsCounted: boolean;
   readonly now: number;
 }
 
@@ -47,15 +46,15 @@ function suspension({ spec, status }: Job, now: number): JobCondition | undefine
 }
 
 /** The conditions and times of the job. */
-function progress({ job, pods, plan: { verdict }, isSettled, now }: JobStatusInputs): Partial<JobStatus> {
+function progress({ job, pods, plan: { outcome }, areEndedPodsCounted, now }: JobStatusInputs): Partial<JobStatus> {
   const isStopped = !pods.some((pod) => isActive(pod) || (isDeleting(pod) && !isTerminated(pod)));
   let { conditions } = job.status ?? {};
-  const suspended = verdict ? undefined : suspension(job, now);
+  const suspended = outcome ? undefined : suspension(job, now);
   if (suspended) conditions = setCondition(conditions, suspended, now);
-  if (!verdict) return conditions ? { conditions } : {};
-  const { type, reason, message } = verdict;
+  if (!outcome) return conditions ? { conditions } : {};
+  const { type, reason, message } = outcome;
   conditions = setCondition(conditions, condition(interimConditions[type], "True", reason, message, now), now);
-  if (!isStopped || !isSettled) return { conditions };
+  if (!isStopped || !areEndedPodsCounted) return { conditions };
   conditions = setCondition(conditions, condition(type, "True", reason, message, now), now);
   return { conditions, ...(type === "Complete" && { completionTime: timestamp(now) }) };
 }

@@ -23,7 +23,7 @@ const inUse = {
 };
 
 export function serviceRangeController({ registry, clock }: ControllerContext): Controller {
-  /** Whether a Service would be left with an address of no range. */
+  /** Whether a Service has an address that no other ServiceCIDR covers. */
   function isUsed(range: StoredObject): boolean {
     const others = registry.list(RANGES).filter((other) => other !== range && !isDeleting(other));
     return registry

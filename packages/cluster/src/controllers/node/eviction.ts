@@ -13,7 +13,7 @@ import { tolerates } from "../scheduler/taints.ts";
 
 const NAME = "taint-eviction-controller";
 
-/** The toleration of lost nodes that admission adds to pods without one. */
+/** Admission gives pods this `tolerationSeconds` for the taints not-ready and unreachable, unless they have one. */
 const DEFAULT_TOLERATION_SECONDS = 300;
 
 /** How long a toleration covers a taint. Where admission set its default, the cluster's own setting applies instead. */

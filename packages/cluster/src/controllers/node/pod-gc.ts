@@ -58,10 +58,10 @@ export function podGarbageCollector(context: ControllerContext): Controller {
     const ended = registry.list("pods").filter((pod) => isTerminated(pod) && !isDeleting(pod));
     const surplus = ended.length - options.maxTerminatedPods;
     if (surplus <= 0) return;
-    const age = ({ metadata }: Stored<Pod>) => Date.parse(metadata.creationTimestamp);
+    const createdAt = ({ metadata }: Stored<Pod>) => Date.parse(metadata.creationTimestamp);
     await Promise.all(
       [...ended]
-        .sort((a, b) => age(a) - age(b))
+        .sort((a, b) => createdAt(a) - createdAt(b))
         .slice(0, surplus)
         .map(remove),
     );

@@ -41,11 +41,11 @@ type Cluster = Pick<ClusterView, "nodes" | "namespaces">;
 /** Whether a term of `pod` applies to `other`. Without namespaces and selector, it is about the pod's own namespace. */
 function termMatchesPod(term: PodAffinityTerm, pod: Pod, other: Pod, { namespaces }: Cluster): boolean {
   const otherNamespace = other.metadata?.namespace ?? "";
-  const isOwnMeant = !term.namespaces?.length && term.namespaceSelector === undefined;
+  const defaultsToOwnNamespace = !term.namespaces?.length && term.namespaceSelector === undefined;
   const isInNamespace =
     term.namespaces?.includes(otherNamespace) ||
     selects(term.namespaceSelector, namespaces?.get(otherNamespace)) ||
-    (isOwnMeant && otherNamespace === pod.metadata?.namespace);
+    (defaultsToOwnNamespace && otherNamespace === pod.metadata?.namespace);
   return isInNamespace && selects(term.labelSelector, other.metadata?.labels);
 }
 

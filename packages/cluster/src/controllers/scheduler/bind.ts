@@ -8,12 +8,12 @@ import type { Preemption } from "./preempt.ts";
 
 const FIELD_MANAGER = "default-scheduler";
 
-/** Sets the pod's PodScheduled condition. Its nominated node is cleared unless `keepsNode`. */
+/** Sets the pod's PodScheduled condition. */
 export async function setScheduled(
   { registry, clock }: ControllerContext,
   { metadata }: Stored<Pod>,
   condition: Omit<PodCondition, "type">,
-  keepsNode = false,
+  keepsNominatedNode = false,
 ): Promise<void> {
   await registry.modify(
     "pods",
@@ -29,7 +29,7 @@ export async function setScheduled(
       const conditions = withCondition(draft.status?.conditions, next, clock.now());
       const { nominatedNodeName, ...status } = draft.status ?? {};
       Object.assign(draft, {
-        status: { ...status, conditions, ...(nominatedNodeName && keepsNode && { nominatedNodeName }) },
+        status: { ...status, conditions, ...(nominatedNodeName && keepsNominatedNode && { nominatedNodeName }) },
       });
     },
     { subresource: "status", fieldManager: FIELD_MANAGER },

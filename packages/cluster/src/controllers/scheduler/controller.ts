@@ -25,13 +25,13 @@ export function schedulerController(context: ControllerContext): Controller {
   const { registry, record } = context;
   /** Pod uid to node, while the binding is being written. Other decisions must count these pods already. */
   const assumed = new Map<string, string>();
-  /** Pod uid to the node on which it preempts, until its status says so. No two pods may count on the same room. */
-  const reserved = new Map<string, string>();
+  /** Pod uid to node, while its `nominatedNodeName` is being written, so that no other pod takes the freed room. */
+  const nominated = new Map<string, string>();
 
   async function reconcile({ namespace, name: podName }: ObjectKey): Promise<number | undefined> {
     const pod = registry.get("pods", namespace, podName);
     if (!pod || !isWaiting(pod)) return undefined;
-    const view = viewFor(registry, pod, assumed, reserved);
+    const view = viewFor(registry, pod, assumed, nominated);
     const decision = decideNode(pod, view);
     if ("waitsFor" in decision) return undefined;
     if ("message" in decision) return preemptOrWait(pod, view, decision.message);
@@ -48,12 +48,12 @@ export function schedulerController(context: ControllerContext): Controller {
   /** Preempts pods of lower priority if that helps. Otherwise, the pod waits. */
   async function preemptOrWait(pod: Stored<Pod>, view: ClusterView, message: string): Promise<undefined> {
     const preemption = choosePreemption(pod, view);
-    if (preemption) reserved.set(pod.metadata.uid, preemption.node);
+    if (preemption) nominated.set(pod.metadata.uid, preemption.node);
     try {
       await markUnschedulable(context, pod, message, preemption !== undefined || awaitsVictims(pod, view));
       if (preemption) await preempt(context, pod, preemption);
     } finally {
-      reserved.delete(pod.metadata.uid);
+      nominated.delete(pod.metadata.uid);
     }
   }
 
@@ -112,10 +112,10 @@ const affectsScheduling = ({ type, object, previous }: Change<Node>) =>
 
 type Assignments = ReadonlyMap<string, string>;
 
-function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Assignments, reserved: Assignments): ClusterView {
+function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Assignments, nominated: Assignments): ClusterView {
   const byNode = new Map<string, Pod[]>();
   for (const other of registry.list("pods")) {
-    const nodeName = other.spec?.nodeName || assumed.get(other.metadata.uid) || nominatedFor(other, pod, reserved);
+    const nodeName = other.spec?.nodeName || assumed.get(other.metadata.uid) || nominatedFor(other, pod, nominated);
     if (!nodeName || isTerminated(other)) continue;
     const pods = byNode.get(nodeName);
     if (pods) pods.push(other);
@@ -126,10 +126,10 @@ function viewFor(registry: ApiRegistry, pod: Stored<Pod>, assumed: Assignments, 
   return { nodes, claims: claimsOf(registry, pod), namespaces, budgets: registry.list("poddisruptionbudgets.policy") };
 }
 
-/** Room that was made for a waiting pod is not free for others of at most the same priority. */
-const nominatedFor = (other: Stored<Pod>, pod: Stored<Pod>, reserved: Assignments): string | undefined =>
+/** The nominated node of `other`, if `pod` must leave it the room there: that is, unless `pod` has higher priority. */
+const nominatedFor = (other: Stored<Pod>, pod: Stored<Pod>, nominated: Assignments): string | undefined =>
   other.metadata.uid !== pod.metadata.uid && !isDeleting(other) && priorityOf(other) >= priorityOf(pod)
-    ? (reserved.get(other.metadata.uid) ?? other.status?.nominatedNodeName)
+    ? (nominated.get(other.metadata.uid) ?? other.status?.nominatedNodeName)
     : undefined;
 
 function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
@@ -144,14 +144,13 @@ function claimsOf(registry: ApiRegistry, pod: Stored<Pod>): ClaimView[] {
   });
 }
 
-/** `hasNode`: whether the pod has a nominated node, on which victims are being preempted. */
 async function markUnschedulable(
   context: ControllerContext,
   pod: Stored<Pod>,
   why: string,
-  hasNode: boolean,
+  hasNominatedNode: boolean,
 ): Promise<void> {
-  const message = hasNode ? withoutPreemption(why) : why;
+  const message = hasNominatedNode ? withoutPreemption(why) : why;
   context.record(pod, "Warning", "FailedScheduling", message, NAME);
-  await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasNode);
+  await setScheduled(context, pod, { status: "False", reason: "Unschedulable", message }, hasNominatedNode);
 }

@@ -38,8 +38,9 @@ export const awaitsVictims = (pod: Pod, { nodes }: ClusterView): boolean =>
     .some(({ pods }) => pods.some((other) => isDeleting(other as Stored<Pod>) && priorityOf(other) < priorityOf(pod)));
 
 /**
- * The fewest victims that let the pod fit, preferring those whose disruption budgets allow it, then those of low
- * priority. Undefined if the pod would not fit even after evicting all pods of lower priority.
+ * Assumes that all pods of lower priority are gone, then puts each back if the pod still fits: first those that a
+ * disruption budget protects, then by priority. The rest are the victims. Undefined if the pod does not fit even
+ * without any of them.
  */
 function victimsOn(nodeView: NodeView, pod: Pod, cluster: ClusterView): Omit<Candidate, "node"> | undefined {
   const fitsBeside = (pods: readonly Pod[]): boolean => {

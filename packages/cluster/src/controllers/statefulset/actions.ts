@@ -46,12 +46,12 @@ async function createPod(context: ControllerContext, view: SetWithHistory, { ord
   await createClaims(context, set, ordinal);
   const matching = revisions.find(({ metadata }) => metadata.name === revision);
   const template = matching ? templateOf(matching) : set.spec!.template;
-  const about = `Create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
+  const message = `Create Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
   try {
     await registry.create("pods", newPod(set, template, ordinal, revision));
-    record(set, "Normal", "SuccessfulCreate", `${about} successful`, NAME);
+    record(set, "Normal", "SuccessfulCreate", `${message} successful`, NAME);
   } catch (error) {
-    record(set, "Warning", "FailedCreate", `${about} failed error: ${(error as Error).message}`, NAME);
+    record(set, "Warning", "FailedCreate", `${message} failed error: ${(error as Error).message}`, NAME);
     throw error;
   }
 }
@@ -72,7 +72,8 @@ async function deletePod(context: ControllerContext, { set }: SetWithHistory, { 
 
 function reportEnded({ record }: ControllerContext, set: Stored<StatefulSet>, pod: Stored<Pod>) {
   const { namespace, name: setName } = set.metadata;
-  const about = (how: string) => `StatefulSet ${namespace}/${setName} is recreating ${how} Pod ${pod.metadata.name}`;
-  if (pod.status?.phase === "Failed") record(set, "Warning", "RecreatingFailedPod", about("failed"), NAME);
-  else record(set, "Normal", "RecreatingTerminatedPod", about("terminated"), NAME);
+  const message = (state: string) =>
+    `StatefulSet ${namespace}/${setName} is recreating ${state} Pod ${pod.metadata.name}`;
+  if (pod.status?.phase === "Failed") record(set, "Warning", "RecreatingFailedPod", message("failed"), NAME);
+  else record(set, "Normal", "RecreatingTerminatedPod", message("terminated"), NAME);
 }
