@@ -32,7 +32,6 @@ export interface KubeletOptions {
   readonly timing?: Partial<KubeletTiming>;
 }
 
-/** All values are in milliseconds. */
 export interface KubeletTiming {
   /** The first delay of the back-off for restarts and images. It doubles up to `backoffMaxMs`. */
   readonly backoffBaseMs: number;
@@ -40,12 +39,12 @@ export interface KubeletTiming {
   /** A container that ran for this long is restarted without delay. */
   readonly backoffResetMs: number;
   /** How long a crash or a failed pull is shown in the status before the back-off is. */
-  readonly announceMs: number;
+  readonly showBackoffAfterMs: number;
   readonly nodeLeaseMs: number;
-  /** How often to check whether an adopted process is still running. */
+  /** How often to check whether a container that an earlier run of the cluster started is still running. */
   readonly adoptedPollMs: number;
   /** A container is ended if its program has not started after this time, for example because a mount hangs. */
-  readonly startLimitMs: number;
+  readonly startTimeoutMs: number;
   /** How often the memory of containers with a limit is measured. */
   readonly memoryCheckMs: number;
   /** How often emptyDir volumes with a size limit are measured. */
@@ -56,10 +55,10 @@ export const defaultTiming: KubeletTiming = {
   backoffBaseMs: 10_000,
   backoffMaxMs: 300_000,
   backoffResetMs: 600_000,
-  announceMs: 1_000,
+  showBackoffAfterMs: 1_000,
   nodeLeaseMs: 10_000,
   adoptedPollMs: 500,
-  startLimitMs: 30_000,
+  startTimeoutMs: 30_000,
   memoryCheckMs: 1_000,
   volumeCheckMs: 10_000,
 };

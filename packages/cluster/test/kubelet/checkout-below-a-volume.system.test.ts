@@ -22,7 +22,12 @@ const spec = (): ContainerSpec => ({
 });
 
 it("planRoot mounts hostDirs below a volume's mountPath after that volume", () => {
-  const { fstab } = planRoot(spec(), { stage: "/stage", entries: [], inUserNamespace: false, hasPidNamespace: true });
+  const { fstab } = planRoot(spec(), {
+    stagingDir: "/stage",
+    entries: [],
+    inUserNamespace: false,
+    hasPidNamespace: true,
+  });
   const mountPoints = fstab.split("\n").map((line) => line.split(" ")[1]);
   expect(mountPoints.indexOf("/stage/root/tmp")).toBeGreaterThan(-1);
   expect(mountPoints.indexOf("/stage/root/tmp/checkout")).toBeGreaterThan(mountPoints.indexOf("/stage/root/tmp"));

@@ -74,7 +74,7 @@ export async function openFixture(isolation: IsolationLevel, options: Partial<Ku
       apiServer: { host: plan.apiServer, port: 6443 },
       recordEvent: (about, _type, reason, message) => void events.push({ reason, message, fieldPath: about.fieldPath }),
       ...options,
-      timing: { backoffBaseMs: 200, backoffMaxMs: 400, announceMs: 20, adoptedPollMs: 20, ...options.timing },
+      timing: { backoffBaseMs: 200, backoffMaxMs: 400, showBackoffAfterMs: 20, adoptedPollMs: 20, ...options.timing },
     });
     all.push(kubelet);
     return kubelet;

@@ -21,7 +21,7 @@ const busy = "while :; do sleep 0.05; done";
 describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolation %s", (isolation) => {
   it("kills a process whose record could not be written to disk", async () => {
     const name = `unwritten-${isolation}-${process.pid}`;
-    const startLimitMs = 29_999;
+    const startTimeoutMs = 29_999;
     let starts = 0;
     /** Called when the process has started but is not yet recorded. */
     const spawned = (): void => {
@@ -33,11 +33,11 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
     const clock = {
       now: systemClock.now,
       after(ms: number, callback: () => void) {
-        if (ms === startLimitMs) spawned();
+        if (ms === startTimeoutMs) spawned();
         return systemClock.after(ms, callback);
       },
     };
-    fixture = await openFixture(isolation, { clock, timing: { startLimitMs } });
+    fixture = await openFixture(isolation, { clock, timing: { startTimeoutMs } });
     await fixture.run("pod", { containers: [marked(name, busy)] });
     await fixture.until(
       "pod",

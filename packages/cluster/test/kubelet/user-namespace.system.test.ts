@@ -38,7 +38,7 @@ describe.runIf(isAllowed)("a container in a user namespace", () => {
 
   it.each([undefined, other])("has its volumes, files, host name and user %j, and can be entered", async (user) => {
     const options = { inUserNamespace: true, hasPidNamespace: true, mapsUsers: true };
-    const isolation = namespaceIsolation({ stage: join(dir, "root"), ...options });
+    const isolation = namespaceIsolation({ stagingDir: join(dir, "root"), ...options });
     const ids = `${user?.uid ?? 0}:${user?.gid ?? 0}`;
     rmSync(join(dir, "volume", "file"), { force: true });
     const spec: ContainerSpec = {

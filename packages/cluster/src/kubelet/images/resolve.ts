@@ -19,11 +19,10 @@ export interface ResolvedImage {
 
 export interface ImageOptions {
   readonly table: ImageTable;
-  /** The folder that `linkApplets` filled. */
+  /** The folder of links to busybox's tools. */
   readonly applets: string;
-  /** The folder that `linkBuiltInPrograms` filled. */
+  /** The folder of Coracle's imitations of programs such as wget and nc. */
   readonly programs: string;
-  /** The host's PATH. */
   readonly hostPath: string;
 }
 
@@ -76,10 +75,7 @@ function resolveWellKnown(image: string, { name, tag }: ImageReference, options:
   return resolved;
 }
 
-/**
- * Coracle's own programs come first: they know the cluster's names and the pod's address. The machine's programs don't
- * always know them.
- */
+/** Builds the container's PATH. The imitations precede the host's programs, since they use the cluster's DNS. */
 function withPath(program: Program, prefersApplets: boolean, options: ImageOptions): ResolvedImage {
   const { applets, programs, hostPath } = options;
   const host = [...hostPath.split(":"), ...standardPath].filter(Boolean);
@@ -94,9 +90,9 @@ function withPath(program: Program, prefersApplets: boolean, options: ImageOptio
 const standardPath = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /** Replaces the program's absolute path in the image by its bare name if this machine lacks that path. */
-function onThisMachine([file = "", ...rest]: readonly string[], { executable }: Program): readonly string[] {
-  const isElsewhere = file.startsWith("/") && basename(file) === executable && !existsSync(file);
-  return [isElsewhere ? basename(file) : file, ...rest];
+function withLocalExecutable([file = "", ...rest]: readonly string[], { executable }: Program): readonly string[] {
+  const isImageOnlyPath = file.startsWith("/") && basename(file) === executable && !existsSync(file);
+  return [isImageOnlyPath ? basename(file) : file, ...rest];
 }
 
 /**
@@ -104,7 +100,7 @@ function onThisMachine([file = "", ...rest]: readonly string[], { executable }: 
  * the image's. Throws CreateContainerError if none has one.
  */
 export function commandLine({ command, args }: Container, program: Program): readonly string[] {
-  if (command?.length) return [...onThisMachine(command, program), ...(args ?? [])];
+  if (command?.length) return [...withLocalExecutable(command, program), ...(args ?? [])];
   const line = [...program.command, ...(args?.length ? args : (program.args ?? []))];
   if (line.length === 0) throw new ContainerError("CreateContainerError", "Error: no command specified");
   return line;

@@ -16,13 +16,11 @@ const wordPattern = new RegExp(`^(${knownWords.join("|")})(\\d+(\\.\\d+)*)?$`);
 const DATE = /^20\d{6}(\.\d+)?$/;
 const VERSION = /^v?(\d{1,3})(\.\d{1,2}){0,3}(rc\d+|[ab]\d+)?$/;
 
-/**
- * Whether the tag consists of parts such as `1.27`, `alpine3.19` and `slim`. `newest` is the highest major version that
- * exists.
- */
-export function isPlausibleTag(tag: string, newest = Number.POSITIVE_INFINITY): boolean {
+/** Whether the tag consists of parts such as `1.27`, `alpine3.19` and `slim`. */
+export function isPlausibleTag(tag: string, maxMajor = Number.POSITIVE_INFINITY): boolean {
   const [first = "", ...rest] = tag.split("-");
   const major = VERSION.exec(first)?.[1];
-  const isFirstPartKnown = major === undefined ? wordPattern.test(first) || DATE.test(first) : Number(major) <= newest;
+  const isFirstPartKnown =
+    major === undefined ? wordPattern.test(first) || DATE.test(first) : Number(major) <= maxMajor;
   return isFirstPartKnown && rest.every((part) => wordPattern.test(part) || VERSION.test(part) || DATE.test(part));
 }

@@ -9,7 +9,7 @@ export interface WellKnownImage extends Program {
   readonly needs: string;
   /** Busybox's tools come before the host's, as in the image itself. */
   readonly prefersApplets?: boolean;
-  /** The highest major version that exists. Higher versions are treated as mistakes. */
+  /** The highest major version that exists. A higher one counts as mistyped, and its pull fails. */
   readonly newest?: number;
   /** The variable that tells the program the image's tag, if its output depends on it. */
   readonly tagVariable?: string;

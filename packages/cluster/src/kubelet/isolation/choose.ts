@@ -25,13 +25,13 @@ export async function chooseIsolation(
     const advice = "choose isolation `plain` or `auto`";
     throw new ContainerError("CreateContainerError", `only Linux has the namespaces that this needs: ${advice}`);
   }
-  const stage = join(dir, "root");
-  mkdirSync(stage, { recursive: true });
+  const stagingDir = join(dir, "root");
+  mkdirSync(stagingDir, { recursive: true });
   const inUserNamespace = process.getuid?.() !== 0;
   let failure = "";
   for (const hasPidNamespace of [true, false])
     for (const mapsUsers of inUserNamespace ? [true, false] : [false]) {
-      const candidate = namespaceIsolation({ stage, inUserNamespace, hasPidNamespace, mapsUsers });
+      const candidate = namespaceIsolation({ stagingDir, inUserNamespace, hasPidNamespace, mapsUsers });
       failure = await probeIsolation(candidate, dir);
       if (failure === "") return candidate;
     }

@@ -16,7 +16,7 @@ import type { ContainerSpec, Isolation, ProcessUser } from "./types.ts";
 
 export interface NamespaceOptions {
   /** An existing folder of the host, on which each container mounts its tmpfs within its own mount namespace. */
-  readonly stage: string;
+  readonly stagingDir: string;
   readonly inUserNamespace: boolean;
   readonly hasPidNamespace: boolean;
   /** Whether the user namespace can show other users than root. That takes util-linux 2.36. */
@@ -25,7 +25,7 @@ export interface NamespaceOptions {
 
 export function namespaceIsolation(options: NamespaceOptions): Isolation {
   let entries: readonly Entry[] | undefined;
-  const template = `${options.stage}.template`;
+  const template = `${options.stagingDir}.template`;
   const prepareTemplate = (): readonly Entry[] => {
     const found = hostTree();
     writeTemplate(template, found);
@@ -38,7 +38,7 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
       entries ??= prepareTemplate();
       const plan = planRoot(spec, { ...options, entries });
       await writeFile(`${folder}/fstab`, plan.fstab);
-      const paths = { stage: options.stage, template, fstab: `${folder}/fstab` };
+      const paths = { stagingDir: options.stagingDir, template, fstab: `${folder}/fstab` };
       const script = setupScript(spec, plan, paths, switchUserArgs(spec.user, options));
       const args = [...unshareFlags(options, spec.user), "--", ...shellFor(spec.env), "-c", script];
       return { file: hostTool("unshare"), args, env: spec.env, cwd: "/" };
@@ -117,7 +117,7 @@ const unshareFlags = (
 ];
 
 interface SetupPaths {
-  readonly stage: string;
+  readonly stagingDir: string;
   readonly template: string;
   readonly fstab: string;
 }
@@ -129,10 +129,10 @@ interface SetupPaths {
 function setupScript(
   spec: ContainerSpec,
   plan: RootPlan,
-  { stage, template, fstab }: SetupPaths,
+  { stagingDir, template, fstab }: SetupPaths,
   switchUser: readonly string[],
 ): string {
-  const root = quote(`${stage}/root`);
+  const root = quote(`${stagingDir}/root`);
   const shim = shimArgs(spec.workingDir, spec.hasTty, spec.command).map(quote).join(" ");
   return [
     "exec 5>&2 2>&3",
@@ -140,8 +140,8 @@ function setupScript(
     "umask 022",
     "PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH",
     `echo ${quote(spec.hostname)} 2>/dev/null >/proc/sys/kernel/hostname || hostname ${quote(spec.hostname)}`,
-    `mount -t tmpfs -o mode=755 tmpfs ${quote(stage)}`,
-    `cp -a ${quote(template)}/. ${quote(stage)}`,
+    `mount -t tmpfs -o mode=755 tmpfs ${quote(stagingDir)}`,
+    `cp -a ${quote(template)}/. ${quote(stagingDir)}`,
     ...(plan.folders.length > 0 ? [`mkdir -p ${plan.folders.map(quote).join(" ")}`] : []),
     ...plan.files.map((path) => `: > ${quote(path)}`),
     `mount -a -T ${quote(fstab)}`,

@@ -8,7 +8,7 @@ import { mkdir, rm, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Mount } from "./types.ts";
 
-/** Creates these folders anew, and returns them as further mounts. `hostPathOf` says where each is kept. */
+/** Recreates these parent folders, and returns them as mounts. `hostPathOf` gives the host location of each. */
 export async function linkParents(mounts: readonly Mount[], hostPathOf: (path: string) => string): Promise<Mount[]> {
   const parents = new Map<string, Mount>();
   for (const { mountPath, hostPath } of mounts) {

@@ -21,7 +21,7 @@ export interface RootPlan {
 
 export interface RootOptions {
   /** The folder on which the tmpfs is mounted. */
-  readonly stage: string;
+  readonly stagingDir: string;
   readonly entries: readonly Entry[];
   /** If so, overlays must keep their metadata in `user.` attributes: the mounting user is not the host's root. */
   readonly inUserNamespace: boolean;
@@ -107,13 +107,13 @@ class RootBuilder {
   }
 
   mountHostTree(): void {
-    const { stage, inUserNamespace, entries } = this.#options;
-    this.#addFstabLine(`${stage}/root`, "/", "none", "bind");
+    const { stagingDir, inUserNamespace, entries } = this.#options;
+    this.#addFstabLine(`${stagingDir}/root`, "/", "none", "bind");
     const flags = `${inUserNamespace ? ",userxattr" : ""}${this.#isReadOnly ? ",ro" : ""}`;
     for (const { type, path } of entries) {
       if (type === "bind") this.#addFstabLine(path, path, "none", "rbind");
       if (type !== "overlay") continue;
-      const [upper, work] = [escapeLayer(`${stage}/upper${path}`), escapeLayer(`${stage}/work${path}`)];
+      const [upper, work] = [escapeLayer(`${stagingDir}/upper${path}`), escapeLayer(`${stagingDir}/work${path}`)];
       this.#addFstabLine(
         "overlay",
         path,
@@ -151,13 +151,13 @@ class RootBuilder {
       return;
     }
     const isOverlaid = this.#options.entries.some(({ type, path }) => type === "overlay" && isWithin(target, path));
-    const path = `${this.#options.stage}/${isOverlaid ? "upper" : "root"}${target}`;
+    const path = `${this.#options.stagingDir}/${isOverlaid ? "upper" : "root"}${target}`;
     this.#folders.add(isFile ? dirname(path) : path);
     if (isFile) this.#files.push(path);
   }
 
   #addFstabLine(source: string, target: string, type: string, options: string): void {
-    const path = `${this.#options.stage}/root${target === "/" ? "" : target}`;
+    const path = `${this.#options.stagingDir}/root${target === "/" ? "" : target}`;
     this.#fstabLines.push(`${[source, path, type, options].map(escapeField).join(" ")} 0 0\n`);
   }
 

@@ -5,7 +5,7 @@ import { containersOf } from "../containers.ts";
 import { type ContainerState, isInitialized, isReady, type PodState } from "./state.ts";
 
 interface ConditionValue {
-  readonly holds: boolean;
+  readonly isTrue: boolean;
   readonly reason?: string;
   readonly message?: string;
 }
@@ -22,17 +22,17 @@ const kubeletConditions = [
 export function conditionsOf(pod: Pod, state: PodState, phase: string, now: number): PodCondition[] {
   const before = pod.status?.conditions ?? [];
   const containersReady = containersReadyCondition(pod, state, phase);
-  const verdicts: Record<(typeof kubeletConditions)[number], ConditionValue> = {
-    PodReadyToStartContainers: { holds: state.sandbox === "ready" && !isOver(phase) },
+  const values: Record<(typeof kubeletConditions)[number], ConditionValue> = {
+    PodReadyToStartContainers: { isTrue: state.sandbox === "ready" && !isTerminal(phase) },
     Initialized: initializedCondition(pod, state, phase),
     Ready: readyCondition(pod, containersReady),
     ContainersReady: containersReady,
-    PodScheduled: { holds: true },
+    PodScheduled: { isTrue: true },
   };
   const own = kubeletConditions.map((type) =>
     conditionOf(
       type,
-      verdicts[type],
+      values[type],
       before.find((each) => each.type === type),
       pod,
       now,
@@ -43,12 +43,12 @@ export function conditionsOf(pod: Pod, state: PodState, phase: string, now: numb
 
 function conditionOf(
   type: string,
-  { holds, reason, message }: ConditionValue,
+  { isTrue, reason, message }: ConditionValue,
   previous: PodCondition | undefined,
   pod: Pod,
   now: number,
 ): PodCondition {
-  const status = holds ? "True" : "False";
+  const status = isTrue ? "True" : "False";
   const unchanged = previous?.status === status ? previous.lastTransitionTime : undefined;
   return {
     type,
@@ -61,31 +61,31 @@ function conditionOf(
   } as PodCondition;
 }
 
-const isOver = (phase: string): boolean => phase === "Succeeded" || phase === "Failed";
+const isTerminal = (phase: string): boolean => phase === "Succeeded" || phase === "Failed";
 
 function initializedCondition(pod: Pod, state: PodState, phase: string): ConditionValue {
-  if (phase === "Succeeded") return { holds: true, reason: "PodCompleted" };
+  if (phase === "Succeeded") return { isTrue: true, reason: "PodCompleted" };
   const unfinished = namesWhere(
     pod,
     state,
     (each) =>
       (each.kind === "init" || each.kind === "sidecar") && !isInitialized(each) && !hasStartedMainContainers(state),
   );
-  if (unfinished.length === 0) return { holds: true };
+  if (unfinished.length === 0) return { isTrue: true };
   const message = `containers with incomplete status: [${unfinished.join(" ")}]`;
-  return { holds: false, reason: "ContainersNotInitialized", message };
+  return { isTrue: false, reason: "ContainersNotInitialized", message };
 }
 
 const hasStartedMainContainers = (state: PodState): boolean =>
   Object.values(state.containers).some(({ kind, attempt }) => kind === "main" && attempt > 0);
 
 function containersReadyCondition(pod: Pod, state: PodState, phase: string): ConditionValue {
-  if (phase === "Succeeded") return { holds: false, reason: "PodCompleted" };
-  if (phase === "Failed") return { holds: false, reason: "PodFailed" };
+  if (phase === "Succeeded") return { isTrue: false, reason: "PodCompleted" };
+  if (phase === "Failed") return { isTrue: false, reason: "PodFailed" };
   const unready = namesWhere(pod, state, (each) => countsForReady(each) && !isReadyNow(state, each));
-  if (unready.length === 0) return { holds: true };
+  if (unready.length === 0) return { isTrue: true };
   return {
-    holds: false,
+    isTrue: false,
     reason: "ContainersNotReady",
     message: `containers with unready status: [${unready.join(" ")}]`,
   };
@@ -98,16 +98,16 @@ export const isReadyNow = (state: PodState, container: ContainerState): boolean 
   isReady(container) && (container.kind === "init" || state.deletion === undefined);
 
 function readyCondition(pod: Pod, containers: ConditionValue): ConditionValue {
-  if (!containers.holds) return containers;
+  if (!containers.isTrue) return containers;
   const gates = (pod.spec?.readinessGates ?? []).map(({ conditionType }) => conditionType);
   const missing = gates.filter(
     (gate) => !pod.status?.conditions?.some(({ type, status }) => type === gate && status === "True"),
   );
-  if (missing.length === 0) return { holds: true };
+  if (missing.length === 0) return { isTrue: true };
   const message = missing
     .map((gate) => `corresponding condition of pod readiness gate "${gate}" does not exist.`)
     .join(", ");
-  return { holds: false, reason: "ReadinessGatesNotReady", message };
+  return { isTrue: false, reason: "ReadinessGatesNotReady", message };
 }
 
 const namesWhere = (pod: Pod, state: PodState, test: (container: ContainerState) => boolean): string[] =>

@@ -65,7 +65,7 @@ export async function containerSpec(container: Container, context: SpecContext):
   const mounts = await withImageFolders(await containerMounts(container, volumes, env), program, context);
   Object.assign(env, await kubeconfigVariables(mounts, env, context));
   const parents =
-    host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.parent(top)) : [];
+    host.isolation.level === "plain" ? await linkParents(mounts, (top) => context.folder.mountParent(top)) : [];
   const spec: ContainerSpec = {
     hostname: hostnameOf(pod),
     command: commandLine(container, program).map((word) => expand(word, env)),
@@ -129,7 +129,7 @@ async function kubeletFileMounts(
 async function withImageFolders(mounts: readonly Mount[], program: Program, { folder }: SpecContext): Promise<Mount[]> {
   const unmounted = (program.ownDirs ?? []).filter((path) => mounts.every(({ mountPath }) => mountPath !== path));
   const imageMounts = unmounted.map((path) => ({
-    hostPath: folder.own(path),
+    hostPath: folder.imageFolder(path),
     mountPath: path,
     isReadOnly: false,
     isFile: false,

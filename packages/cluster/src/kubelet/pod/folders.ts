@@ -11,13 +11,13 @@ export const removeFolder = (path: string): Promise<void> =>
   rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }).catch(() => undefined);
 
 /** Makes a text safe for use in a path. Valid names and uids don't change. */
-const safe = (text: string | undefined): string => (text ?? "").replace(/[^\w.-]/g, "-").replace(/^\.+/, "-");
+const pathSafe = (text: string | undefined): string => (text ?? "").replace(/[^\w.-]/g, "-").replace(/^\.+/, "-");
 
 export class PodFolder {
   readonly path: string;
 
   constructor(podsFolder: string, { metadata }: Pod) {
-    this.path = join(podsFolder, [metadata?.namespace, metadata?.name, metadata?.uid].map(safe).join("_"));
+    this.path = join(podsFolder, [metadata?.namespace, metadata?.name, metadata?.uid].map(pathSafe).join("_"));
   }
 
   get record(): string {
@@ -34,7 +34,7 @@ export class PodFolder {
   }
 
   container(name: string): ContainerFolder {
-    return new ContainerFolder(join(this.path, "containers", safe(name)));
+    return new ContainerFolder(join(this.path, "containers", pathSafe(name)));
   }
 }
 
@@ -58,13 +58,13 @@ export class ContainerFolder {
     return join(this.path, `${attempt - 1}.exit`);
   }
 
-  /** The location of a folder that belongs to the image. */
-  own(mountPath: string): string {
+  /** The host location of a writable folder of the image, such as redis's /data. */
+  imageFolder(mountPath: string): string {
     return join(this.path, "own", mountPath);
   }
 
-  /** The location of a folder above mounts, with links to them. It is separate, since each start recreates it. */
-  parent(path: string): string {
+  /** The host location of a parent folder of mount paths, which holds links to the volumes (isolation/parents.ts). */
+  mountParent(path: string): string {
     return join(this.path, "parents", path);
   }
 

@@ -168,7 +168,8 @@ const changeProbe = (state: PodState, name: string, kind: ProbeKind, patch: (bef
     return before === undefined ? {} : { probes: { ...probes, [kind]: patch(before) } };
   });
 
-const showBackoffDelayMs = (delayMs: number, { announceMs }: KubeletTiming) => Math.min(announceMs, delayMs / 10);
+const showBackoffDelayMs = (delayMs: number, { showBackoffAfterMs }: KubeletTiming) =>
+  Math.min(showBackoffAfterMs, delayMs / 10);
 
 /** A run that ended before its program started. It counts like any other run. */
 const endedBeforeStart = (before: ContainerState, containerID: string, now: number): ContainerState => {

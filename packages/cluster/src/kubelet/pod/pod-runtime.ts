@@ -123,7 +123,7 @@ export class PodRuntime {
       log: folder.log(attempt),
       exitRecord: folder.exitRecord(attempt),
       hasStdin: container.stdin ?? false,
-      limitMs: timing.startLimitMs,
+      limitMs: timing.startTimeoutMs,
       clock: options.clock,
       record: (identity) => writeRecord(folder.record, { ...record, identity }),
     });
@@ -184,7 +184,7 @@ export class PodRuntime {
   }
 
   /** Sets the address that the pod had before. It was already reserved. */
-  reclaim(podIP: string): void {
+  restorePodIP(podIP: string): void {
     this.#podIP = podIP;
   }
 
@@ -249,13 +249,13 @@ export class PodRuntime {
 
   /** Deletes the pod's files and frees its address. Its processes must have ended. */
   async release(): Promise<void> {
-    await this.abandon();
+    await this.close();
     if (this.#podIP !== undefined) this.#host.addresses.release(this.#podIP);
     await removeFolder(this.folder.path);
   }
 
   /** Closes the pod's logs, but deletes nothing and keeps the address. Its processes must have ended. */
-  async abandon(): Promise<void> {
+  async close(): Promise<void> {
     for (const log of [...this.#logs.values()].flat()) log.close();
     await this.#leftovers;
   }

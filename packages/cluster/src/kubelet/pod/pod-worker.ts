@@ -66,7 +66,7 @@ export class PodWorker {
   /** Continues with what an earlier run of the cluster left of this pod. */
   restore(saved: SavedPod): void {
     const { clock } = this.#host.options;
-    this.runtime.reclaim(saved.pod.podIP);
+    this.runtime.restorePodIP(saved.pod.podIP);
     const runs = saved.runs.map((record) => this.runtime.adopt(record));
     this.#state = restoreState(this.#pod, saved.pod, runs, this.#host.timing, clock.now());
     for (const running of this.runtime.containers.values()) this.#watchExit(running);
@@ -141,7 +141,7 @@ export class PodWorker {
     const running = [...this.runtime.containers.values()];
     for (const each of running) end(each);
     await Promise.all([...running.map(({ ended }) => ended), ...this.#inFlight, this.#status.close()]);
-    await this.runtime.abandon();
+    await this.runtime.close();
   }
 
   /** Updates the state and records Kubernetes Events. Unlike `#dispatch`, takes no further steps. */
@@ -152,8 +152,8 @@ export class PodWorker {
     for (const { type, reason, message, container } of eventRecordsFor(event, this.#state, this.#pod)) {
       const { namespace = "", name = "", uid = "" } = this.#pod.metadata ?? {};
       const fieldPath = container === undefined ? undefined : fieldPathOf(this.#pod, container);
-      const about = { apiVersion: "v1", kind: "Pod", namespace, name, uid, ...(fieldPath && { fieldPath }) };
-      this.#host.options.recordEvent(about, type, reason, message, "kubelet");
+      const involvedObject = { apiVersion: "v1", kind: "Pod", namespace, name, uid, ...(fieldPath && { fieldPath }) };
+      this.#host.options.recordEvent(involvedObject, type, reason, message, "kubelet");
     }
   }
 

@@ -178,13 +178,13 @@ function containerProcess(
 }
 
 /** Wait no longer than this, since a process that waits for a broken disk can't be killed. */
-const END_LIMIT_MS = 2000;
+const END_TIMEOUT_MS = 2000;
 const END_POLL_MS = 5;
 
 function waitForEnd(process: ProcessIdentity, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const check = (waitedMs: number): void => {
-      if (waitedMs >= END_LIMIT_MS || !isAlive(process)) resolve();
+      if (waitedMs >= END_TIMEOUT_MS || !isAlive(process)) resolve();
       else clock.after(END_POLL_MS, () => check(waitedMs + END_POLL_MS));
     };
     check(0);

@@ -1,4 +1,7 @@
-/** Finds out which programs run in a container, and whether they have loaded `network/preload`. */
+/**
+ * Finds out which programs run in a container, and whether they are Node.js programs that have loaded
+ * `network/preload`. Network, clock and disk faults affect only those.
+ */
 import { execFileSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
 import { basename } from "node:path";

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { findProcesses, signal } from "./proc.ts";
 
 /** Try no longer than this, since a process that waits for a broken disk can't be killed. */
-const LIMIT_MS = 2000;
+const TIMEOUT_MS = 2000;
 /** Search at least this often before giving up: on a stalled machine, one search may take all the time. */
 const MIN_SEARCHES = 10;
 const PAUSE_MS = 5;
@@ -13,11 +13,11 @@ const PAUSE_MS = 5;
  * is killed, and one that is starting another program can't be recognised at that moment.
  */
 export async function killAllProcesses(containerID: string): Promise<void> {
-  const deadline = performance.now() + LIMIT_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (let searches = 1; ; searches++) {
-    const { members, isSettled } = findProcesses(containerID);
+    const { members, isComplete } = findProcesses(containerID);
     for (const pid of members) signal(pid, "SIGKILL");
-    if (members.length === 0 && isSettled) return;
+    if (members.length === 0 && isComplete) return;
     if (searches >= MIN_SEARCHES && performance.now() > deadline) return;
     await delay(PAUSE_MS);
   }

@@ -106,20 +106,20 @@ export const bareID = (containerID: string): string => containerID.slice(contain
 export const processesOf = (containerID: string): number[] => findProcesses(containerID).members;
 
 /**
- * Like `processesOf`. `isSettled` is false if the list may be incomplete: during execve(2), the environment of a
- * process is empty for a moment, so it may yet turn out to belong to the container.
+ * Like `processesOf`. `isComplete` is false if a process is in execve(2): its environment is empty for a moment, so it
+ * may yet turn out to belong to the container.
  */
-export function findProcesses(containerID: string): { readonly members: number[]; readonly isSettled: boolean } {
+export function findProcesses(containerID: string): { readonly members: number[]; readonly isComplete: boolean } {
   const mark = `${CONTAINER_MARK}=${containerID}`;
   const members: number[] = [];
-  let isSettled = true;
+  let isComplete = true;
   for (const pid of allPids()) {
     const environment = tryReadFile(`/proc/${pid}/environ`);
     if (environment?.split("\0").includes(mark)) members.push(pid);
     // The status is read last, since execve(2) may begin or end between the two reads.
-    else if (environment === "" && statOf(pid)?.mayHaveEnvironment) isSettled = false;
+    else if (environment === "" && statOf(pid)?.mayHaveEnvironment) isComplete = false;
   }
-  return { members, isSettled };
+  return { members, isComplete };
 }
 
 /** The container that the process belongs to, from its environment. */

@@ -1,7 +1,7 @@
 /** Commands of Kubernetes' test image agnhost: `netexec`, `serve-hostname`, `liveness`, `pause` and others. */
 import { createSocket } from "node:dgram";
 import { parseArgs } from "node:util";
-import { dial, find } from "./dial.ts";
+import { dial, resolveTarget } from "./dial.ts";
 import { portOf } from "./echo-servers.ts";
 import { pause } from "./pause.ts";
 import { serve } from "./serve.ts";
@@ -55,7 +55,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     if (values["udp-port"] !== "-1") answerDatagrams(Number(values["udp-port"]));
     return await serve({
       ports: [Number(values["http-port"])],
-      onRefused: printBindError,
+      onBindError: printBindError,
       onListening: () => printLine(`Started HTTP server on port ${values["http-port"]}`),
       handle: (request, response) => {
         const url = new URL(request.url ?? "/", "http://pod");
@@ -78,7 +78,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     });
     return serve({
       ports: [Number(values.port)],
-      onRefused: printBindError,
+      onBindError: printBindError,
       handle: (_, response) => void response.end(hostname()),
     });
   },
@@ -87,7 +87,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     const started = Date.now();
     return serve({
       ports: [8080],
-      onRefused: printBindError,
+      onBindError: printBindError,
       handle: ({ url }, response) => {
         const age = Date.now() - started;
         if (url?.startsWith("/started")) response.end(`${age / 1000}s`);
@@ -107,7 +107,7 @@ const subcommands: Readonly<Record<string, (args: readonly string[]) => Promise<
     const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true, strict: false });
     const [address = ""] = positionals;
     const socket = await dial(
-      await find(address.split(":")[0] ?? "", portOf(address)),
+      await resolveTarget(address.split(":")[0] ?? "", portOf(address)),
       Number.parseFloat(String(values.timeout)) * 1000,
     ).catch(
       ({ message }: Error) =>

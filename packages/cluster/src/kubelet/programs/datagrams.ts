@@ -6,7 +6,7 @@ import { createSocket, type Socket } from "node:dgram";
 
 export interface IdleTimeouts {
   /** Exit after this time without a datagram or input; absent means never. */
-  readonly silenceMs?: number | undefined;
+  readonly idleMs?: number | undefined;
   /** Exit this long after the end of the input; absent means never. */
   readonly drainMs?: number | undefined;
 }
@@ -14,7 +14,7 @@ export interface IdleTimeouts {
 /** OpenBSD's nc also sends at most this much at once. */
 const MAX_BYTES = 16_384;
 
-/** A port without a server is reported at once. A server need not answer, so silence means that there is one. */
+/** How long to wait for ICMP "port unreachable". Without it the port counts as open, since a server need not reply. */
 const PROBE_MS = 200;
 
 /** Sends the input, and prints the answers. Rejects if the port refuses datagrams. */
@@ -60,14 +60,14 @@ async function pipeStdio(timeouts: IdleTimeouts, open: (socket: Socket, begin: (
       socket.on("error", reject);
       socket.on("message", (message) => {
         process.stdout.write(message);
-        endIn(timeouts.silenceMs);
+        endIn(timeouts.idleMs);
       });
       open(socket, () => {
-        endIn(timeouts.silenceMs);
+        endIn(timeouts.idleMs);
         process.stdin.on("end", () => endIn(timeouts.drainMs));
         process.stdin.on("data", (chunk: Buffer) => {
           for (let at = 0; at < chunk.length; at += MAX_BYTES) socket.send(chunk.subarray(at, at + MAX_BYTES));
-          endIn(timeouts.silenceMs);
+          endIn(timeouts.idleMs);
         });
       });
     });

@@ -20,7 +20,7 @@ export class DialError extends Error {
 }
 
 /** @throws DialError if the name does not exist */
-export async function find(host: string, port: number): Promise<Target> {
+export async function resolveTarget(host: string, port: number): Promise<Target> {
   try {
     return { host, address: (await dns.promises.lookup(host)).address, port };
   } catch {

@@ -23,7 +23,7 @@ export const httpEcho: BuiltInProgram = {
     if (text === "") throw new UsageError("Missing -text option!");
     return await serve({
       ports: [portOf(listen)],
-      onRefused: printBindError,
+      onBindError: printBindError,
       onListening: () => printLine(`[INFO] server is listening on ${listen}`),
       handle: (request, response) => {
         const isHealth = request.url === "/health";
@@ -50,7 +50,7 @@ export const whoami: BuiltInProgram = {
     const { port, name } = parseArgs({ args: goFlags(args), options }).values;
     return await serve({
       ports: [Number(port)],
-      onRefused: printBindError,
+      onBindError: printBindError,
       onListening: () => printLine(`Starting up on port ${port}`),
       handle: (request, response) =>
         void response.end(name === "" ? whoamiText(request) : `Name: ${name}\n${whoamiText(request)}`),
@@ -77,7 +77,7 @@ export const echoServer: BuiltInProgram = {
   run: () =>
     serve({
       ports: [8080],
-      onRefused: printBindError,
+      onBindError: printBindError,
       handle: (request, response) => {
         response.setHeader("Content-Type", "text/plain");
         response.write(

@@ -44,7 +44,7 @@ const serveFiles = (root: string, port: number, isLogged: boolean, onListening: 
   serve({
     ports: [port],
     onListening,
-    onRefused: (_, reason) => printError(`httpd: bind: ${reason}`),
+    onBindError: (_, reason) => printError(`httpd: bind: ${reason}`),
     handle: async (request, response) => {
       const served = await fileFor(request, { root, errorPage });
       const sizeBytes = send(request, response, served);

@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { createServer, type Socket } from "node:net";
 import { parseArgs } from "node:util";
 import { type IdleTimeouts, probe, receive, send } from "./datagrams.ts";
-import { DialError, dial, find, reasonOf, type Target } from "./dial.ts";
+import { DialError, dial, reasonOf, resolveTarget, type Target } from "./dial.ts";
 import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
@@ -51,7 +51,7 @@ function portOf(text: string | undefined): number {
 
 async function connectTo(host: string, port: number, values: Values): Promise<number> {
   try {
-    const target = await find(host, port);
+    const target = await resolveTarget(host, port);
     if (values.udp) return await connectOverUdp(target, values);
     const socket = await dial(target, Number(values.wait ?? 0) * 1000).catch((error: unknown) => {
       throw new DialError(`${host} (${target.address}:${port}): ${(error as Error).message}`, false);
@@ -82,8 +82,8 @@ const msOf = (seconds: string | undefined) => (seconds === undefined ? undefined
 
 /** `-w0` means to send the input, and not to wait for answers. */
 function idleTimeoutsOf({ wait, quit }: Values): IdleTimeouts {
-  const silenceMs = msOf(wait);
-  return silenceMs === 0 ? { drainMs: 0 } : { silenceMs, drainMs: msOf(quit) };
+  const idleMs = msOf(wait);
+  return idleMs === 0 ? { drainMs: 0 } : { idleMs, drainMs: msOf(quit) };
 }
 
 /** Runs until the peer closes its side. The end of our input is passed on to the peer. */

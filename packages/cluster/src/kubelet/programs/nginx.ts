@@ -41,7 +41,7 @@ async function start(): Promise<number> {
       notice(VERSION);
       notice("start worker processes");
     },
-    onRefused: (port, reason) => printError(`nginx: [emerg] bind() to 0.0.0.0:${port} failed (${reason})`),
+    onBindError: (port, reason) => printError(`nginx: [emerg] bind() to 0.0.0.0:${port} failed (${reason})`),
   });
 }
 

@@ -24,7 +24,7 @@ const addressQuery =
 /** As many as resolvers usually follow. */
 const MAX_ALIASES = 16;
 
-/** The name, and the names that it leads to, one after another. */
+/** The CNAME chain that begins at `name`. */
 async function aliasesOf(resolver: Resolver, name: string): Promise<string[]> {
   const chain = [name];
   while (chain.length <= MAX_ALIASES) {
@@ -53,10 +53,10 @@ const queriesByType: Readonly<Record<string, Query>> = {
 export const nslookup: BuiltInProgram = {
   async run(args) {
     const { type, name, server } = parse(args);
-    const { nameserver, search, shown: serverAddress } = await readResolvConf(server);
+    const { nameserver, search, displayAddress } = await readResolvConf(server);
     const resolver = new dns.promises.Resolver({ timeout: 2000, tries: 2 });
     resolver.setServers([nameserver]);
-    printLine(`Server:\t\t${serverAddress.split(":")[0]}\nAddress:\t${serverAddress}\n`);
+    printLine(`Server:\t\t${displayAddress.split(":")[0]}\nAddress:\t${displayAddress}\n`);
     const reversed = reverseName(name);
     const names = reversed === undefined ? candidates(name, search) : [reversed];
     const query = queriesByType[reversed === undefined ? type : "ptr"];

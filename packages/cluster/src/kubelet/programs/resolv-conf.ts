@@ -8,7 +8,7 @@ export interface ResolverSettings {
   /** In the form that `Resolver.setServers` accepts. */
   readonly nameserver: string;
   /** In the form `address:port`. */
-  readonly shown: string;
+  readonly displayAddress: string;
   readonly search: readonly string[];
 }
 
@@ -20,10 +20,10 @@ export async function readResolvConf(server: string | undefined): Promise<Resolv
   const settings = readSettings(process.env);
   const text = await readFile("/etc/resolv.conf", "utf8").catch(() => "");
   const search = /^search\s+(.+)$/m.exec(text)?.[1]?.split(/\s+/) ?? [];
-  const ownServer = settings?.dns ?? /^nameserver\s+(\S+)$/m.exec(text)?.[1] ?? "127.0.0.1";
-  const nameserver = server === undefined ? ownServer : await addressOf(server);
-  const shown = nameserver.includes(":") ? nameserver : `${nameserver}:53`;
-  return { nameserver, shown, search: settings === undefined ? search : settings.search };
+  const defaultServer = settings?.dns ?? /^nameserver\s+(\S+)$/m.exec(text)?.[1] ?? "127.0.0.1";
+  const nameserver = server === undefined ? defaultServer : await addressOf(server);
+  const displayAddress = nameserver.includes(":") ? nameserver : `${nameserver}:53`;
+  return { nameserver, displayAddress, search: settings === undefined ? search : settings.search };
 }
 
 async function addressOf(server: string): Promise<string> {

@@ -83,7 +83,7 @@ export const tutorialApp: BuiltInProgram = {
     const { port, greeting, handle } = sample;
     return await serve({
       ports: [port],
-      onRefused: (refused, reason) => printError(`listen tcp :${refused}: bind: ${reason}`),
+      onBindError: (refused, reason) => printError(`listen tcp :${refused}: bind: ${reason}`),
       onListening: () => greeting && printLine(greeting),
       handle,
     });

@@ -9,20 +9,19 @@ export interface ServeOptions {
   readonly handle: Handler;
   /** Called when all ports are open. */
   readonly onListening?: () => void;
-  /** Prints a message if a port can't be opened. */
-  readonly onRefused: (port: number, reason: string) => void;
+  readonly onBindError: (port: number, reason: string) => void;
 }
 
 /**
  * Resolves with the exit code: 0 after TERM, QUIT or INT, when all running requests are finished; 1 if a port can't be
  * opened.
  */
-export async function serve({ ports, handle, onListening, onRefused }: ServeOptions): Promise<number> {
+export async function serve({ ports, handle, onListening, onBindError }: ServeOptions): Promise<number> {
   const servers = ports.map(() => createServer((request, response) => void handle(request, response)));
   try {
     for (const [index, server] of servers.entries()) await listen(server, ports[index] ?? 0);
   } catch (error) {
-    onRefused((error as { port?: number }).port ?? ports[0] ?? 0, reasonOf(error));
+    onBindError((error as { port?: number }).port ?? ports[0] ?? 0, reasonOf(error));
     for (const server of servers) server.close();
     return 1;
   }

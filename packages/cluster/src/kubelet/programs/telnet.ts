@@ -1,5 +1,5 @@
 /** An imitation of telnet, just enough to test whether a port responds and to type text to a server. */
-import { DialError, dial, find } from "./dial.ts";
+import { DialError, dial, resolveTarget } from "./dial.ts";
 import { type BuiltInProgram, printError, printLine, UsageError } from "./types.ts";
 
 const DEFAULT_PORT = 23;
@@ -9,7 +9,7 @@ export const telnet: BuiltInProgram = {
     const [host, port = DEFAULT_PORT] = args.filter((arg) => !arg.startsWith("-"));
     if (host === undefined) throw new UsageError("usage: telnet HOST [PORT]");
     try {
-      const target = await find(host, Number(port));
+      const target = await resolveTarget(host, Number(port));
       printLine(`Trying ${target.address}...`);
       const socket = await dial(target, 0);
       printLine(`Connected to ${host}.\nEscape character is '^]'.`);

@@ -5,7 +5,7 @@ import https from "node:https";
 import { basename } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { parseArgs } from "node:util";
-import { find, reasonOf } from "./dial.ts";
+import { reasonOf, resolveTarget } from "./dial.ts";
 import { type BuiltInProgram, printError, UsageError } from "./types.ts";
 
 const options = {
@@ -54,7 +54,7 @@ export const wget: BuiltInProgram = {
 
 async function download(url: URL, values: Values, redirects: number): Promise<void> {
   const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
-  const target = await find(url.hostname, port);
+  const target = await resolveTarget(url.hostname, port);
   const report = (line: string): void => void (values.quiet || printError(line));
   report(`Connecting to ${url.host} (${target.address}:${port})`);
   const response = await request(url, values).catch((error: unknown) => {
