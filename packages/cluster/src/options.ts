@@ -114,8 +114,8 @@ const programFields: Readonly<Record<string, readonly [form: string, check: (val
 
 /** Programs come from a hand-written config file, so mistakes are reported here, before a pod fails on them. */
 function checkProgram(image: string, program: Program): void {
-  const refuse = (what: string): never => {
-    throw new ClusterError("bad-option", `images: ${image}: ${what}.`);
+  const refuse = (problem: string): never => {
+    throw new ClusterError("bad-option", `images: ${image}: ${problem}.`);
   };
   if (typeof program !== "object" || program === null) refuse("is not a program; give at least its command");
   if (program.command === undefined && program.files === undefined) refuse("has no command");

@@ -20,8 +20,8 @@ export function joinNetwork(dir: string): (() => void) | undefined {
 }
 
 /**
- * Where programs whose sockets are not translated reach a TCP port: the same address, unless it is a virtual address of
- * a network that this thread has joined. Undefined for a virtual address without a listener.
+ * The real address of a TCP port, for programs that can't call `joinNetwork`. It is unchanged, unless it is a virtual
+ * address of a network that this thread has joined. Undefined for a virtual address without a listener.
  */
 export function reach(host: string, port: number): { readonly host: string; readonly port: number } | undefined {
   const actual = actualAddress({ address: host, port });

@@ -21,8 +21,8 @@ export function refuseNamespaces(isolation: ResolvedOptions["isolation"]): void 
 }
 
 /**
- * Creates the folder of the port map, or removes it if the cluster has real addresses. If that is a change, pods that
- * an earlier run has left could not be reached. They are ended, and the kubelet starts them again.
+ * Creates the folder of the port map, or removes it if the cluster has real addresses. If the last run used the other
+ * mode, its surviving pods would be unreachable. So they are ended, and the kubelet starts them again.
  */
 export async function preparePortMap(
   clusterDir: string,

@@ -1,6 +1,5 @@
 /** A stack of cleanup steps, which stops what was started in reverse order. */
 
-/** What has been started, and how to end it. */
 export interface UndoStack {
   push(step: () => void | Promise<void>): void;
   /**

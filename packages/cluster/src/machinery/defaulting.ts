@@ -13,7 +13,7 @@ export function setDefaults(target: ApiObject, defaults: Readonly<Record<string,
   return target;
 }
 
-/** Kubernetes has pointers for these fields, so it can tell an empty text from none, and refuses it. */
+/** These fields are pointers in Go, so an empty string counts as set. It gets no default, and fails validation. */
 const pointerFields: ReadonlySet<string> = new Set([
   "completionMode",
   "failurePolicy",

@@ -96,7 +96,7 @@ export class StorageRegistry implements ApiRegistry {
 
   read(resource: ResourceDescriptor, namespace: string, name: string): StoredObject | undefined {
     const item = this.#storage.collection(keyOfResource(resource)).get(namespace, name);
-    return item && resource.isCustom ? this.#versions.one(this.#catalogue.infoOf(resource), item) : item;
+    return item && resource.isCustom ? this.#versions.inVersion(this.#catalogue.infoOf(resource), item) : item;
   }
 
   page(resource: ResourceDescriptor, options: PageOptions) {

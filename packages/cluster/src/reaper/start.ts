@@ -13,9 +13,9 @@ import { compiledPath } from "@coracle/base/threads";
 const SCRIPT = 'read -r line || exec "$@"';
 
 /**
- * Starts the reaper of the cluster in `dir`, and returns the function that makes it exit without cleaning up. The
- * reaper shares `lock`, the claim of the cluster's network. So no other cluster gets these addresses while the pods
- * still listen on them. A machine that does not have these addresses has no such claim.
+ * Starts the reaper of the cluster in `dir`, and returns the function that makes it exit without cleaning up. `lock` is
+ * the listening socket that reserves the cluster's 127.x.0.0/16, if the machine has such addresses. The reaper inherits
+ * it, so no other cluster gets these addresses while the pods still listen on them.
  */
 export async function startReaper(dir: string, lock: Server): Promise<() => Promise<void>> {
   const command = [process.execPath, compiledPath("./reap.js", import.meta.url), dir];

@@ -13,17 +13,17 @@ export function switchProtocols(socket: Duplex, headers: Readonly<Record<string,
 /** Refuses the upgrade with a Status that kubectl prints, and closes the connection. */
 export function refuse(socket: Duplex, error: unknown): void {
   if (error instanceof ContainerNotRunningError) {
-    answer(socket, 500, "text/plain", error.message);
+    sendResponse(socket, 500, "text/plain", error.message);
     return;
   }
-  const known =
+  const refusal =
     error instanceof StatusError
       ? error
       : new StatusError("InternalError", `Internal error occurred: ${String(error)}`);
-  answer(socket, known.code, "application/json", JSON.stringify({ ...known.toStatus(), apiVersion: "v1" }));
+  sendResponse(socket, refusal.code, "application/json", JSON.stringify({ ...refusal.toStatus(), apiVersion: "v1" }));
 }
 
-function answer(socket: Duplex, code: number, type: string, body: string): void {
+function sendResponse(socket: Duplex, code: number, type: string, body: string): void {
   const head = [
     `HTTP/1.1 ${code} ${STATUS_CODES[code] ?? ""}`,
     `Content-Type: ${type}`,

@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import { networkInterfaces } from "node:os";
 import { expect, it, onTestFinished } from "vitest";
 import { issueAuthority, issueServingCertificate } from "../../src/apiserver/pki/issue.ts";
-import { askWebhook } from "../../src/machinery/webhooks/call.ts";
+import { callWebhook } from "../../src/machinery/webhooks/call.ts";
 import { configMap, openTestRegistry } from "./support.ts";
 
 const hasIPv6 = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === "::1"));
@@ -16,7 +16,7 @@ it.runIf(hasIPv6)(
     const server = createServer({ cert, key }).listen(0, "::1");
     await once(server, "listening");
     const url = new URL(`https://[::1]:${server.address().port}/`);
-    const asked = askWebhook({ url, ca: authority.certificatePem, timeoutMs: 30_000 }, {});
+    const asked = callWebhook({ url, ca: authority.certificatePem, timeoutMs: 30_000 }, {});
     await expect(asked).rejects.toThrow(/::1 is not in the cert's list: 127\.0\.0\.1/);
     server.close();
   },

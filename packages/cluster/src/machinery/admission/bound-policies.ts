@@ -21,9 +21,9 @@ interface BoundPolicy {
 
 export interface MatchedPolicy extends BoundPolicy {
   /** Evaluates one of the policy's expressions; its variables are available. */
-  value(expression: string): unknown;
-  /** Returns `value` for the object as a mutation has left it. */
-  valueFor(object: ApiObject): MatchedPolicy["value"];
+  evaluate(expression: string): unknown;
+  /** Returns an `evaluate` whose expressions see this object, such as the result of an earlier mutation. */
+  evaluatorFor(object: ApiObject): MatchedPolicy["evaluate"];
 }
 
 const GROUP = "admissionregistration.k8s.io";
@@ -121,20 +121,20 @@ async function evaluatorsOf(
   spec: ApiObject,
   attributes: AdmissionAttributes,
   params: ApiObject | undefined,
-): Promise<Pick<MatchedPolicy, "value" | "valueFor">> {
+): Promise<Pick<MatchedPolicy, "evaluate" | "evaluatorFor">> {
   const { run, toCel } = await loadCel();
   const budget = ruleBudget();
-  const evaluatorOf = (current: AdmissionAttributes): MatchedPolicy["value"] => {
+  const evaluatorOf = (current: AdmissionAttributes): MatchedPolicy["evaluate"] => {
     const variables = { ...(toCel(variablesOf(current, params)) as object), variables: {} };
-    const value = (expression: string) => run(expression, variables, budget);
+    const evaluate = (expression: string) => run(expression, variables, budget);
     // A variable that fails to evaluate stays undefined, so only the expressions that use it fail.
     for (const { name, expression } of items(spec.variables))
-      variables.variables = { ...variables.variables, [name]: attempt(() => value(expression)) };
-    return value;
+      variables.variables = { ...variables.variables, [name]: attempt(() => evaluate(expression)) };
+    return evaluate;
   };
-  const value = evaluatorOf(attributes);
+  const evaluate = evaluatorOf(attributes);
   return {
-    value,
-    valueFor: (object) => (object === attributes.object ? value : evaluatorOf({ ...attributes, object })),
+    evaluate,
+    evaluatorFor: (object) => (object === attributes.object ? evaluate : evaluatorOf({ ...attributes, object })),
   };
 }

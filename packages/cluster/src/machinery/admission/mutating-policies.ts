@@ -49,10 +49,10 @@ export class MutatingPolicies {
 
 /** Each mutation sees the changes of those before it. The failure policy `Ignore` skips only the one that fails. */
 function applyPolicy(matched: MatchedPolicy, object: ApiObject, attributes: AdmissionAttributes): ApiObject {
-  const { policy, binding, valueFor } = matched;
+  const { policy, binding, evaluatorFor } = matched;
   return items(policy.spec.mutations).reduce<ApiObject>((current, mutation) => {
     try {
-      return applyMutation(mutation, current, valueFor(current), attributes);
+      return applyMutation(mutation, current, evaluatorFor(current), attributes);
     } catch (error) {
       if (policy.spec.failurePolicy === "Ignore") return current;
       const names = namesOf({ policy, binding });
@@ -70,11 +70,11 @@ const toJson = (value: unknown): unknown =>
 function applyMutation(
   mutation: ApiObject,
   object: ApiObject,
-  value: MatchedPolicy["value"],
+  evaluate: MatchedPolicy["evaluate"],
   { resource }: AdmissionAttributes,
 ): ApiObject {
   const isPatch = mutation.patchType === "JSONPatch";
-  const change = toJson(value((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
+  const change = toJson(evaluate((isPatch ? mutation.jsonPatch : mutation.applyConfiguration).expression));
   const copy = jsonClone<ApiObject>(object);
   const result = isPatch ? applyJsonPatch(copy, change) : applyStrategicPatch(copy, change, resource.mergeSchema);
   if (!isObject(result)) throw new StatusError("Invalid", "the mutation leaves no object");

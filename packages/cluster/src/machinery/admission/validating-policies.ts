@@ -32,14 +32,14 @@ export class ValidatingPolicies {
 }
 
 function enforcePolicy(
-  { policy, binding, value }: MatchedPolicy,
+  { policy, binding, evaluate }: MatchedPolicy,
   attributes: AdmissionAttributes,
   warn: (text: string) => void,
 ): void {
   const { spec } = policy;
   const actions: readonly string[] = binding.spec?.validationActions ?? ["Deny"];
   for (const validation of items(spec.validations)) {
-    const problem = problemOf(validation, value, spec.failurePolicy === "Ignore");
+    const problem = problemOf(validation, evaluate, spec.failurePolicy === "Ignore");
     if (problem === undefined) continue;
     const names = namesOf({ policy, binding });
     if (actions.includes("Warn")) warn(`Validation failed for ValidatingAdmissionPolicy ${names}: ${problem}`);
@@ -50,18 +50,18 @@ function enforcePolicy(
 
 function problemOf(
   rule: ApiObject,
-  value: (expression: string) => unknown,
+  evaluate: (expression: string) => unknown,
   ignoresErrors: boolean,
 ): string | undefined {
   const { expression, message, messageExpression } = rule;
   try {
-    if (value(expression) === true) return undefined;
+    if (evaluate(expression) === true) return undefined;
   } catch (error) {
     return ignoresErrors
       ? undefined
       : `expression '${expression}' resulted in error: ${(error as Error).message.split("\n")[0]}`;
   }
-  const evaluated = messageExpression ? attempt(() => value(messageExpression)) : undefined;
+  const evaluated = messageExpression ? attempt(() => evaluate(messageExpression)) : undefined;
   return (typeof evaluated === "string" && evaluated) || message || `failed expression: ${String(expression).trim()}`;
 }
 

@@ -5,7 +5,7 @@ import { StatusError } from "../errors.ts";
 import { jsonEqual } from "../json.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject } from "../types.ts";
-import { askWebhook } from "../webhooks/call.ts";
+import { callWebhook } from "../webhooks/call.ts";
 import { destinationOf } from "../webhooks/destination.ts";
 import { type AdmissionAttributes, matchesScope, requestOf } from "./attributes.ts";
 import { matchConditionsHold } from "./match-conditions.ts";
@@ -82,7 +82,7 @@ export class AdmissionWebhooks {
     let response: ApiObject;
     try {
       const destination = destinationOf(this.#storage, hook.clientConfig, hook.timeoutSeconds ?? 10);
-      response = responseTo(hook.name, review, await askWebhook(destination, review));
+      response = responseTo(hook.name, review, await callWebhook(destination, review));
     } catch (error) {
       return applyFailurePolicy(hook, error as Error);
     }

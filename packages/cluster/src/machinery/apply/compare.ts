@@ -98,9 +98,9 @@ class DifferenceCollector {
     for (const part of ["added", "modified", "removed"] as const) {
       const fields = child[part];
       if (!fields) continue;
-      const gathered = this.parts[part] ?? {};
-      gathered[element] = fields;
-      this.parts[part] = gathered;
+      const children = this.parts[part] ?? {};
+      children[element] = fields;
+      this.parts[part] = children;
     }
   }
 }

@@ -20,9 +20,9 @@ export function checkTyped(resource: ResourceInfo, config: ApiObject, schema: Fi
   const problems: string[] = [];
   check(config, schema, resource.mergeSchema, "", problems);
   if (problems.length === 0) return;
-  const what = problems.length === 1 ? problems[0] : ["errors:", ...problems.slice(0, MAX_PROBLEMS)].join("\n  ");
+  const summary = problems.length === 1 ? problems[0] : ["errors:", ...problems.slice(0, MAX_PROBLEMS)].join("\n  ");
   const version = resource.group === "" ? `/${resource.version}` : apiVersionOf(resource);
-  const message = `failed to create typed patch object (${address}; ${version}, Kind=${resource.kind}): ${what}`;
+  const message = `failed to create typed patch object (${address}; ${version}, Kind=${resource.kind}): ${summary}`;
   throw new ForeignStatusError({ code: 500, reason: "", message });
 }
 

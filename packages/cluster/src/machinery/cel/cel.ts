@@ -55,7 +55,7 @@ export function compile(expression: string): Program {
   const program = environment.parse(
     /\b(Object|JSONPatch)\b/.test(expression) ? withoutMessages(expression) : expression,
   );
-  // No meter is needed if this check fails: every run then fails the same check before it does anything.
+  // Make the program count its cost. One that fails the type check never runs, so it needs no counting.
   if (program.check().valid) addMeter(program.ast);
   programs.set(expression, program);
   return program;

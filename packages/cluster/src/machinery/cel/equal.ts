@@ -1,4 +1,4 @@
-/** Whether two values are equal in CEL, where numbers of different types can be. */
+/** Equality in CEL, the Common Expression Language. Numbers of different types can be equal. */
 import { isDeepStrictEqual } from "node:util";
 
 export function isSame(a: unknown, b: unknown): boolean {
@@ -9,6 +9,6 @@ export function isSame(a: unknown, b: unknown): boolean {
 
 const isNumber = (value: unknown): value is number | bigint => typeof value === "number" || typeof value === "bigint";
 
-/** Durations, timestamps and unsigned integers keep their value where a comparison of fields can't see it. */
+/** Unwraps durations, timestamps and unsigned integers, whose value is hidden from `isDeepStrictEqual`. */
 const primitiveOf = (value: unknown): unknown =>
   typeof value === "object" && value !== null && !Array.isArray(value) ? value.valueOf() : value;

@@ -21,7 +21,7 @@ class CelFormat {
 /** The receiver of `format.named` and of all formats. */
 class FormatLibrary {}
 
-/** A prefix of a name may end with a dash, since something will follow it. Kubernetes replaces the last two characters. */
+/** A name prefix may end with a dash. As in Kubernetes, its last two characters then count as one letter. */
 const asPrefix =
   (problemsOf: Validator): Validator =>
   (text) =>
@@ -37,11 +37,11 @@ const isDate = (text: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(text) && new Date(`${text}T00:00:00Z`).toJSON()?.startsWith(text) === true;
 
 function uriProblems(text: string): string[] {
-  const reason = text === "" ? "empty url" : whyNoUri(text);
+  const reason = text === "" ? "empty url" : uriSyntaxError(text);
   return reason === undefined ? [] : [`parse ${JSON.stringify(text)}: ${reason}`];
 }
 
-function whyNoUri(text: string): string | undefined {
+function uriSyntaxError(text: string): string | undefined {
   if (!/^(?:\/|[a-z][a-z\d+.-]*:)/i.test(text)) return "invalid URI for request";
   const host = /^[^:/]+:\/\/(?:[^/?#]*@)?([^/?#]*)/.exec(text)?.[1] ?? "";
   const character = /[\s<>"^`{|}]/.exec(host)?.[0];

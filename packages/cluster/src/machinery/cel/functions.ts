@@ -9,11 +9,10 @@ export function register(environment: Environment, functions: readonly FunctionO
   return environment;
 }
 
-/** The value that `parse` makes, or the error that ends the evaluation. */
 export const parseOrThrow =
-  <T>(what: string, parse: (text: string) => T | undefined) =>
+  <T>(typeName: string, parse: (text: string) => T | undefined) =>
   (text: string): T => {
     const value = parse(text);
-    if (value === undefined) throw new TypeError(`${JSON.stringify(text)} is not a valid ${what}`);
+    if (value === undefined) throw new TypeError(`${JSON.stringify(text)} is not a valid ${typeName}`);
     return value;
   };

@@ -40,16 +40,16 @@ export function findProblems(
   duplicates: readonly string[] = [],
 ): readonly FieldProblem[] {
   const findings: CheckState = { problems: [], duplicates: new Set(duplicates) };
-  read(object, schema, { path: "", goPath: "", struct: "" }, findings);
+  checkValue(object, schema, { path: "", goPath: "", struct: "" }, findings);
   return [...findings.problems, ...[...findings.duplicates].map((path) => ({ message: duplicateField(path) }))];
 }
 
-function read(value: unknown, schema: FieldSchema, context: FieldContext, findings: CheckState): void {
+function checkValue(value: unknown, schema: FieldSchema, context: FieldContext, findings: CheckState): void {
   if (schema.type === "any" || value === null || value === undefined) return;
   if (!accepts[schema.type](value)) throw mismatch(value, schema.goType, context);
-  if (schema.type === "array") readItems(value as unknown[], schema.items, context, findings);
-  else if (schema.type === "map") readValues(value as JsonObject, schema.values, context, findings);
-  else if (schema.type === "struct") readFields(value as JsonObject, schema, context, findings);
+  if (schema.type === "array") checkItems(value as unknown[], schema.items, context, findings);
+  else if (schema.type === "map") checkMapValues(value as JsonObject, schema.values, context, findings);
+  else if (schema.type === "struct") checkFields(value as JsonObject, schema, context, findings);
 }
 
 const accepts: Readonly<Record<Exclude<FieldSchema["type"], "any">, (value: unknown) => boolean>> = {
@@ -64,16 +64,17 @@ const accepts: Readonly<Record<Exclude<FieldSchema["type"], "any">, (value: unkn
   struct: isObject,
 };
 
-function readItems(list: readonly unknown[], items: FieldSchema, context: FieldContext, findings: CheckState): void {
+function checkItems(list: readonly unknown[], items: FieldSchema, context: FieldContext, findings: CheckState): void {
   for (const [index, item] of list.entries())
-    read(item, items, { ...context, path: `${context.path}[${index}]` }, findings);
+    checkValue(item, items, { ...context, path: `${context.path}[${index}]` }, findings);
 }
 
-function readValues(map: JsonObject, values: FieldSchema, context: FieldContext, findings: CheckState): void {
-  for (const key of Object.keys(map)) read(map[key], values, { ...context, path: join(context.path, key) }, findings);
+function checkMapValues(map: JsonObject, values: FieldSchema, context: FieldContext, findings: CheckState): void {
+  for (const key of Object.keys(map))
+    checkValue(map[key], values, { ...context, path: join(context.path, key) }, findings);
 }
 
-function readFields(
+function checkFields(
   object: JsonObject,
   schema: FieldSchema & { type: "struct" },
   context: FieldContext,
@@ -86,7 +87,7 @@ function readFields(
     const isDuplicate = findings.duplicates.delete(path);
     if (field) {
       if (isDuplicate) findings.problems.push({ message: duplicateField(path) });
-      read(object[name], field, { path, goPath: join(context.goPath, name), struct }, findings);
+      checkValue(object[name], field, { path, goPath: join(context.goPath, name), struct }, findings);
     } else findings.problems.push({ message: unknownField(path), remove: () => void delete object[name] });
   }
 }

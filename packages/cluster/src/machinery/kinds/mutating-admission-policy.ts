@@ -1,7 +1,7 @@
 /** MutatingAdmissionPolicies, which change written objects by CEL, and their bindings. `admission/` evaluates them. */
 import { lookup } from "@coracle/base";
 import { items, setDefaults } from "../defaulting.ts";
-import { mergedBy } from "../merge-schema/merge-schema.ts";
+import { patchMergeKey } from "../merge-schema/merge-schema.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
 import { celSyntaxErrors } from "../validation/expressions.ts";
@@ -17,7 +17,7 @@ export const mutatingAdmissionPolicy: Kind = {
   categories: ["api-extensions"],
   hasGeneration: true,
   hasExpressions: true,
-  mergeSchema: { spec: { fields: { matchConditions: mergedBy("name") } } },
+  mergeSchema: { spec: { fields: { matchConditions: patchMergeKey("name") } } },
   defaults(policy) {
     defaultPolicy(policy);
     setDefaults(policy.spec, { reinvocationPolicy: "Never" });

@@ -25,7 +25,7 @@ export const namespace: Kind = {
   deletion: {
     refusal: ({ metadata }) => (undeletable.includes(metadata.name) ? "this namespace may not be deleted" : undefined),
     // It remains until its contents are deleted. The namespace controller then empties `spec.finalizers`.
-    isHeld: ({ spec }) => (spec?.finalizers?.length ?? 0) > 0,
+    isBlocked: ({ spec }) => (spec?.finalizers?.length ?? 0) > 0,
     begin(draft) {
       draft.status = { ...draft.status, phase: "Terminating" };
     },

@@ -1,7 +1,7 @@
 /** The Kubernetes kind Node: its defaults, merge rules and columns in `kubectl get`. */
 import type { Node } from "kubernetes-types/core/v1.js";
 import { canonicalQuantities, setDefaults } from "../defaulting.ts";
-import { conditions, granular, mergedBy, setOfValues } from "../merge-schema/merge-schema.ts";
+import { conditions, granular, patchMergeKey, setOfValues } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, NONE, nameColumn, printer, wide } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -19,7 +19,7 @@ export const node: Kind = {
   fieldReaders: { "spec.unschedulable": ({ spec }) => String(spec?.unschedulable ?? false) },
   mergeSchema: {
     spec: { fields: { podCIDRs: setOfValues, configSource: granular } },
-    status: { fields: { conditions, addresses: mergedBy("type") } },
+    status: { fields: { conditions, addresses: patchMergeKey("type") } },
   },
   defaults,
   printer: printer<Node>(

@@ -50,7 +50,7 @@ function defaults(volume: ApiObject): void {
   canonicalQuantities(volume.spec.capacity);
 }
 
-/** The fields that describe the volume. Any other field says what it is made of. */
+/** Any other field of the spec is a volume source, such as `hostPath` or `nfs`. */
 const nonSourceFields = [
   "capacity",
   "accessModes",

@@ -1,6 +1,6 @@
 /** ValidatingAdmissionPolicies, which deny writes by CEL, and their bindings. `admission/` evaluates them. */
 import { items } from "../defaulting.ts";
-import { mergedBy } from "../merge-schema/merge-schema.ts";
+import { patchMergeKey } from "../merge-schema/merge-schema.ts";
 import { ageColumn, column, count, nameColumn, printer, sizeOf, UNSET } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
 import type { ApiObject } from "../types.ts";
@@ -18,7 +18,7 @@ export const validatingAdmissionPolicy: Kind = {
   subresources: ["status"],
   hasGeneration: true,
   hasExpressions: true,
-  mergeSchema: { spec: { fields: { matchConditions: mergedBy("name"), variables: mergedBy("name") } } },
+  mergeSchema: { spec: { fields: { matchConditions: patchMergeKey("name"), variables: patchMergeKey("name") } } },
   defaults: defaultPolicy,
   validate,
   printer: printer<ApiObject>(

@@ -1,6 +1,6 @@
 /** The kinds MutatingWebhookConfiguration and ValidatingWebhookConfiguration. `admission/` calls their webhooks. */
 import { items, setDefaults } from "../defaulting.ts";
-import { mergedBy } from "../merge-schema/merge-schema.ts";
+import { patchMergeKey } from "../merge-schema/merge-schema.ts";
 import { subdomainProblems } from "../name-formats.ts";
 import { ageColumn, count, nameColumn, printer, sizeOf } from "../print/columns.ts";
 import type { Kind } from "../resources/kind.ts";
@@ -18,7 +18,7 @@ export const validatingWebhookConfiguration: Kind = {
   categories: ["api-extensions"],
   hasGeneration: true,
   hasExpressions: true,
-  mergeSchema: { webhooks: mergedBy("name", { fields: { matchConditions: mergedBy("name") } }) },
+  mergeSchema: { webhooks: patchMergeKey("name", { fields: { matchConditions: patchMergeKey("name") } }) },
   defaults({ webhooks }) {
     for (const hook of items(webhooks)) defaultWebhook(hook);
   },

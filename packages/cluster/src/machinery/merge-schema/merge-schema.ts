@@ -38,10 +38,12 @@ export const listBy = (keys: readonly string[], item: MergeSchema = granular): M
 });
 
 /** A list that server-side apply owns as a whole, and that strategic merge patches merge by `mergeKey`. */
-export const mergedBy = (mergeKey: string, item: MergeSchema = granular): MergeSchema => ({ list: { mergeKey, item } });
+export const patchMergeKey = (mergeKey: string, item: MergeSchema = granular): MergeSchema => ({
+  list: { mergeKey, item },
+});
 
 /** A list whose items server-side apply identifies by `keys`, and that strategic merge patches replace. */
-export const ownedBy = (keys: readonly string[], item: MergeSchema = granular): MergeSchema => ({
+export const listMapKeys = (keys: readonly string[], item: MergeSchema = granular): MergeSchema => ({
   list: { keys, item },
 });
 

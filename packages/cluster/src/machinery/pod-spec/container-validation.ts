@@ -21,7 +21,7 @@ import {
   present,
   protocols,
 } from "../validation/rules.ts";
-import { validateIdentity } from "./settings-validation.ts";
+import { validateUserAndSeccomp } from "./settings-validation.ts";
 
 /** PATH_MAX of Linux. */
 const MAX_PATH_BYTES = 4096;
@@ -35,7 +35,7 @@ export function validateContainer(path: string, container: ApiObject, volumes: R
     ...distinct(`${path}.ports`, items(container.ports), "name"),
     ...each(`${path}.env`, items(container.env), validateVariable),
     ...each(`${path}.envFrom`, items(container.envFrom), validateSource),
-    ...validateContext(`${path}.securityContext`, container.securityContext ?? {}),
+    ...validateSecurityContext(`${path}.securityContext`, container.securityContext ?? {}),
     ...validateMounts(`${path}.volumeMounts`, items(container.volumeMounts), volumes),
     ...oneOf(`${path}.imagePullPolicy`, container.imagePullPolicy, ["Always", "IfNotPresent", "Never"]),
     ...validateResources(`${path}.resources`, container.resources ?? {}),
@@ -135,14 +135,14 @@ function validateSource(path: string, { configMapRef, secretRef }: ApiObject): F
 const requiredName = (field: string, name: unknown): FieldError[] =>
   isSet(name) ? objectName(field, name) : [required(field)];
 
-function validateContext(path: string, context: ApiObject): FieldError[] {
+function validateSecurityContext(path: string, context: ApiObject): FieldError[] {
   const { allowPrivilegeEscalation, privileged, capabilities } = context;
-  const contradicts = (what: string) =>
-    invalid(path, context, `cannot set \`allowPrivilegeEscalation\` to false and ${what}`);
+  const contradicts = (setting: string) =>
+    invalid(path, context, `cannot set \`allowPrivilegeEscalation\` to false and ${setting}`);
   const adds: string[] = capabilities?.add ?? [];
   const forbidsEscalation = allowPrivilegeEscalation === false;
   return [
-    ...validateIdentity(path, context),
+    ...validateUserAndSeccomp(path, context),
     ...(forbidsEscalation && privileged ? [contradicts("`privileged` to true")] : []),
     ...(forbidsEscalation && adds.includes("CAP_SYS_ADMIN") ? [contradicts("`capabilities.Add` CAP_SYS_ADMIN")] : []),
   ];

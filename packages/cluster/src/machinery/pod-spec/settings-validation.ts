@@ -69,7 +69,7 @@ const validateId = (field: string, id: unknown): FieldError[] =>
 const profiles = ["Localhost", "RuntimeDefault", "Unconfined"];
 
 /** The security settings that pods and containers share. */
-export const validateIdentity = (path: string, context: ApiObject): FieldError[] => [
+export const validateUserAndSeccomp = (path: string, context: ApiObject): FieldError[] => [
   ...validateId(`${path}.runAsUser`, context.runAsUser),
   ...validateId(`${path}.runAsGroup`, context.runAsGroup),
   ...(context.seccompProfile ? oneOf(`${path}.seccompProfile.type`, context.seccompProfile.type ?? "", profiles) : []),
@@ -81,7 +81,7 @@ export const validateIdentity = (path: string, context: ApiObject): FieldError[]
 const LOCAL_PROFILE = "must be set when seccomp type is Localhost";
 
 const validateSecurity = (path: string, context: ApiObject): FieldError[] => [
-  ...validateIdentity(path, context),
+  ...validateUserAndSeccomp(path, context),
   ...validateId(`${path}.fsGroup`, context.fsGroup),
   ...((context.supplementalGroups as unknown[] | undefined) ?? []).flatMap((id, index) =>
     validateId(`${path}.supplementalGroups[${index}]`, id),

@@ -70,8 +70,8 @@ const checks: readonly Check[] = [
   },
   ({ spec }, path) =>
     items(spec.volumes).flatMap((volume, i) =>
-      Object.entries(removedVolumeTypes).flatMap(([kind, what]) =>
-        volume[kind] ? [`${path}spec.volumes[${i}].${kind}: ${what}`] : [],
+      Object.entries(removedVolumeTypes).flatMap(([kind, warning]) =>
+        volume[kind] ? [`${path}spec.volumes[${i}].${kind}: ${warning}`] : [],
       ),
     ),
   ({ spec }, path) => selectorlessTerms(spec, `${path}spec`),
@@ -167,8 +167,8 @@ function hiddenVariables(env: readonly ApiObject[], path: string): string[] {
     const earlier = `$(${name})`;
     const isHiding = seen.has(name) && (valueFrom || value === earlier || !value.includes(earlier));
     seen.add(name);
-    const what = `hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`;
-    return isHiding ? [`${path}.env[${i}]: ${what}`] : [];
+    const warning = `hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`;
+    return isHiding ? [`${path}.env[${i}]: ${warning}`] : [];
   });
 }
 

@@ -30,24 +30,24 @@ export const validateWorkload = (spec: ApiObject, kind: string, template: ApiObj
   ...notNegative("spec.replicas", spec.replicas),
   ...notNegative("spec.minReadySeconds", spec.minReadySeconds),
   ...notNegative("spec.revisionHistoryLimit", spec.revisionHistoryLimit),
-  ...selectsTemplate(spec, kind),
+  ...validateTemplateSelector(spec, kind),
   ...validateTemplate("spec.template", template),
   ...oneOf("spec.template.spec.restartPolicy", spec.template?.spec?.restartPolicy, ["Always"]),
 ];
 
-function selectsTemplate({ selector, template }: ApiObject, kind: string): FieldError[] {
+function validateTemplateSelector({ selector, template }: ApiObject, kind: string): FieldError[] {
   const labels = template?.metadata?.labels;
-  const misses = invalid(
+  const mismatchError = invalid(
     "spec.template.metadata.labels",
     labels ?? null,
     "`selector` does not match template `labels`",
   );
-  if (!selector) return [required("spec.selector"), misses];
+  if (!selector) return [required("spec.selector"), mismatchError];
   const malformed = validateSelector("spec.selector", selector);
   if (malformed.length > 0) return malformed;
   const requirements = selectorOf(selector);
   if (requirements.length === 0) return [invalid("spec.selector", selector, `empty selector is invalid for ${kind}`)];
-  return matchesSelector(requirements, labels) ? [] : [misses];
+  return matchesSelector(requirements, labels) ? [] : [mismatchError];
 }
 
 /** The selector finds the pods that a workload owns. If it changed, the workload would lose them. */

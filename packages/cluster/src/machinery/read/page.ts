@@ -22,7 +22,7 @@ export function readPage(
   const start = options.continueToken ? decodeContinue(options.continueToken) : undefined;
   const version = start?.version ?? wantedVersion(storage, options);
   const filter = filterOf(resource, options);
-  const items = versions.all(
+  const items = versions.allInVersion(
     resource,
     itemsAt(storage, resource, options.namespace ?? "", version, start !== undefined),
   );

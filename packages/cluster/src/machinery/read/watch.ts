@@ -40,9 +40,9 @@ export function startWatch(
   const backlog = missedChanges(storage, resource, options);
   if (backlog) backlog.forEach(deliver);
   else {
-    const currentObjects = storage.collection(resource.key).list(options.namespace);
+    const objects = storage.collection(resource.key).list(options.namespace);
     const version = storage.version;
-    enqueue(() => sendInitialEvents(versions.all(resource, currentObjects), version, options, filter, listener));
+    enqueue(() => sendInitialEvents(versions.allInVersion(resource, objects), version, options, filter, listener));
   }
   const unlisten = storage.listen(resource.key, deliver);
   const bookmark = () => {
@@ -65,8 +65,8 @@ const convertedChange = (
   { object, previous, ...rest }: ObjectChange,
 ): ObjectChange => ({
   ...rest,
-  object: versions.one(resource, object),
-  ...(previous && { previous: versions.one(resource, previous) }),
+  object: versions.inVersion(resource, object),
+  ...(previous && { previous: versions.inVersion(resource, previous) }),
 });
 
 /** Undefined if the watch begins with the present objects. */

@@ -82,10 +82,10 @@ export interface Strategy {
 export interface DeletionRules {
   /** Why the object may not be deleted; undefined if it may. */
   readonly refusal?: (object: StoredObject) => string | undefined;
-  /** The grace period, given the one that the request `asked` for. If absent, the object is removed at once. */
-  readonly graceSeconds?: (object: ApiObject, asked: number | undefined) => number;
+  /** The grace period, given that of the request. If absent, the object is removed at once. */
+  readonly graceSeconds?: (object: ApiObject, requested: number | undefined) => number;
   /** Whether the object must remain for now, such as a Namespace with finalizers in its spec. */
-  readonly isHeld?: (object: ApiObject) => boolean;
+  readonly isBlocked?: (object: ApiObject) => boolean;
   /** The finalizers that it gets when its deletion begins. */
   readonly finalizers?: (object: ApiObject, list: WriteContext["list"]) => readonly string[];
   /** Changes the object when its deletion begins. */

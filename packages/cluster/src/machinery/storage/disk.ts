@@ -32,10 +32,13 @@ const READ_BYTES = 1 << 20;
 const LOG_RESERVE_BYTES = 1 << 20;
 /** While disk space is low, a log of this size already triggers a snapshot. */
 const LOW_SPACE_LOG_BYTES = 256 << 10;
-/** How much more is reserved than a snapshot takes now, since the state grows. */
-const SPARE_BYTES = 2 * LOW_SPACE_LOG_BYTES;
-/** The part of that which comes before the log. It is too small to admit growth, which would use up the log's room. */
-const MIN_SPARE_BYTES = SMALL_MARGIN_BYTES / 2;
+/** Reserved for the next snapshot beyond the current size of the state, which may grow. */
+const HEADROOM_BYTES = 2 * LOW_SPACE_LOG_BYTES;
+/**
+ * The headroom that is reserved even while the log waits for space. It is below the margin at which `hasRoomFor` admits
+ * growing changes, which would use up the space of the log.
+ */
+const MIN_HEADROOM_BYTES = SMALL_MARGIN_BYTES / 2;
 /** If the disk is still full after this many polls, waiting changes are refused. */
 const MAX_POLLS = 6;
 /** The size of the first and the last line of a snapshot. */
@@ -104,7 +107,7 @@ export class DiskJournal implements Journal {
     await this.#space.check().catch(() => {});
     if (this.#snapshotTask || this.#isClosing) return;
     if (this.#space.isLow && this.#wal.sizeBytes > LOW_SPACE_LOG_BYTES) this.#startSnapshot();
-    else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - SPARE_BYTES) > SPARE_BYTES / 2)
+    else if (this.#space.isFull || Math.abs(this.#space.surplusBytes - HEADROOM_BYTES) > HEADROOM_BYTES / 2)
       this.#startReserving();
   }
 
@@ -133,7 +136,7 @@ export class DiskJournal implements Journal {
     await space.check();
     space.reservedBytes = reserved;
     // While the log waits for room, reserve only what is needed.
-    const wanted = space.stateBytes + (space.isFull ? MIN_SPARE_BYTES : SPARE_BYTES);
+    const wanted = space.stateBytes + (space.isFull ? MIN_HEADROOM_BYTES : HEADROOM_BYTES);
     const possible = reserved + Math.max(0, space.freeBytes - LOW_SPACE_LOG_BYTES);
     const size = Math.min(wanted, possible);
     await space.trackWrite(Math.max(0, size - reserved), async () => {
@@ -143,11 +146,11 @@ export class DiskJournal implements Journal {
     space.reservedBytes = await sizeOfFile(`${this.#path}.new`);
   }
 
-  /** Reserves in steps, since a step that finds the disk full takes nothing. */
+  /** Reserves room for the state, then for the minimum headroom. Two steps, since each is all or nothing. */
   async #reserveMinimum(): Promise<void> {
     const reserved = await sizeOfFile(`${this.#path}.new`);
     const { stateBytes } = this.#space;
-    for (const size of [stateBytes, stateBytes + MIN_SPARE_BYTES])
+    for (const size of [stateBytes, stateBytes + MIN_HEADROOM_BYTES])
       if (size > reserved) await reserveRoomFor(this.#path, size).catch(() => {});
   }
 
@@ -238,7 +241,7 @@ export class DiskJournal implements Journal {
     if (!storage) return;
     await space.check();
     if (space.stateBytes > space.reservedBytes + space.freeBytes) return;
-    // The snapshot frees the room that the next one needs. If the log took that room, it could never be dropped again.
+    // Block appends, or they could take the freed space, and no later snapshot would fit to truncate the log.
     if (space.isLow) await this.#wal.exclusively((log) => this.#replaceLog(log, storage));
     else await this.#replaceLog(this.#wal, storage);
   }

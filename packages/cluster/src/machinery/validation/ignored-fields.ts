@@ -16,7 +16,7 @@ export const ignoredFieldWarnings = (
 ): string[] =>
   paths.flatMap((path) => pathsOf(spec, path.split("."), prefix)).map((fieldPath) => `${fieldPath}: ${why}`);
 
-/** Where the field is set. A step such as `containers[]` stands for all items of a list. */
+/** The paths at which the field is set. */
 function pathsOf(value: unknown, [step, ...rest]: readonly string[], fieldPath: string): string[] {
   if (step === undefined) return isEmpty(value) ? [] : [fieldPath];
   if (!isObject(value)) return [];

@@ -1,4 +1,4 @@
-/** How webhooks and admission policies select the requests that they want to see. */
+/** Defaults and validation of the fields with which webhooks and admission policies select requests. */
 import { items, setDefaults } from "../defaulting.ts";
 import type { ApiObject } from "../types.ts";
 import { celSyntaxErrors } from "./expressions.ts";

@@ -22,16 +22,16 @@ export class VersionConverter {
 
   latest(resource: ResourceInfo, namespace: string, name: string): StoredObject | undefined {
     const item = this.#storage.latest(resource.key, namespace, name);
-    return item && this.one(resource, item);
+    return item && this.inVersion(resource, item);
   }
 
   /** The object in the resource's version. Throws ConversionNeededError if a webhook has to make it first. */
-  one(resource: ResourceInfo, item: StoredObject): StoredObject {
-    return resource.isCustom ? (this.all(resource, [item])[0] as StoredObject) : item;
+  inVersion(resource: ResourceInfo, item: StoredObject): StoredObject {
+    return resource.isCustom ? (this.allInVersion(resource, [item])[0] as StoredObject) : item;
   }
 
-  /** Returns `items` itself if none of them looks different. */
-  all(resource: ResourceInfo, items: readonly StoredObject[]): readonly StoredObject[] {
+  /** Returns `items` itself if conversion and defaults change none of them. */
+  allInVersion(resource: ResourceInfo, items: readonly StoredObject[]): readonly StoredObject[] {
     if (!resource.isCustom) return items;
     const views = items.map((item) => this.#views.get(item)?.get(resource) ?? this.#read(resource, item));
     const missing = items.filter((_, index) => views[index] === undefined);
@@ -59,7 +59,7 @@ export class VersionConverter {
       confirm();
     }
     const item = await this.#storage.put(key, stored);
-    return whenConverted(() => this.one(resource, item));
+    return whenConverted(() => this.inVersion(resource, item));
   }
 
   /** Undefined if a webhook is needed. */
@@ -73,8 +73,8 @@ export class VersionConverter {
     for (const [index, item] of items.entries()) this.#cacheView(resource, item, converted[index] as StoredObject);
   }
 
-  #cacheView(resource: ResourceInfo, item: StoredObject, inVersion: StoredObject): StoredObject {
-    const draft = { ...jsonClone<ApiObject>(inVersion), apiVersion: apiVersionOf(resource) };
+  #cacheView(resource: ResourceInfo, item: StoredObject, converted: StoredObject): StoredObject {
+    const draft = { ...jsonClone<ApiObject>(converted), apiVersion: apiVersionOf(resource) };
     resource.strategy.defaults?.(draft);
     const view = jsonEqual(draft, item) ? item : (deepFreeze(draft) as StoredObject);
     const viewsByResource = this.#views.get(item) ?? new WeakMap<ResourceInfo, StoredObject>();

@@ -6,7 +6,7 @@ import { StatusError } from "../errors.ts";
 import { apiVersionOf, qualifiedKind, type ResourceInfo } from "../resources/resource-info.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { ApiObject, StoredObject } from "../types.ts";
-import { askWebhook } from "../webhooks/call.ts";
+import { callWebhook } from "../webhooks/call.ts";
 import { destinationOf } from "../webhooks/destination.ts";
 
 /** As in Kubernetes. */
@@ -14,7 +14,7 @@ const TIMEOUT_SECONDS = 30;
 const reviewVersions = ["v1", "v1beta1"];
 
 /** The size of one batch of objects; responses are limited to 3 MiB. A larger object is sent by itself. */
-const MAX_PART_BYTES = 1 << 20;
+const MAX_BATCH_BYTES = 1 << 20;
 
 export async function convertByWebhook(
   storage: Storage,
@@ -22,26 +22,26 @@ export async function convertByWebhook(
   objects: readonly StoredObject[],
 ): Promise<readonly StoredObject[]> {
   const converted: (readonly StoredObject[])[] = [];
-  for (const part of partsOf(storage, objects)) converted.push(await convertPart(storage, resource, part));
+  for (const batch of batchesOf(storage, objects)) converted.push(await convertBatch(storage, resource, batch));
   return converted.flat();
 }
 
-function partsOf(storage: Storage, objects: readonly StoredObject[]): readonly (readonly StoredObject[])[] {
-  const parts: StoredObject[][] = [];
+function batchesOf(storage: Storage, objects: readonly StoredObject[]): readonly (readonly StoredObject[])[] {
+  const batches: StoredObject[][] = [];
   let sizeBytes = Number.POSITIVE_INFINITY;
   for (const object of objects) {
     const bytes = storage.json(object).length;
     sizeBytes += bytes;
-    if (sizeBytes > MAX_PART_BYTES) {
-      parts.push([]);
+    if (sizeBytes > MAX_BATCH_BYTES) {
+      batches.push([]);
       sizeBytes = bytes;
     }
-    parts.at(-1)?.push(object);
+    batches.at(-1)?.push(object);
   }
-  return parts;
+  return batches;
 }
 
-async function convertPart(
+async function convertBatch(
   storage: Storage,
   resource: ResourceInfo,
   objects: readonly StoredObject[],
@@ -55,24 +55,24 @@ async function convertPart(
     request: { uid, desiredAPIVersion: apiVersionOf(resource), objects },
   };
   try {
-    const { response = {} } = await askWebhook(destinationOf(storage, clientConfig ?? {}, TIMEOUT_SECONDS), review);
+    const { response = {} } = await callWebhook(destinationOf(storage, clientConfig ?? {}, TIMEOUT_SECONDS), review);
     const { result = {}, convertedObjects } = response as ApiObject;
-    if (response.uid !== uid) throw refuse(resource, "the answer has the uid of another request");
-    if (result.status !== "Success") throw refuse(resource, result.message ?? "the webhook gives no reason");
+    if (response.uid !== uid) throw conversionError(resource, "the answer has the uid of another request");
+    if (result.status !== "Success") throw conversionError(resource, result.message ?? "the webhook gives no reason");
     const converted = listOf(convertedObjects);
     if (converted.length !== objects.length)
-      throw refuse(resource, `webhook returned ${converted.length} objects, expected ${objects.length}`);
-    return objects.map((object, index) => accept(resource, object, converted[index] as ApiObject));
+      throw conversionError(resource, `webhook returned ${converted.length} objects, expected ${objects.length}`);
+    return objects.map((object, index) => withOriginalMetadata(resource, object, converted[index] as ApiObject));
   } catch (error) {
     if (error instanceof ConversionError) throw error;
-    throw refuse(resource, (error as Error).message);
+    throw conversionError(resource, (error as Error).message);
   }
 }
 
 /** A webhook may only change the labels and annotations of the metadata. */
-function accept(resource: ResourceInfo, object: StoredObject, converted: ApiObject): StoredObject {
+function withOriginalMetadata(resource: ResourceInfo, object: StoredObject, converted: ApiObject): StoredObject {
   if (converted.apiVersion !== apiVersionOf(resource))
-    throw refuse(resource, `the webhook returned an object of ${converted.apiVersion}`);
+    throw conversionError(resource, `the webhook returned an object of ${converted.apiVersion}`);
   const { labels: _, annotations: __, ...kept } = object.metadata;
   const { labels, annotations } = converted.metadata ?? {};
   const metadata = { ...kept, ...(labels && { labels }), ...(annotations && { annotations }) };
@@ -81,5 +81,5 @@ function accept(resource: ResourceInfo, object: StoredObject, converted: ApiObje
 
 class ConversionError extends StatusError {}
 
-const refuse = (resource: ResourceInfo, why: string): ConversionError =>
+const conversionError = (resource: ResourceInfo, why: string): ConversionError =>
   new ConversionError("InternalError", `conversion webhook for ${qualifiedKind(resource)} failed: ${why}`);

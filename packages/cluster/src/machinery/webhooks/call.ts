@@ -18,7 +18,7 @@ export interface Destination {
 const MAX_ANSWER_BYTES = 3 << 20;
 
 /** Resolves with the review in the response. Rejects with an Error that says why there is none. */
-export function askWebhook({ url, address, ca, timeoutMs }: Destination, review: ApiObject): Promise<ApiObject> {
+export function callWebhook({ url, address, ca, timeoutMs }: Destination, review: ApiObject): Promise<ApiObject> {
   const body = Buffer.from(JSON.stringify(review));
   // URLs have IPv6 addresses in brackets.
   const host = url.hostname.replace(/^\[(.*)\]$/, "$1");

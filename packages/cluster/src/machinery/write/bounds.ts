@@ -7,8 +7,8 @@ import type { WriteContext } from "../resources/kind.ts";
 import type { ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 
-/** Throws Forbidden if a new object exceeds the limit ranges of its namespace. */
-export function checkBounds(resource: ResourceInfo, object: ApiObject, context: WriteContext): void {
+/** Throws Forbidden if a new object exceeds a LimitRange or ResourceQuota of its namespace. */
+export function checkLimitsAndQuotas(resource: ResourceInfo, object: ApiObject, context: WriteContext): void {
   const { namespace = "", name = "" } = object.metadata ?? {};
   if (!resource.namespaced) return;
   const errors = context.listLatest("limitranges", namespace).flatMap((range) => limitErrors(resource, object, range));

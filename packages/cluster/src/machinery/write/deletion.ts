@@ -42,7 +42,7 @@ export function checkPreconditions(
 export function isReadyForRemoval(resource: ResourceInfo, object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata ?? {};
   if (!deletionTimestamp || finalizers?.length || (deletionGracePeriodSeconds ?? 0) > 0) return false;
-  return !resource.strategy.deletion?.isHeld?.(object);
+  return !resource.strategy.deletion?.isBlocked?.(object);
 }
 
 export function decideDeletion(
@@ -54,15 +54,15 @@ export function decideDeletion(
   const { deletion: rules = {} } = resource.strategy;
   const graceSeconds = rules.graceSeconds?.(object, options.gracePeriodSeconds) ?? 0;
   const finalizers = [...new Set([...deletionFinalizers(resource, object, options), ...(options.finalizers ?? [])])];
-  const isHeld = graceSeconds > 0 || finalizers.length > 0 || rules.isHeld?.(object);
-  if (!isHeld) return { kind: "drop" };
+  const isBlocked = graceSeconds > 0 || finalizers.length > 0 || rules.isBlocked?.(object);
+  if (!isBlocked) return { kind: "drop" };
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = object.metadata;
-  const isShorter = graceSeconds < deletionGracePeriodSeconds;
-  const isSame = finalizers.join() === (object.metadata.finalizers ?? []).join();
-  if (deletionTimestamp && !isShorter && isSame) return { kind: "none" };
+  const isGraceShorter = graceSeconds < deletionGracePeriodSeconds;
+  const hasSameFinalizers = finalizers.join() === (object.metadata.finalizers ?? []).join();
+  if (deletionTimestamp && !isGraceShorter && hasSameFinalizers) return { kind: "none" };
   const draft = jsonClone<ApiObject>(object);
   setFinalizers(draft, finalizers);
-  if (!deletionTimestamp || isShorter) {
+  if (!deletionTimestamp || isGraceShorter) {
     mark(draft, graceSeconds, now);
     rules.begin?.(draft);
   }

@@ -4,7 +4,7 @@ import { badRequest } from "../resources/errors.ts";
 import { apiVersionOf, type ResourceInfo } from "../resources/resource-info.ts";
 import type { ApiObject } from "../types.ts";
 
-/** An object on its way to the registry; its metadata exists. */
+/** An object that is about to be stored. Its metadata exists. */
 export type Draft = ApiObject & { metadata: NonNullable<ApiObject["metadata"]> };
 
 /**

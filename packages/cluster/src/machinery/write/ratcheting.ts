@@ -33,8 +33,8 @@ const controllers: Readonly<Record<string, string>> = {
 };
 
 /**
- * The template from which a controller made the object. An earlier version may have accepted its errors, and the
- * workload must still get its pods.
+ * The template from which a controller made a new object. It takes the place of the old object in ratcheting, so that a
+ * workload which an earlier release accepted still gets its pods.
  */
 export function templateOf({ metadata }: ApiObject, { isInternal, latest }: WriteContext): ApiObject | undefined {
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller);

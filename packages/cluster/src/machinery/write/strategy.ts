@@ -29,13 +29,13 @@ export function applyStrategy(resource: ResourceInfo, draft: Draft, context: Wri
     (why) => undecodable(resource, why),
     () => prepare?.(draft, context, old),
   );
-  const findKnown = () => old ?? templateOf(draft, context);
-  refuse(resource, draft, [
+  const findBaseline = () => old ?? templateOf(draft, context);
+  throwIfInvalid(resource, draft, [
     ...validateMetadata(resource.strategy, draft, old),
-    ...(validate ? ratchetedErrors((object) => validate(object, old), draft, findKnown) : []),
+    ...(validate ? ratchetedErrors((object) => validate(object, old), draft, findBaseline) : []),
     ...(old ? changeErrors(resource, draft, old, context) : []),
   ]);
-  refuse(resource, draft, allocate?.(draft, context) ?? []);
+  throwIfInvalid(resource, draft, allocate?.(draft, context) ?? []);
   if (!context.isInternal) for (const text of warningsOf(resource.strategy, draft, old)) context.warn(text);
 }
 
@@ -57,14 +57,10 @@ function changeErrors(
   return errorsSince(current);
 }
 
-/** Throws Invalid if there are errors. */
-export function refuse(resource: ResourceInfo, draft: Draft, errors: readonly FieldError[]): void {
+export function throwIfInvalid(resource: ResourceInfo, draft: Draft, errors: readonly FieldError[]): void {
   if (errors.length > 0) throw invalidObject(qualifiedKind(resource), draft.metadata.name ?? "", errors);
 }
 
-/**
- * The warnings about an object. `old` is the object before an update: while the spec stays the same, its author has
- * been warned before.
- */
+/** An update that leaves the spec unchanged gets no warnings: its author has seen them before. */
 export const warningsOf = ({ warnings }: Strategy, object: ApiObject, old?: ApiObject): readonly string[] =>
   !warnings || (old && jsonEqual(object.spec, old.spec)) ? [] : warnings(object);

@@ -26,12 +26,12 @@ import { validateMetadata } from "../validation/metadata.ts";
 import { ConversionNeededError } from "../versions/unconverted.ts";
 import type { VersionConverter } from "../versions/versions.ts";
 import { ServiceAllocator } from "./allocator.ts";
-import { checkBounds, checkQuotas } from "./bounds.ts";
+import { checkLimitsAndQuotas, checkQuotas } from "./bounds.ts";
 import { type DecodeOptions, readFields } from "./decoding.ts";
 import { checkPreconditions, decideDeletion, isReadyForRemoval } from "./deletion.ts";
 import { checkName, type Draft, dropNullFields, withIdentity } from "./identity.ts";
 import { initMetadata, preserveMetadata, raisesGeneration } from "./metadata.ts";
-import { applyDefaults, applyStrategy, refuse } from "./strategy.ts";
+import { applyDefaults, applyStrategy, throwIfInvalid } from "./strategy.ts";
 import { mergeSubresource } from "./subresources.ts";
 
 export interface WriterDependencies {
@@ -174,7 +174,7 @@ export class ObjectWriter {
     if (hasStatus(resource) && resource.key !== "nodes") delete draft.status;
     this.#checkNamespace(resource, draft);
     applyStrategy(resource, draft, context);
-    checkBounds(resource, draft, context);
+    checkLimitsAndQuotas(resource, draft, context);
     if (this.#isNameTaken(resource, draft)) throw alreadyExists(resource, draft.metadata.name!);
     return draft;
   }
@@ -235,16 +235,16 @@ export class ObjectWriter {
   ): Draft {
     const draft = mergeSubresource(resource, subresource, body, old);
     if (!draft) throw badRequest(`${resource.key} has no subresource ${subresource} that can be written`);
-    refuse(resource, draft, validateMetadata(resource.strategy, draft, old));
+    throwIfInvalid(resource, draft, validateMetadata(resource.strategy, draft, old));
     const rules = resource.strategy.subresourceRules?.[subresource];
     if (rules) {
       // Without the defaults, the next write of the object would seem to change it.
       applyDefaults(resource, draft);
-      refuse(resource, draft, rules(draft, old));
+      throwIfInvalid(resource, draft, rules(draft, old));
       resource.strategy.admit?.(draft, context, old);
       checkQuotas(resource, draft, context, old);
     }
-    if (resource.isCustom) refuse(resource, draft, resource.strategy.validate?.(draft, old) ?? []);
+    if (resource.isCustom) throwIfInvalid(resource, draft, resource.strategy.validate?.(draft, old) ?? []);
     // Binding a pod to a node does not change what its author wants, so the generation stays.
     if (subresource !== "binding" && raisesGeneration(resource, draft, old))
       draft.metadata.generation = (old.metadata.generation ?? 0) + 1;

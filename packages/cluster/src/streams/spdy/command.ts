@@ -26,7 +26,7 @@ export async function commandOverSpdy(context: StreamContext, upgrade: () => Spd
   const request = readCommandRequest(context.query);
   const session = await openSession(context, request);
   const connection = upgrade();
-  const streams = await collect(connection, expected(request));
+  const streams = await awaitStreams(connection, expectedStreams(request));
   const status = streams.get("error");
   readSizes(streams.get("resize"), session);
   await pipeSession(session, {
@@ -38,7 +38,7 @@ export async function commandOverSpdy(context: StreamContext, upgrade: () => Spd
   await connection.end();
 }
 
-const expected = (request: CommandRequest): Set<StreamType> =>
+const expectedStreams = (request: CommandRequest): Set<StreamType> =>
   new Set([
     "error",
     ...(["stdin", "stdout", "stderr"] as const).filter((name) => request[name]),
@@ -46,7 +46,7 @@ const expected = (request: CommandRequest): Set<StreamType> =>
   ]);
 
 /** Resolves when all `wanted` streams are open. Other streams are refused. */
-function collect(connection: SpdyConnection, wanted: Set<StreamType>): Promise<Map<string, SpdyStream>> {
+function awaitStreams(connection: SpdyConnection, wanted: Set<StreamType>): Promise<Map<string, SpdyStream>> {
   const streams = new Map<string, SpdyStream>();
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {

@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from "kubernetes-types/certificates/v1.js";
-import { ownedBy } from "../../merge-schema/merge-schema.ts";
+import { listMapKeys } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, NONE, nameColumn, printer } from "../../print/columns.ts";
 import { humanDuration } from "../../print/duration.ts";
 import { forbiddenObject } from "../../resources/errors.ts";
@@ -20,7 +20,7 @@ export const certificateSigningRequest: Kind = {
   scope: "Cluster",
   shortNames: ["csr"],
   subresources: ["approval", "status"],
-  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: listMapKeys(["type"]) } } },
   admit,
   prepare,
   validate,

@@ -1,5 +1,5 @@
 import { items, setDefaults } from "../../defaulting.ts";
-import { ownedBy } from "../../merge-schema/merge-schema.ts";
+import { listMapKeys } from "../../merge-schema/merge-schema.ts";
 import type { Kind, WriteContext } from "../../resources/kind.ts";
 import { keyOfResource } from "../../resources/resource-info.ts";
 import { timestamp } from "../../time.ts";
@@ -18,7 +18,7 @@ export const customResourceDefinition: Kind = {
   hasGeneration: true,
   isVersionRequired: true,
   hasExpressions: true,
-  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: listMapKeys(["type"]) } } },
   defaults,
   prepare,
   validate: validateCustomResourceDefinition,

@@ -1,7 +1,7 @@
 /** The Kubernetes kind HorizontalPodAutoscaler: its defaults, validation and columns in `kubectl get`. */
 import type { HorizontalPodAutoscaler } from "kubernetes-types/autoscaling/v2.js";
 import { items, setDefaults, specOf } from "../../defaulting.ts";
-import { ownedBy } from "../../merge-schema/merge-schema.ts";
+import { listMapKeys } from "../../merge-schema/merge-schema.ts";
 import { ageColumn, column, count, nameColumn, printer, UNSET } from "../../print/columns.ts";
 import type { Kind } from "../../resources/kind.ts";
 import type { ApiObject } from "../../types.ts";
@@ -17,7 +17,7 @@ export const horizontalPodAutoscaler: Kind = {
   shortNames: ["hpa"],
   categories: ["all"],
   subresources: ["status"],
-  mergeSchema: { status: { fields: { conditions: ownedBy(["type"]) } } },
+  mergeSchema: { status: { fields: { conditions: listMapKeys(["type"]) } } },
   defaults,
   prepare: initStatus({ desiredReplicas: 0 }),
   validate: validateHorizontalPodAutoscaler,

@@ -69,7 +69,7 @@ function validateTarget(path: string, target: ApiObject, isResourceMetric: boole
   const { type, averageUtilization, averageValue, value } = target;
   const hasNone =
     averageUtilization === undefined && averageValue === undefined && (isResourceMetric || value === undefined);
-  const choose = isResourceMetric
+  const missingTargetError = isResourceMetric
     ? required(`${path}.averageUtilization`, "must set either a target raw value or a target utilization")
     : required(`${path}.averageValue`, "must set either a target value for metric or a per-pod target");
   return [
@@ -81,7 +81,7 @@ function validateTarget(path: string, target: ApiObject, isResourceMetric: boole
       : []),
     ...positiveQuantity(`${path}.value`, value),
     ...positiveQuantity(`${path}.averageValue`, averageValue),
-    ...(hasNone ? [choose] : []),
+    ...(hasNone ? [missingTargetError] : []),
     ...(averageUtilization !== undefined && averageValue !== undefined
       ? [forbidden(`${path}.averageValue`, "may not set both a target raw value and a target utilization")]
       : []),

@@ -14,11 +14,11 @@ export function validateIngress({ spec = {} }: ApiObject): FieldError[] {
     ...(spec.defaultBackend ? validateBackend("spec.defaultBackend", spec.defaultBackend) : []),
     ...each("spec.rules", rules, validateRule),
     ...each("spec.tls", items(spec.tls), validateTls),
-    ...refuse("spec.ingressClassName", spec.ingressClassName, subdomainProblems),
+    ...validateFormat("spec.ingressClassName", spec.ingressClassName, subdomainProblems),
   ];
 }
 
-const refuse = (field: string, value: unknown, problems: (text: string) => string[]): FieldError[] =>
+const validateFormat = (field: string, value: unknown, problems: (text: string) => string[]): FieldError[] =>
   value === undefined ? [] : problems(String(value)).map((problem) => invalid(field, value, problem));
 
 const hostProblems = (host: string): string[] =>
@@ -26,15 +26,15 @@ const hostProblems = (host: string): string[] =>
 
 const validateRule = (path: string, { host, http }: ApiObject): FieldError[] => [
   ...(isSet(host) && isIP(host) !== 0 ? [invalid(`${path}.host`, host, "must be a DNS name, not an IP address")] : []),
-  ...refuse(`${path}.host`, host || undefined, hostProblems),
+  ...validateFormat(`${path}.host`, host || undefined, hostProblems),
   ...(http ? validatePaths(`${path}.http.paths`, items(http.paths)) : []),
 ];
 
 const validateTls = (path: string, { hosts, secretName }: ApiObject): FieldError[] => [
   ...((hosts as unknown[] | undefined) ?? []).flatMap((host, index) =>
-    refuse(`${path}.hosts[${index}]`, host, hostProblems),
+    validateFormat(`${path}.hosts[${index}]`, host, hostProblems),
   ),
-  ...refuse(`${path}.secretName`, secretName || undefined, subdomainProblems),
+  ...validateFormat(`${path}.secretName`, secretName || undefined, subdomainProblems),
 ];
 
 function validatePaths(field: string, paths: readonly ApiObject[]): FieldError[] {
@@ -70,7 +70,7 @@ function validateBackend(path: string, { service, resource }: ApiObject): FieldE
   if (!service) return [invalid(path, "", "resource or service backend is required")];
   return [
     ...(isSet(service.name)
-      ? refuse(`${path}.service.name`, service.name, label1035Problems)
+      ? validateFormat(`${path}.service.name`, service.name, label1035Problems)
       : [required(`${path}.service.name`)]),
     ...validateBackendPort(path, service.port ?? {}),
   ];

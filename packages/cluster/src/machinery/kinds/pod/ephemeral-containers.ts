@@ -44,6 +44,6 @@ function repeatedNames(regularNames: readonly unknown[], added: readonly ApiObje
 
 function validateUnchanged(before: ApiObject, after: ApiObject | undefined): FieldError[] {
   if (after && jsonEqual(after, before)) return [];
-  const what = after ? "changed" : "removed";
-  return [forbidden(LIST, `existing ephemeral containers ${JSON.stringify(before.name)} may not be ${what}\n`)];
+  const verb = after ? "changed" : "removed";
+  return [forbidden(LIST, `existing ephemeral containers ${JSON.stringify(before.name)} may not be ${verb}\n`)];
 }

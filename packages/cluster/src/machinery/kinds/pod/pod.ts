@@ -1,7 +1,7 @@
 /** The Kubernetes kind Pod: its defaults, validation and columns in `kubectl get`. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { items } from "../../defaulting.ts";
-import { conditions, granular, listBy, mergedBy } from "../../merge-schema/merge-schema.ts";
+import { conditions, granular, listBy, patchMergeKey } from "../../merge-schema/merge-schema.ts";
 import { defaultPod } from "../../pod-spec/defaults.ts";
 import { podSpec } from "../../pod-spec/merge-schema.ts";
 import { validatePodSpec } from "../../pod-spec/validation.ts";
@@ -55,7 +55,7 @@ export const pod: Kind = {
       fields: {
         conditions,
         podIPs: listBy(["ip"]),
-        hostIPs: mergedBy("ip"),
+        hostIPs: patchMergeKey("ip"),
         resourceClaimStatuses: listBy(["name"]),
         resize: granular,
       },

@@ -8,7 +8,7 @@ import type { ResourceList } from "../../resource-list.ts";
 import type { ApiObject } from "../../types.ts";
 
 const ONE = "1";
-const measured: Readonly<Record<ResourceKey, (object: ApiObject) => ResourceList>> = {
+const usageByKind: Readonly<Record<ResourceKey, (object: ApiObject) => ResourceList>> = {
   pods: podUsage,
   services: serviceUsage,
   persistentvolumeclaims: claimUsage,
@@ -21,7 +21,7 @@ const measured: Readonly<Record<ResourceKey, (object: ApiObject) => ResourceList
 /** The usage of all resources, whichever of them a quota limits. */
 export const usageOf = (key: ResourceKey, object: ApiObject): ResourceList => ({
   [`count/${key}`]: ONE,
-  ...measured[key]?.(object),
+  ...usageByKind[key]?.(object),
 });
 
 /** The kinds that count towards a quota with these names. */
@@ -31,7 +31,7 @@ export function countedKinds(names: readonly string[]): ResourceKey[] {
     if (name.startsWith("services")) return ["services"];
     if (name === "persistentvolumeclaims" || name.endsWith("storage") || name.includes(".storageclass.storage.k8s.io/"))
       return name.includes("ephemeral") ? ["pods"] : ["persistentvolumeclaims"];
-    return measured[name] ? [name] : ["pods"];
+    return usageByKind[name] ? [name] : ["pods"];
   });
   return [...new Set(kinds)];
 }

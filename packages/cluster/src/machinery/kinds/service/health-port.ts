@@ -41,8 +41,8 @@ export function allocateHealthPort(owner: string, spec: ApiObject, allocations: 
   if (!isNeeded(spec)) return;
   const wanted: number | undefined = spec.healthCheckNodePort || undefined;
   const refuse = (why: string) => {
-    const what = wanted ? `requested HealthCheck NodePort ${wanted}` : "a HealthCheck NodePort";
-    return new StatusError("InternalError", `Internal error occurred: failed to allocate ${what}: ${why}`);
+    const portDescription = wanted ? `requested HealthCheck NodePort ${wanted}` : "a HealthCheck NodePort";
+    return new StatusError("InternalError", `Internal error occurred: failed to allocate ${portDescription}: ${why}`);
   };
   const problem = wanted && nodePortProblem(wanted);
   if (problem) throw refuse(problem);

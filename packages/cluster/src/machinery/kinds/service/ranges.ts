@@ -6,9 +6,9 @@ const toNumber = (address: string): number => address.split(".").reduce((sum, oc
 const toText = (address: number): string => [24, 16, 8, 0].map((bits) => (address >>> bits) & 255).join(".");
 
 /**
- * The addresses of `cidr`, such as `127.10.2.0/24`. Undefined if one of them does not belong to those that the cluster
- * keeps for Services, since its proxy can listen on no others. `at` may return addresses that the range does not
- * contain: those that end in .0 or .255.
+ * The addresses of `cidr`, such as `127.10.2.0/24`. Undefined unless they all lie in one of the cluster's pools for
+ * Services, since the proxy can listen on no others. Addresses that end in .0 or .255 are unusable: `at` may return
+ * them, but `contains` rejects them.
  */
 export function serviceRange(plan: AddressPlan, cidr: string): AddressRange | undefined {
   const [address = "", prefix] = cidr.split("/");

@@ -93,8 +93,8 @@ function warnings({ spec = {} }: ApiObject): string[] {
 /** Some programs read a leading zero as octal, so `010` is eight. */
 function leadingZeroWarning(path: string, address: string): string[] {
   const plain = address.replace(/(^|\.)0+(?=\d)/g, "$1");
-  const what = `non-standard IP address ${JSON.stringify(address)} will be considered invalid in a future Kubernetes release`;
-  return plain === address ? [] : [`${path}: ${what}: use ${JSON.stringify(plain)}`];
+  const warning = `non-standard IP address ${JSON.stringify(address)} will be considered invalid in a future Kubernetes release`;
+  return plain === address ? [] : [`${path}: ${warning}: use ${JSON.stringify(plain)}`];
 }
 
 function externalIpOf({ spec, status }: Service): string {
