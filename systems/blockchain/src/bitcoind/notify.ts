@@ -13,7 +13,7 @@ import type { Options } from "./read-options.ts";
 const MAX_RUNNING = 16;
 const MAX_WAITING = 100_000;
 
-/** Returns a function that ends this. Commands that have not begun by then are dropped. */
+/** Returns a function that unsubscribes, and drops the commands that have not started. */
 export function notifyCommands(
   { chain, network, wallets }: BlockchainNode,
   { blocknotify, walletnotify }: Pick<Options, "blocknotify" | "walletnotify">,
@@ -38,8 +38,8 @@ export function notifyCommands(
   const stops = [
     chain.subscribe(({ kind, entry, hash }) => {
       // As in Bitcoin Core, a node that catches up does not tell of each old block.
-      const isNews = kind === "connected" && (!network.isSyncing || entry === chain.bestHeader);
-      if (isNews && isSet(blocknotify)) run(blocknotify, { s: hashText(hash) });
+      const shouldNotify = kind === "connected" && (!network.isSyncing || entry === chain.bestHeader);
+      if (shouldNotify && isSet(blocknotify)) run(blocknotify, { s: hashText(hash) });
     }),
     wallets.subscribe(({ wallet, txid }) => {
       if (!isSet(walletnotify)) return;

@@ -132,7 +132,7 @@ const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
 };
 
 /** From the name of an option without effect to the reason. */
-export const REASONS: ReadonlyMap<string, string> = new Map(
+export const NO_EFFECT_REASONS: ReadonlyMap<string, string> = new Map(
   Object.entries(WITHOUT_EFFECT).flatMap(([reason, names]) => names.split(" ").map((name) => [name, reason] as const)),
 );
 

@@ -6,7 +6,7 @@ import { isAbsolute, join, resolve } from "node:path";
 import { readTextSync } from "@coracle/base/text";
 import { BlockchainError, messageOf } from "../errors.ts";
 import { type ConfigLine, configLines } from "./config-file.ts";
-import { isOption, type Kind, NETWORK_OPTIONS, OPTIONS, type OptionName, REASONS } from "./options.ts";
+import { isOption, type Kind, NETWORK_OPTIONS, NO_EFFECT_REASONS, OPTIONS, type OptionName } from "./options.ts";
 
 interface ValueTypes {
   readonly flag: boolean;
@@ -74,7 +74,7 @@ function parseGivenValue(name: string, value: string): GivenValue {
   return isTrue(value) ? { name: plain, value: "0", isOff: true } : { name: plain, value: "1", isOff: false };
 }
 
-const isKnown = (name: string): boolean => isOption(name) || REASONS.has(name);
+const isKnown = (name: string): boolean => isOption(name) || NO_EFFECT_REASONS.has(name);
 /**
  * As in Bitcoin Core, text that is not a number counts as 0. Unlike there, words for yes are the exception: otherwise
  * `regtest=true` would start a node of the main network.
@@ -149,7 +149,7 @@ function mergeOptions(commandLine: readonly GivenValue[], file: readonly GivenVa
 
 /** Refuses what this node does not have, unless it is turned off. */
 function checkSupported(name: string, isOff: boolean, notes: Set<string>): void {
-  const reason = REASONS.get(name);
+  const reason = NO_EFFECT_REASONS.get(name);
   if (reason !== undefined) notes.add(`-${name} has no effect: ${reason}`);
   else if (!isOption(name) && !isOff) throw configError(`-${name} is not supported`);
 }

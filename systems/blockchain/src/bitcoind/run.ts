@@ -13,7 +13,7 @@ import { VERSION } from "../node/version.ts";
 import { reportStart, startInBackground } from "./daemon.ts";
 import { openDebugLog } from "./debug-log.ts";
 import { notifyCommands } from "./notify.ts";
-import { OPTIONS, REASONS } from "./options.ts";
+import { NO_EFFECT_REASONS, OPTIONS } from "./options.ts";
 import { type Options, readOptions } from "./read-options.ts";
 import { nodeFolder, settingsOf, tuningOf } from "./settings.ts";
 import { highFees } from "./wallet-defaults.ts";
@@ -94,5 +94,5 @@ Options as in Bitcoin Core, also in <dir>/bitcoin.conf:
     .join(" ")}
 
 Without effect here:
-  ${[...REASONS.keys()].map((name) => `-${name}`).join(" ")}
+  ${[...NO_EFFECT_REASONS.keys()].map((name) => `-${name}`).join(" ")}
 `;

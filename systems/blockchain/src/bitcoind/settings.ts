@@ -85,7 +85,7 @@ export function tuningOf(options: Options): NodeTuning {
     rpcIdleMs: options.rpcservertimeout && Math.min(options.rpcservertimeout * 1000, MAX_TIMER_MS),
     rpcClients: options.rpcallowip,
     // The transaction index always exists. This only decides whether `getindexinfo` lists it.
-    namesTransactionIndex: options.txindex ?? false,
+    listsTransactionIndex: options.txindex ?? false,
     hasWallets: !options.disablewallet,
     loadedWallets: options.wallet,
     sendsPayments: options.walletbroadcast ?? true,
@@ -112,7 +112,7 @@ export function tuningOf(options: Options): NodeTuning {
         mempoolAnnounceDelayMs: 600_000,
         headers: { answerMs: 1_200_000, refreshMs: 30_000 },
       },
-      dialsStrangers: options.connect === undefined,
+      dialsGossipedPeers: options.connect === undefined,
       permissions: permissionsOf(options.whitelist ?? [], {
         relays: options.whitelistrelay,
         forcesRelay: options.whitelistforcerelay,

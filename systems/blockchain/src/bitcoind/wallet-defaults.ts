@@ -15,9 +15,9 @@ export function walletDefaultsOf(options: Options): WalletDefaults {
   if (!options.disablewallet) checkFees(options);
   const perByte = (rate: number | undefined): number | undefined => (rate === undefined ? undefined : rate / 1000);
   return {
-    addressType: typeNamed("address", options.addresstype),
+    addressType: parseAddressType("address", options.addresstype),
     hasAllTypes: true,
-    changeType: typeNamed("change", options.changetype),
+    changeType: parseAddressType("change", options.changetype),
     replaceable: options.walletrbf,
     defaultFeeRate: perByte(options.paytxfee),
     fallbackFeeRate: perByte(options.fallbackfee),
@@ -29,15 +29,15 @@ export function walletDefaultsOf(options: Options): WalletDefaults {
     avoidPartialSpends: options.avoidpartialspends,
     maxApsFee: options.maxapsfee,
     gapLimit: gapLimitOf(options),
-    locksLast: false,
+    persistsCoinLocks: false,
     // Bitcoin Core loads only wallets that it was told to load.
     staysLoaded: false,
   };
 }
 
-function typeNamed(what: "address" | "change", text: string | undefined): AddressType | undefined {
+function parseAddressType(purpose: "address" | "change", text: string | undefined): AddressType | undefined {
   const type = addressTypes.find((each) => each === text);
-  return text === undefined || type !== undefined ? type : throwConfigError(`Unknown ${what} type '${text}'`);
+  return text === undefined || type !== undefined ? type : throwConfigError(`Unknown ${purpose} type '${text}'`);
 }
 
 /** Loading a wallet derives this many addresses of each kind. */
@@ -50,13 +50,13 @@ function gapLimitOf({ keypool }: Options): number | undefined {
     : Math.max(1, keypool);
 }
 
-const coins = (satoshis: number): string => (satoshis / 1e8).toFixed(8);
+const formatBtc = (satoshis: number): string => (satoshis / 1e8).toFixed(8);
 
 /** Nodes would not relay payments with lower fees than this. */
 function checkFees({ paytxfee, maxtxfee, minrelaytxfee: min = defaultPolicy.minRelayFeeRate }: Options): void {
   const refuse = (name: string, amount: number, why: string): never =>
-    throwConfigError(`Invalid amount for -${name}=<amount>: '${coins(amount)}' (must be at least ${why})`);
-  const rate = `${coins(min)} BTC/kvB`;
+    throwConfigError(`Invalid amount for -${name}=<amount>: '${formatBtc(amount)}' (must be at least ${why})`);
+  const rate = `${formatBtc(min)} BTC/kvB`;
   if (paytxfee !== undefined && paytxfee < min) refuse("paytxfee", paytxfee, rate);
   if (maxtxfee !== undefined && maxtxfee < min)
     refuse("maxtxfee", maxtxfee, `the minrelay fee of ${rate} to prevent stuck transactions`);

@@ -15,7 +15,7 @@ import { DiskWatch, logState } from "./disk-watch.ts";
 import { closedError, notUndoableError } from "./errors.ts";
 import { Followers } from "./followers.ts";
 import { Listeners } from "./listeners.ts";
-import { formatMark } from "./load.ts";
+import { formatVersionRow } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
 import { findFork, locator, missingBlocks, tips } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
@@ -79,7 +79,7 @@ export class NodeChain implements api.Chain {
       onRoom: () => void this.resume().catch((error) => logger.error("the chain can't go on", { error })),
     });
     // The row with the database's format version. It changes once old blocks are missing: pruned, or before a snapshot.
-    const formatRow = (lacksBlocks: boolean) => formatMark(network, indexes, lacksBlocks);
+    const formatRow = (lacksBlocks: boolean) => formatVersionRow(network, indexes, lacksBlocks);
     this.#pruner = new Pruner({ tree, store: this.#store, indexes, formatRow: formatRow(true) });
     this.snapshot = new SnapshotLoader({
       ...{ tree, store: this.#store, rules, indexes, formatRow, logger, trusted: options.snapshotHash },

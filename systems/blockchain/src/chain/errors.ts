@@ -1,10 +1,10 @@
 /** The errors of the chain's database. A refused block or header is not an error but a result: see `Rejection`. */
 import { BlockchainError, messageOf } from "../errors.ts";
 
-export const damagedError = (what: string, cause?: unknown): BlockchainError =>
+export const damagedError = (problem: string, cause?: unknown): BlockchainError =>
   new BlockchainError(
     "damaged",
-    `The chain database is damaged: ${what}. It was left as it is. Wallets are not in it and are safe: ` +
+    `The chain database is damaged: ${problem}. It was left as it is. Wallets are not in it and are safe: ` +
       "stop the node, move the database's folder away and start again; the node fetches the chain from its peers.",
     { cause },
   );

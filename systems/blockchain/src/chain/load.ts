@@ -28,7 +28,7 @@ const formatText = (network: Network, indexes: IndexOptions, format: number): st
   JSON.stringify({ format, network: network.name, genesis: network.genesisHash.toString("hex"), ...indexes });
 
 /** Marks the database as one that lacks old blocks, or as one that has all. */
-export const formatMark = (network: Network, indexes: IndexOptions, lacksBlocks: boolean): Operation => ({
+export const formatVersionRow = (network: Network, indexes: IndexOptions, lacksBlocks: boolean): Operation => ({
   type: "put",
   key: META_KEYS.format,
   value: Buffer.from(formatText(network, indexes, lacksBlocks ? PRUNED_FORMAT : FORMAT)),

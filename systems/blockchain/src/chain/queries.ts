@@ -5,7 +5,15 @@ import type { IndexOptions } from "./blocks/index-rows.ts";
 import type { ChainStore } from "./store/chain-store.ts";
 import { decodeCoin } from "./store/coins.ts";
 import type { Database, Range } from "./store/database.ts";
-import { endOf, historyPosition, outpointAtEnd, scriptName, summaryKey, TABLES, transactionKey } from "./store/keys.ts";
+import {
+  endOf,
+  historyPosition,
+  outpointAtEnd,
+  scriptIndexHash,
+  summaryKey,
+  TABLES,
+  transactionKey,
+} from "./store/keys.ts";
 import { decodeSummary, decodeTxPosition } from "./store/records.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type { CoinItem, FoundTransaction, HistoryItem, Page, PageOptions, ScriptSummary } from "./types.ts";
@@ -40,18 +48,18 @@ export class ScriptQueries {
 
   summary(script: Buffer): ScriptSummary {
     this.#requireIndex();
-    return decodeSummary(this.#database.getSync(summaryKey(scriptName(script))));
+    return decodeSummary(this.#database.getSync(summaryKey(scriptIndexHash(script))));
   }
 
   async history(script: Buffer, options: PageOptions = {}): Promise<Page<HistoryItem>> {
-    const prefix = Buffer.concat([TABLES.history, scriptName(script)]);
+    const prefix = Buffer.concat([TABLES.history, scriptIndexHash(script)]);
     const { rows, cursor } = await this.#page(prefix, options);
     return { items: rows.map(([key, txid]) => ({ txid, ...historyPosition(key) })), cursor };
   }
 
   /** Leaves out coins that are spent between reading the list and reading the coins. */
   async coins(script: Buffer, options: PageOptions = {}): Promise<Page<CoinItem>> {
-    const prefix = Buffer.concat([TABLES.scriptCoins, scriptName(script)]);
+    const prefix = Buffer.concat([TABLES.scriptCoins, scriptIndexHash(script)]);
     const { rows, cursor } = await this.#page(prefix, { ...options, reverse: false });
     const keys = rows.map(([key]) => Buffer.concat([TABLES.coins, key.subarray(prefix.length)]));
     const stored = await this.#database.getMany(keys);

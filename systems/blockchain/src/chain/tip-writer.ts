@@ -10,7 +10,7 @@ import { collectRows } from "./blocks/collect.ts";
 import {
   type Direction,
   type IndexOptions,
-  ScriptNames,
+  ScriptHashCache,
   scriptCoinRows,
   scriptDeltas,
   scriptRows,
@@ -148,10 +148,12 @@ export class TipWriter {
     const sources: Iterable<Operation>[] = [operationsOf(changes)];
     if (indexes.transactions) sources.push(transactionRows(block, entry.height, direction));
     if (indexes.scripts) {
-      const names = new ScriptNames();
-      const deltas = await inSlices(scriptDeltas(block, spent, names));
-      const stored = await getManyInSlices(store.database, [...deltas.values()], ({ name }) => summaryKey(name));
-      sources.push(scriptRows(block, entry.height, deltas, stored, direction), scriptCoinRows(changes, names));
+      const hashes = new ScriptHashCache();
+      const deltas = await inSlices(scriptDeltas(block, spent, hashes));
+      const stored = await getManyInSlices(store.database, [...deltas.values()], ({ scriptHash }) =>
+        summaryKey(scriptHash),
+      );
+      sources.push(scriptRows(block, entry.height, deltas, stored, direction), scriptCoinRows(changes, hashes));
     }
     return collectRows(...sources, rows);
   }

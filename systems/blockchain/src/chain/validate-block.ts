@@ -22,20 +22,19 @@ export interface ValidatedBlock extends ConnectResult {
 const NO_CHANGES: CoinChanges = new Map();
 
 /**
- * Validates a block on `parent`, which is the tip, or the block that is just being connected to it. In the second case,
- * `before` holds that block's changes. Returns a rejection if the block spends coins that do not exist. Must not be
- * called while a batch is being written.
+ * Validates a block on `parent`, which is the tip, or a block that is being connected to it and makes `parentChanges`.
+ * Returns a rejection if the block spends coins that do not exist. Must not be called while a batch is being written.
  */
 export async function validateBlock(
   { coins, rules }: ValidationContext,
   block: Block,
   parent: Entry,
-  before: CoinChanges = NO_CHANGES,
+  parentChanges: CoinChanges = NO_CHANGES,
 ): Promise<ValidatedBlock | Rejection> {
   const height = parent.height + 1;
   const slicer = new TimeSlicer();
   const coinbaseKeys = coinbaseCoins(block, height);
-  const known = await coinsAfter(coins, before, [...(await inSlices(neededCoins(block))), ...coinbaseKeys]);
+  const known = await coinsAfter(coins, parentChanges, [...(await inSlices(neededCoins(block))), ...coinbaseKeys]);
   // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
   if (coinbaseKeys.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
   const connected = await inSlices(connectChanges(block, height, known));
@@ -44,16 +43,16 @@ export async function validateBlock(
   return { ...connected, verdict: rules.checkInputs(block, parent, connected.spent) };
 }
 
-/** The coins as they will be once the changes in `before` are made. */
+/** The coins as they will be once the changes in `parentChanges` are made. */
 async function coinsAfter(
   coins: CoinSet,
-  before: CoinChanges,
+  parentChanges: CoinChanges,
   keys: readonly string[],
 ): Promise<ReadonlyMap<string, Coin>> {
-  const known = await coins.load(before.size === 0 ? keys : keys.filter((key) => !before.has(key)));
-  if (before.size === 0) return known;
+  const known = await coins.load(parentChanges.size === 0 ? keys : keys.filter((key) => !parentChanges.has(key)));
+  if (parentChanges.size === 0) return known;
   for (const key of keys) {
-    const after = before.get(key)?.after;
+    const after = parentChanges.get(key)?.after;
     if (after) known.set(key, after);
   }
   return known;

@@ -60,8 +60,8 @@ async function askPassphrases(method: string, givenCount: number, input: Standar
     throw new BlockchainError("config", `--stdinwalletpassphrase is for ${PASSPHRASE_METHODS.join(", ")}`);
   const prompts = Object.values(SECRETS[method] ?? {});
   const passphrases: string[] = [];
-  for (const what of prompts.slice(0, Math.max(1, prompts.length - givenCount)))
-    passphrases.push(await askSecret(what, input));
+  for (const label of prompts.slice(0, Math.max(1, prompts.length - givenCount)))
+    passphrases.push(await askSecret(label, input));
   return passphrases;
 }
 
@@ -69,9 +69,9 @@ async function askPassphrases(method: string, givenCount: number, input: Standar
  * A new passphrase must be typed twice at a terminal: it is not shown, and a typing error would lock the wallet for
  * good.
  */
-export async function askSecret(what: string, input: StandardInput): Promise<string> {
-  const secret = await input.line(what);
-  if (what !== NEW_PASSPHRASE || !input.isTerminal || (await input.line(`${what} again`)) === secret) return secret;
+export async function askSecret(label: string, input: StandardInput): Promise<string> {
+  const secret = await input.line(label);
+  if (label !== NEW_PASSPHRASE || !input.isTerminal || (await input.line(`${label} again`)) === secret) return secret;
   throw new BlockchainError("config", "the two passphrases differ; nothing was changed");
 }
 

@@ -15,9 +15,9 @@ export interface InputStreams {
 export interface StandardInput {
   readonly isTerminal: boolean;
   /** Asks for one line. Rejects with BlockchainError `config` if the input has ended. */
-  line(what: string): Promise<string>;
+  line(label: string): Promise<string>;
   /** All remaining lines, until the end of the input (Ctrl-D). */
-  rest(what: string): Promise<readonly string[]>;
+  rest(label: string): Promise<readonly string[]>;
   close(): void;
 }
 
@@ -34,11 +34,11 @@ export function standardInput({ input, output }: InputStreams): StandardInput {
     open = { close: () => reader.close(), lines: reader[Symbol.asyncIterator]() };
     return open.lines;
   };
-  const prompt = (what: string): void => {
+  const prompt = (label: string): void => {
     if (!isTerminal) return;
     // Start reading before asking, so that nothing typed after the question is shown.
     lines();
-    output.write(`${what}> `);
+    output.write(`${label}> `);
   };
   const next = async (): Promise<string | undefined> => {
     const { done, value } = await lines().next();
@@ -47,14 +47,14 @@ export function standardInput({ input, output }: InputStreams): StandardInput {
   };
   return {
     isTerminal,
-    async line(what) {
-      prompt(what);
+    async line(label) {
+      prompt(label);
       const line = await next();
       if (line !== undefined) return line;
-      throw new BlockchainError("config", `no ${what} came on standard input; in a pod, use kubectl exec -i or -it`);
+      throw new BlockchainError("config", `no ${label} came on standard input; in a pod, use kubectl exec -i or -it`);
     },
-    async rest(what) {
-      prompt(`${what}, one a line, then Ctrl-D`);
+    async rest(label) {
+      prompt(`${label}, one a line, then Ctrl-D`);
       const all: string[] = [];
       for (let line = await next(); line !== undefined; line = await next()) all.push(line);
       return all;

@@ -23,8 +23,8 @@ export function startNodeFlags(argv: readonly string[]): readonly string[] {
   ];
 }
 
-function parseBoolean(what: string, word: string | undefined): boolean {
+function parseBoolean(parameter: string, word: string | undefined): boolean {
   const value = BOOLEAN_WORDS[word?.toLowerCase() ?? ""];
-  if (value === undefined) throw new BlockchainError("config", `${what}: say yes or no, not ${word ?? "nothing"}`);
+  if (value === undefined) throw new BlockchainError("config", `${parameter}: say yes or no, not ${word ?? "nothing"}`);
   return value;
 }

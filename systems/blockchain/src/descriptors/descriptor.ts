@@ -39,7 +39,7 @@ export interface Descriptor {
   privateKeys(index: number): readonly Buffer[];
 }
 
-/** One for each path. They differ in nothing else. */
+/** The descriptors that a multipath descriptor (BIP 389) expands to. */
 export type Descriptors = readonly [Descriptor, ...Descriptor[]];
 
 export interface ParseOptions {

@@ -2,7 +2,7 @@
 import type { KeyExpression } from "./key.ts";
 import { allKeys, type Miniscript, withOtherKeys } from "./miniscript/node.ts";
 
-/** One type for each name, so that the name tells what else an expression holds. */
+/** Distributes over a union of names, so that `name` discriminates the resulting union. */
 type SingleKey<Name extends string> = Name extends string
   ? { readonly name: Name; readonly key: KeyExpression }
   : never;
@@ -64,22 +64,22 @@ export function keysOf(expression: Expression | LeafExpression): readonly KeyExp
 /** The same expression with other keys. */
 export function withKeys<T extends Expression | LeafExpression>(
   expression: T,
-  change: (key: KeyExpression) => KeyExpression,
+  mapKey: (key: KeyExpression) => KeyExpression,
 ): T {
-  const all = (part: Expression | LeafExpression): Expression | LeafExpression => {
-    if ("keys" in part) return { ...part, keys: part.keys.map(change) };
-    if ("inner" in part) return { ...part, inner: all(part.inner) as Expression };
-    if ("node" in part) return { ...part, node: withOtherKeys(part.node, change) };
+  const visit = (part: Expression | LeafExpression): Expression | LeafExpression => {
+    if ("keys" in part) return { ...part, keys: part.keys.map(mapKey) };
+    if ("inner" in part) return { ...part, inner: visit(part.inner) as Expression };
+    if ("node" in part) return { ...part, node: withOtherKeys(part.node, mapKey) };
     if (!("key" in part)) return part;
-    if (part.name !== "tr") return { ...part, key: change(part.key) };
+    if (part.name !== "tr") return { ...part, key: mapKey(part.key) };
     const tree =
       part.tree &&
       foldTree<TreeExpression>(
         part.tree,
-        (leaf) => all(leaf) as LeafExpression,
+        (leaf) => visit(leaf) as LeafExpression,
         (a, b) => [a, b],
       );
-    return { ...part, key: change(part.key), tree };
+    return { ...part, key: mapKey(part.key), tree };
   };
-  return all(expression) as T;
+  return visit(expression) as T;
 }

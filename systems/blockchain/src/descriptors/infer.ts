@@ -16,7 +16,7 @@ import { miniscriptText, sanityError } from "./miniscript/node.ts";
 /** What is known besides a script: keys, their origins, and other scripts. All are found by their hashes. */
 export interface SolvingProvider {
   publicKey(hash: Buffer): Buffer | undefined;
-  /** Takes keys of 32 bytes too. */
+  /** Also accepts x-only keys. */
   origin(publicKey: Buffer): KeyOrigin | undefined;
   script(hash: Buffer): Buffer | undefined;
 }

@@ -23,7 +23,7 @@ export class KeyStore {
     for (const key of keys) {
       this.#publicKeys.set(hashKeyOf(key.publicKey), key.publicKey);
       this.#origins.set(hashKeyOf(key.publicKey), key);
-      // Tapscript hashes keys of 32 bytes.
+      // Tapscript hashes x-only keys.
       if (taproot) this.#publicKeys.set(hashKeyOf(xOnly(key.publicKey)), key.publicKey);
     }
     for (const script of [redeemScript, witnessScript]) if (script) this.addScript(script);
@@ -50,12 +50,12 @@ export class KeyStore {
     return this.#publicKeys.get(hashKey(hash));
   }
 
-  /** Takes keys of 32 bytes too. */
+  /** Also accepts x-only keys. */
   origin(publicKey: Buffer): KeyOrigin | undefined {
     return findWithEitherParity(publicKey, (key) => this.#origins.get(hashKeyOf(key)));
   }
 
-  /** Takes keys of 32 bytes too. */
+  /** Also accepts x-only keys. */
   privateKey(publicKey: Buffer): Buffer | undefined {
     return findWithEitherParity(publicKey, (key) => this.#privateKeys.get(hashKeyOf(key)));
   }
@@ -70,7 +70,7 @@ export class KeyStore {
   }
 }
 
-/** A key of 32 bytes stands for two: with an even and with an odd y. */
+/** An x-only key stands for two points: with an even and with an odd y. */
 function findWithEitherParity<T>(key: Buffer, find: (key: Buffer) => T | undefined): T | undefined {
   if (key.length !== 32) return find(key);
   return find(Buffer.concat([Buffer.of(2), key])) ?? find(Buffer.concat([Buffer.of(3), key]));

@@ -16,7 +16,7 @@ const [health, info] = [await at("/api/health/ready"), await at("/api/v1/blockch
 const { data } = await health.json();
 console.log(JSON.stringify({ ready: health.ok, mode: data?.rate_limits?.mode, header: info.headers.get("ratelimit-mode") }));`;
 
-interface Answer {
+interface RateLimitStatus {
   readonly ready: boolean;
   /** The mode that the health endpoint reports. */
   readonly mode: string;
@@ -24,17 +24,17 @@ interface Answer {
   readonly header: string | null;
 }
 
-async function answerOf(context: ScenarioContext, { name }: DrillNode): Promise<Answer | undefined> {
+async function probe(context: ScenarioContext, { name }: DrillNode): Promise<RateLimitStatus | undefined> {
   const command = ["node", "--input-type=module", "-e", PROBE_SCRIPT];
   const { code, output } = await context.exec(name, CONTAINER, command);
-  return code === 0 ? (JSON.parse(output) as Answer) : undefined;
+  return code === 0 ? (JSON.parse(output) as RateLimitStatus) : undefined;
 }
 
-async function resize({ kube, namespace }: ScenarioContext, replicas: number): Promise<void> {
+async function scaleRedis({ kube, namespace }: ScenarioContext, replicas: number): Promise<void> {
   await kube.patch(resources.deployments, REDIS, { spec: { replicas } }, { namespace });
 }
 
-async function sizeOf({ kube, namespace }: ScenarioContext): Promise<number> {
+async function redisReplicas({ kube, namespace }: ScenarioContext): Promise<number> {
   try {
     const { spec, status } = await kube.get(resources.deployments, REDIS, { namespace });
     if ((status?.readyReplicas ?? 0) > 0) return spec?.replicas ?? 1;
@@ -45,22 +45,22 @@ async function sizeOf({ kube, namespace }: ScenarioContext): Promise<number> {
 }
 
 export const redisUnavailable: FaultStep = async ({ context, nodes }) => {
-  const size = await sizeOf(context);
+  const size = await redisReplicas(context);
   const webservers = nodes.filter(isWebserver);
-  const all = async (matches: (answer: Answer) => boolean): Promise<boolean> => {
-    const answers = await Promise.all(webservers.map((node) => answerOf(context, node)));
+  const allReport = async (matches: (answer: RateLimitStatus) => boolean): Promise<boolean> => {
+    const answers = await Promise.all(webservers.map((node) => probe(context, node)));
     return answers.every((answer) => answer?.ready === true && matches(answer));
   };
-  const begun = performance.now();
+  const startMs = performance.now();
   try {
-    await resize(context, 0);
+    await scaleRedis(context, 0);
     context.log("Redis is gone");
     await context.waitFor("ready webservers that count for themselves and say so", () =>
-      all(({ mode, header }) => mode === "local" && header === "local"),
+      allReport(({ mode, header }) => mode === "local" && header === "local"),
     );
-    return { facts: { "all said so after": `${Math.round(performance.now() - begun)} ms` } };
+    return { facts: { "all said so after": `${Math.round(performance.now() - startMs)} ms` } };
   } finally {
-    await resize(context, size);
-    await context.waitFor("shared rate limits", () => all(({ mode }) => mode === "shared"));
+    await scaleRedis(context, size);
+    await context.waitFor("shared rate limits", () => allReport(({ mode }) => mode === "shared"));
   }
 };

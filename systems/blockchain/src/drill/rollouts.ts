@@ -22,8 +22,12 @@ const patchSet = ({ kube, namespace }: ScenarioContext, set: string, change: obj
 const patchAutoscaler = ({ kube, namespace }: ScenarioContext, name: string, spec: object): Promise<unknown> =>
   kube.patch(autoscalers, name, { spec }, { namespace });
 
-const waitForRollout = (context: ScenarioContext, what: string, isSized: (set: StatefulSet) => boolean = () => true) =>
-  context.waitFor(what, async () => {
+const waitForRollout = (
+  context: ScenarioContext,
+  description: string,
+  isSized: (set: StatefulSet) => boolean = () => true,
+) =>
+  context.waitFor(description, async () => {
     const sets = await setsOf(context);
     return sets.every((set) => isSized(set) && isRolledOut(set));
   });

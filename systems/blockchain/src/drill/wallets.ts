@@ -1,4 +1,4 @@
-/** Checks that each wallet shows the same balances after it has read the whole chain again. */
+/** A check of `coracle drill`: each wallet must show the same balances after a rescan of the whole chain. */
 import { mergeVerdicts, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { type DrillNode, isAnswer } from "./nodes.ts";
 
@@ -28,7 +28,7 @@ export async function checkWallets(context: ScenarioContext, nodes: readonly Dri
 /** Rescans only once, even if blocks come meanwhile: a second attempt would compare a replay with a replay. */
 async function checkWallet(context: ScenarioContext, node: DrillNode): Promise<Partial<ScenarioVerdict>> {
   const wallet = `the wallet of ${node.name}`;
-  const ask = async <T>(...args: Parameters<DrillNode["call"]>): Promise<T> => {
+  const callWithRetry = async <T>(...args: Parameters<DrillNode["call"]>): Promise<T> => {
     let answer: unknown;
     await context.waitFor(`${wallet} to answer ${args[0]}`, async () => {
       answer = await node.call(...args);
@@ -36,15 +36,15 @@ async function checkWallet(context: ScenarioContext, node: DrillNode): Promise<P
     });
     return answer as T;
   };
-  const before = await ask<Balances>("getbalances");
-  await ask("rescanblockchain");
-  const after = await ask<Balances>("getbalances");
+  const before = await callWithRetry<Balances>("getbalances");
+  await callWithRetry("rescanblockchain");
+  const after = await callWithRetry<Balances>("getbalances");
   const [shown, replayed] = [before, after].map(({ mine }) => JSON.stringify(mine));
   if (shown === replayed) return {};
   const difference = `shows ${shown}, a replay gives ${replayed}`;
   const { hash } = before.lastprocessedblock;
   if (hash === after.lastprocessedblock.hash) return { broken: [`${wallet} ${difference}`] };
-  if (hash && hasGainedOnlyRewards(before, after, await ask<History>("listsinceblock", hash))) return {};
+  if (hash && hasGainedOnlyRewards(before, after, await callWithRetry<History>("listsinceblock", hash))) return {};
   // A reorganisation, or a payment that was still on its way, may be the cause.
   return unchecked(wallet, `${difference}, but the chain has changed meanwhile`);
 }
@@ -60,8 +60,8 @@ function hasGainedOnlyRewards(before: Balances, after: Balances, { transactions 
 const satoshisOf = (amounts: readonly number[]): number =>
   amounts.reduce((sum, coins) => sum + Math.round(coins * 1e8), 0);
 
-const unchecked = (what: string, reason: string): ScenarioVerdict => ({
-  facts: { [what]: reason },
+const unchecked = (subject: string, reason: string): ScenarioVerdict => ({
+  facts: { [subject]: reason },
   broken: [],
-  unchecked: [what],
+  unchecked: [subject],
 });

@@ -15,14 +15,14 @@ const MAX_RECENT_BLOCKS = 4;
 /** If more filters than this are missing at the start, the log says so. */
 const MANY_MISSING = 1000;
 
-type Content = Pick<ChainEvent, "block" | "spent">;
+type BlockWithUndo = Pick<ChainEvent, "block" | "spent">;
 type Source = Pick<Chain, "tip" | "at" | "isActive" | "block" | "spent" | "subscribe">;
 
 export class FilterFollower implements FilterIndex {
   readonly #chain: Source;
   readonly #store: FilterStore;
   readonly #logger: Logger;
-  readonly #recentBlocks = new Map<ChainEntry, Content>();
+  readonly #recentBlocks = new Map<ChainEntry, BlockWithUndo>();
   readonly #unsubscribe: () => void;
   #best: ChainEntry | undefined;
   #isSynced = false;
@@ -39,7 +39,7 @@ export class FilterFollower implements FilterIndex {
     this.#unsubscribe = chain.subscribe((event) => this.#onEvent(event));
     const missing = chain.tip.height - (this.#best?.height ?? -1);
     if (missing > MANY_MISSING) logger.info("block filters are being made", { missing });
-    this.#follow();
+    this.#startIndexing();
   }
 
   get best(): ChainEntry | undefined {
@@ -57,7 +57,7 @@ export class FilterFollower implements FilterIndex {
   }
 
   async caughtUp(): Promise<boolean> {
-    this.#follow();
+    this.#startIndexing();
     if (this.#isSynced) await this.#run;
     return this.#isSynced && !this.#mustReopen;
   }
@@ -81,22 +81,22 @@ export class FilterFollower implements FilterIndex {
     if (kind === "connected") this.#recentBlocks.set(entry, { block, spent });
     for (const [oldest] of this.#recentBlocks)
       if (this.#recentBlocks.size > MAX_RECENT_BLOCKS) this.#recentBlocks.delete(oldest);
-    this.#follow();
+    this.#startIndexing();
   }
 
-  #follow(): void {
+  #startIndexing(): void {
     if (this.#isRunning || this.#isStopping) return;
     this.#isRunning = true;
-    this.#run = this.#makeAll();
+    this.#run = this.#indexToTip();
   }
 
   /** Never rejects. After an error, the next block or query leads to another attempt. */
-  async #makeAll(): Promise<void> {
+  async #indexToTip(): Promise<void> {
     try {
       if (this.#mustReopen) await this.#store.reopen();
       this.#mustReopen = false;
       for (let next = this.#next(); next && !this.#isStopping; next = this.#next())
-        if (!(await this.#make(next))) {
+        if (!(await this.#indexBlock(next))) {
           // The tip has jumped ahead to a snapshot, whose older blocks are still to come.
           this.#isSynced = false;
           return;
@@ -124,7 +124,7 @@ export class FilterFollower implements FilterIndex {
   }
 
   /** Returns false if the block isn't stored here. */
-  async #make(entry: ChainEntry): Promise<boolean> {
+  async #indexBlock(entry: ChainEntry): Promise<boolean> {
     const content = this.#recentBlocks.get(entry) ?? (await this.#read(entry));
     this.#recentBlocks.delete(entry);
     if (!content) return false;
@@ -133,7 +133,7 @@ export class FilterFollower implements FilterIndex {
     return true;
   }
 
-  async #read(entry: ChainEntry): Promise<Content | undefined> {
+  async #read(entry: ChainEntry): Promise<BlockWithUndo | undefined> {
     const [block, spent] = await Promise.all([this.#chain.block(entry), this.#chain.spent(entry)]);
     // Only genesis spends nothing. What a block before a snapshot spent is not known until it is checked.
     return block && (spent || !entry.parent) ? { block, spent: spent ?? [] } : undefined;

@@ -2,7 +2,7 @@
  * The block filters (BIP 158) on disk, in a database of their own. So a chain that was stored without them opens as it
  * is, and the folder can be deleted at any time.
  *
- * The first byte of a key says what the row has. Height and hash of the block follow, so that the rows of a range are
+ * The first byte of a key names its table. Height and hash of the block follow, so that the rows of a range are
  * close to each other, and branches don't overwrite each other.
  */
 
@@ -11,6 +11,7 @@ import type { ChainEntry } from "../chain/types.ts";
 import { BlockchainError } from "../errors.ts";
 import { filterHash, filterHeader } from "./basic-filter.ts";
 
+/** A filter's hash and its filter header (BIP 157). */
 export interface FilterRow {
   readonly hash: Buffer;
   readonly header: Buffer;
@@ -19,12 +20,12 @@ export interface FilterRow {
 /** A power cut destroys fewer filters than this. */
 export const DURABLE_EVERY = 100;
 const HASH_BYTES = 32;
-const FILTER = 0x66;
-const ROW = 0x68;
+const FILTER_TABLE = 0x66;
+const HEADER_TABLE = 0x68;
 
-function keyOf(kind: number, { height, hash }: ChainEntry): Buffer {
+function keyOf(table: number, { height, hash }: ChainEntry): Buffer {
   const key = Buffer.allocUnsafe(5 + HASH_BYTES);
-  key[0] = kind;
+  key[0] = table;
   key.set(hash, key.writeUInt32BE(height, 1));
   return key;
 }
@@ -43,15 +44,15 @@ export class FilterStore {
   }
 
   has(entry: ChainEntry): boolean {
-    return this.#database.getSync(keyOf(ROW, entry)) !== undefined;
+    return this.#database.getSync(keyOf(HEADER_TABLE, entry)) !== undefined;
   }
 
   async rows(entries: readonly ChainEntry[]): Promise<readonly FilterRow[] | undefined> {
-    return (await this.#all(ROW, entries))?.map(readRow);
+    return (await this.#readAll(HEADER_TABLE, entries))?.map(readRow);
   }
 
   filters(entries: readonly ChainEntry[]): Promise<readonly Buffer[] | undefined> {
-    return this.#all(FILTER, entries);
+    return this.#readAll(FILTER_TABLE, entries);
   }
 
   /** The parent's filter must have been added before. */
@@ -63,8 +64,8 @@ export class FilterStore {
     // After a crash, the last filters are made again.
     await this.#database.write(
       [
-        { type: "put", key: keyOf(FILTER, entry), value: filter },
-        { type: "put", key: keyOf(ROW, entry), value: row },
+        { type: "put", key: keyOf(FILTER_TABLE, entry), value: filter },
+        { type: "put", key: keyOf(HEADER_TABLE, entry), value: row },
       ],
       { durable: entry.height % DURABLE_EVERY === 0, canWait: true },
     );
@@ -79,8 +80,8 @@ export class FilterStore {
     return this.#database.close();
   }
 
-  async #all(kind: number, entries: readonly ChainEntry[]): Promise<readonly Buffer[] | undefined> {
-    const found = await this.#database.getMany(entries.map((entry) => keyOf(kind, entry)));
+  async #readAll(table: number, entries: readonly ChainEntry[]): Promise<readonly Buffer[] | undefined> {
+    const found = await this.#database.getMany(entries.map((entry) => keyOf(table, entry)));
     return found.every((bytes) => bytes !== undefined) ? (found as readonly Buffer[]) : undefined;
   }
 }

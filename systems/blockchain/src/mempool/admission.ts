@@ -91,11 +91,15 @@ export class Admission {
   }
 
   /**
-   * Runs all checks except scripts on a transaction that may spend from `companions`, the earlier ones of its package.
-   * Call `validateScripts` once all of them have passed.
+   * Runs all checks except scripts on a transaction that may spend from earlier ones of its package. Call
+   * `validateScripts` once all of them have passed.
    */
-  validateWith(companions: readonly Transaction[], tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
-    this.#earlierInPackage = new Map(companions.map((each) => [hashKey(txid(each)), each]));
+  validateWith(
+    earlierInPackage: readonly Transaction[],
+    tx: Transaction,
+    options: AcceptOptions,
+  ): Admitted | AcceptFailure {
+    this.#earlierInPackage = new Map(earlierInPackage.map((each) => [hashKey(txid(each)), each]));
     try {
       return this.#preChecks(tx, options);
     } finally {
@@ -117,8 +121,8 @@ export class Admission {
   }
 
   #preChecks(tx: Transaction, options: AcceptOptions): Admitted | AcceptFailure {
-    const wrong = this.#checkWithoutCoins(tx) ?? this.#checkDuplicate(tx);
-    if (wrong) return wrong;
+    const failure = this.#checkWithoutCoins(tx) ?? this.#checkDuplicate(tx);
+    if (failure) return failure;
     const { graph, policy } = this.#deps;
     const conflicts = new Set(tx.inputs.flatMap(({ prevout }) => graph.spender(prevout) ?? []));
     const notReplaceable = checkSignals(conflicts, policy);
@@ -184,8 +188,8 @@ export class Admission {
 
   #checkWithoutCoins(tx: Transaction): AcceptFailure | undefined {
     const { policy, chain } = this.#deps;
-    const wrong = checkTransaction(tx);
-    if (wrong) return refused(wrong.reason, wrong.detail, true);
+    const failure = checkTransaction(tx);
+    if (failure) return refused(failure.reason, failure.detail, true);
     if (isCoinbase(tx)) return refused("coinbase", "", true);
     if (policy.requireStandard) {
       const reason = checkStandard(tx, policy);
@@ -231,7 +235,7 @@ export class Admission {
 
   #checkLimits(entry: PoolEntry, conflicts: ReadonlySet<PoolEntry>): Admitted | AcceptFailure {
     const { graph } = this.#deps;
-    const tooLong = this.chainFault(entry, withDescendants(conflicts));
+    const tooLong = this.exceededChainLimit(entry, withDescendants(conflicts));
     if (tooLong) return refused("too-long-mempool-chain", tooLong);
     const ancestors = graph.ancestorsOf(entry.tx.inputs) as Set<PoolEntry>;
     const truc = checkTruc(entry, ancestors, conflicts);
@@ -255,16 +259,16 @@ export class Admission {
   }
 
   /** Which ancestor or descendant limit an entry would exceed, if any. `replaced` are about to leave the pool. */
-  chainFault(entry: PoolEntry, replaced: ReadonlySet<PoolEntry> = new Set()): string | undefined {
+  exceededChainLimit(entry: PoolEntry, replaced: ReadonlySet<PoolEntry> = new Set()): string | undefined {
     const { graph, policy } = this.#deps;
     const ancestors = graph.ancestorsOf(entry.tx.inputs, policy.maxAncestors - 1);
     if (!ancestors) return `too many unconfirmed ancestors [limit: ${policy.maxAncestors}]`;
-    const fault = this.#relativesFault(entry, ancestors, replaced);
-    return fault && !isTruc(entry.tx) ? this.#relativesFault(entry, ancestors, replaced, CARVE_OUT) : fault;
+    const fault = this.#checkPackageTotals(entry, ancestors, replaced);
+    return fault && !isTruc(entry.tx) ? this.#checkPackageTotals(entry, ancestors, replaced, CARVE_OUT) : fault;
   }
 
   /** Checks the ancestor and descendant limits, raised by `carveOut` if the entry qualifies for it. */
-  #relativesFault(
+  #checkPackageTotals(
     entry: PoolEntry,
     ancestors: Set<PoolEntry>,
     replaced: ReadonlySet<PoolEntry>,

@@ -140,7 +140,7 @@ export class BlockUpdates {
       const hasInputs =
         position > 0 && tx.inputs.every(({ prevout }, i) => coins[i]!.height < height || blockGraph.get(prevout.hash));
       const entry = hasInputs ? admission.entryOf(tx, coins, { returningFrom: height }) : undefined;
-      if (!entry || "ok" in entry || admission.chainFault(entry)) dropped.push(tx);
+      if (!entry || "ok" in entry || admission.exceededChainLimit(entry)) dropped.push(tx);
       else {
         blockGraph.add(entry);
         entries.push(entry);

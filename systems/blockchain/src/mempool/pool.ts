@@ -33,7 +33,7 @@ import {
 import type * as api from "./types.ts";
 
 /** After a new transaction or block, waiting orphans are looked up for at most this many transactions. */
-const MAX_ADOPTED = 100;
+const MAX_ORPHAN_PARENTS = 100;
 
 /** Looking for expired entries goes through the whole pool, so it is not done for every new one. */
 const EXPIRY_EVERY_SECONDS = 5;
@@ -120,7 +120,7 @@ export class Pool {
 
   accept(tx: Transaction, options: api.AcceptOptions = {}): api.AcceptResult {
     const result = this.#acceptOne(tx, options);
-    if (result.ok) this.adopt([tx]);
+    if (result.ok) this.processOrphans([tx]);
     else if (result.kind === "orphan" && options.keepOrphan !== false) this.keepOrphan(tx, options.sender);
     return result;
   }
@@ -133,7 +133,7 @@ export class Pool {
 
   testPackage(transactions: readonly Transaction[]): api.PackageResult {
     const fault = packageProblem(transactions);
-    return fault ? packageFailure(fault) : validatePackage(this.#packageParts, transactions, false);
+    return fault ? packageFailure(fault) : validatePackage(this.#packageDependencies, transactions, false);
   }
 
   async submitPackage(transactions: readonly Transaction[]): Promise<api.PackageResult> {
@@ -141,7 +141,7 @@ export class Pool {
       return withoutEvicted(await this.#submitAll(transactions), this.graph);
     } finally {
       // Orphans come last: one may conflict with a transaction of the package, which would then be reported as failed.
-      this.adopt(transactions.filter((tx) => this.graph.get(txidOf(tx))));
+      this.processOrphans(transactions.filter((tx) => this.graph.get(txidOf(tx))));
     }
   }
 
@@ -152,10 +152,10 @@ export class Pool {
     const outcomes = new Map<Transaction, api.PackageOutcome>();
     for (const tx of transactions) outcomes.set(tx, await this.#submitAlone(tx));
     const lowFee = transactions.filter((tx) => isReconsidered(outcomes.get(tx)));
-    const isHopeless = [...outcomes].some(([tx, { kind }]) => kind === "rejected" && !lowFee.includes(tx));
-    if (isHopeless) return { message: "transaction failed", isPolicy: false, outcomes };
+    const hasFinalRejection = [...outcomes].some(([tx, { kind }]) => kind === "rejected" && !lowFee.includes(tx));
+    if (hasFinalRejection) return { message: "transaction failed", isPolicy: false, outcomes };
     if (lowFee.length === 0) return { message: "success", isPolicy: false, outcomes };
-    const { entries, ...validated } = validatePackage(this.#packageParts, lowFee, true);
+    const { entries, ...validated } = validatePackage(this.#packageDependencies, lowFee, true);
     if (entries.length === 0) {
       const refusals = [...validated.outcomes].filter(([, { kind }]) => kind === "rejected");
       return { ...validated, outcomes: new Map([...outcomes, ...refusals]) };
@@ -186,15 +186,15 @@ export class Pool {
     return isKnown ? undefined : "package-not-child-with-unconfirmed-parents";
   }
 
-  get #packageParts(): PackageDependencies {
+  get #packageDependencies(): PackageDependencies {
     const { chain, policy } = this.#options;
     return { chain, policy, graph: this.graph, admission: this.#admission, rollingMinimum: () => this.#rollingMinimum };
   }
 
   /** Accepts the orphans that waited for these parents, then their own orphans. Large ones are submitted later. */
-  adopt(parents: readonly Transaction[]): void {
+  processOrphans(parents: readonly Transaction[]): void {
     const queue = [...parents];
-    for (let i = 0; i < queue.length && i < MAX_ADOPTED; i++) {
+    for (let i = 0; i < queue.length && i < MAX_ORPHAN_PARENTS; i++) {
       for (const { tx, sender } of this.#orphans.takeChildren(txidOf(queue[i]!))) {
         // An orphan may have been accepted in a package with its parent.
         if (this.graph.get(txidOf(tx))) continue;
@@ -361,7 +361,7 @@ export class Pool {
     const orphans = this.#blocks.connected(event);
     if (orphans > 0) this.#options.logger.debug("orphans dropped for a block", { count: orphans });
     this.#rollingMinimumFee.blockConnected(this.now);
-    this.adopt(event.block.transactions);
+    this.processOrphans(event.block.transactions);
   }
 
   #disconnected(event: ChainEvent): void {

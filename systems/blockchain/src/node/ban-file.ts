@@ -20,9 +20,10 @@ export async function readBans(path: string, logger: Logger): Promise<readonly B
   try {
     const bans: unknown = JSON.parse(await readFile(path, "utf8"));
     const all = Array.isArray(bans) ? bans.filter(isBan) : [];
-    const made = all.filter(isManualBan);
-    if (made.length < all.length) logger.info("bans for misbehaviour are lifted", { count: all.length - made.length });
-    return made;
+    const manualBans = all.filter(isManualBan);
+    if (manualBans.length < all.length)
+      logger.info("bans for misbehaviour are lifted", { count: all.length - manualBans.length });
+    return manualBans;
   } catch (error) {
     if (codeOf(error) === "ENOENT") {
       logger.debug("no list of bans yet", { path });

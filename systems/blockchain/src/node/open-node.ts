@@ -142,7 +142,7 @@ async function openState(
   cleanup.add("the verification threads", () => verifier.close());
   const { softForks } = tuning;
   const network = { ...networks[settings.network], ...(softForks && { softForks }) };
-  const rules = confirmingClock(consensusRules(network, verifier), clock, network);
+  const rules = withClockJumpConfirmation(consensusRules(network, verifier), clock, network);
   const prune = pruneMode(settings.prune);
   const folder = join(dir, tuning.chainFolder ?? "chain");
   const snapshotHash = trustedHash(settings);
@@ -159,7 +159,11 @@ async function openState(
  * After a forward jump, the node's clock lags until the jump is confirmed (see steady-clock.ts). A header with valid
  * proof of work that is too new only for the lagging time confirms it.
  */
-const confirmingClock = (rules: ConsensusRules, clock: NodeClock, { maxFutureSeconds }: Network): ConsensusRules => ({
+const withClockJumpConfirmation = (
+  rules: ConsensusRules,
+  clock: NodeClock,
+  { maxFutureSeconds }: Network,
+): ConsensusRules => ({
   ...rules,
   checkHeader(header, parent, nowSeconds) {
     const verdict = rules.checkHeader(header, parent, nowSeconds);
@@ -318,7 +322,7 @@ async function serveRpc(
     ...parts,
     userAgent: tuning.peers?.userAgent ?? NETWORK_DEFAULTS.userAgent,
     startedAtMs: Date.now(),
-    namesTransactionIndex: tuning.namesTransactionIndex ?? true,
+    listsTransactionIndex: tuning.listsTransactionIndex ?? true,
     now: () => clock.wallMs(),
     setMockTime: settings.network === "regtest" ? clock.setMockTime : undefined,
     stop: onStop,

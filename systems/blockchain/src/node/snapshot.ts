@@ -43,7 +43,7 @@ export interface SnapshotDependencies {
   readonly logger: Logger;
 }
 
-/** Returns a function that ends this, and resolves when nothing is under way. */
+/** Returns a stop function, which waits for a running load or reload. */
 export function followSnapshot({
   chain: { snapshot },
   path,
@@ -51,11 +51,11 @@ export function followSnapshot({
   logger,
 }: SnapshotDependencies): () => Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  let isOver = false;
-  let work: Promise<void> = Promise.resolve();
+  let isStopped = false;
+  let reloading: Promise<void> = Promise.resolve();
   const stop = snapshot.onChange(() => {
-    work = work.then(reload).catch((error: unknown) => {
-      if (!isOver) logger.error("the wallets could not be loaded again", { error });
+    reloading = reloading.then(reload).catch((error: unknown) => {
+      if (!isStopped) logger.error("the wallets could not be loaded again", { error });
     });
   });
   let loggedCode: BlockchainErrorCode | undefined;
@@ -64,28 +64,28 @@ export function followSnapshot({
     if (code !== loggedCode)
       logger[code === "disk-full" ? "warn" : "info"]("the snapshot can't be loaded yet", { file, reason: message });
     loggedCode = code;
-    timer = setTimeout(begin, RETRY_DELAYS_MS[code], file);
+    timer = setTimeout(startLoading, RETRY_DELAYS_MS[code], file);
   };
   const load = async (file: string): Promise<void> => {
     try {
       const { base, coinCount } = await snapshot.load(file);
       logger.info("started from a snapshot", { file, height: base.height, coins: coinCount });
     } catch (error) {
-      if (isOver) return;
+      if (isStopped) return;
       if (error instanceof BlockchainError && RETRY_DELAYS_MS[error.code]) retry(file, error);
       else logger.error("the snapshot can't be loaded; this node waits for loadtxoutset with the right one", { error });
     }
   };
   let loading: Promise<void> | undefined;
-  const begin = (file: string): void => {
+  const startLoading = (file: string): void => {
     loading = load(file);
   };
-  if (path !== undefined && snapshot.isAwaited) begin(path);
+  if (path !== undefined && snapshot.isAwaited) startLoading(path);
   return async () => {
-    isOver = true;
+    isStopped = true;
     clearTimeout(timer);
     stop();
     await loading;
-    await work;
+    await reloading;
   };
 }

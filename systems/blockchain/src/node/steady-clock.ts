@@ -29,11 +29,11 @@ export function steadyClock(clock: PodClock): SteadyClock {
     return wallMs;
   };
   const wallMs = (): number => {
-    const [shown, now] = [clock.wallMs(), clock.now()];
-    const steady = anchor.wallMs + (now - anchor.atMs);
-    if (shown - steady <= MIN_JUMP_MS) return adoptWallTime(shown);
+    const [systemMs, now] = [clock.wallMs(), clock.now()];
+    const steadyMs = anchor.wallMs + (now - anchor.atMs);
+    if (systemMs - steadyMs <= MIN_JUMP_MS) return adoptWallTime(systemMs);
     jumpedAtMs ??= now;
-    return now - jumpedAtMs < ACCEPT_AFTER_MS ? steady : adoptWallTime(shown);
+    return now - jumpedAtMs < ACCEPT_AFTER_MS ? steadyMs : adoptWallTime(systemMs);
   };
   return {
     ...clock,

@@ -18,7 +18,7 @@ export interface NodeTuning {
   /** How long a connection of JSON-RPC may be idle. Default: 30 seconds. */
   readonly rpcIdleMs?: number | undefined;
   /** Whether `getindexinfo` names the index of transactions, which always exists. Default: true. */
-  readonly namesTransactionIndex?: boolean;
+  readonly listsTransactionIndex?: boolean;
   /** With false, there are no wallets and none of their methods. */
   readonly hasWallets?: boolean;
   readonly walletDefaults?: WalletDefaults;

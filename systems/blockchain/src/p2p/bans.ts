@@ -62,9 +62,9 @@ export class BanList {
   }
 
   isBanned(address: string): boolean {
-    const over = [...this.#bans.values()].filter(({ untilMs }) => untilMs <= this.#now());
-    for (const ban of over) this.#bans.delete(ban.address);
-    if (over.length > 0) this.#isInSubnet = anyOf(this.#bans.keys());
+    const expired = [...this.#bans.values()].filter(({ untilMs }) => untilMs <= this.#now());
+    for (const ban of expired) this.#bans.delete(ban.address);
+    if (expired.length > 0) this.#isInSubnet = anyOf(this.#bans.keys());
     return this.#bans.has(address) || this.#isInSubnet(address);
   }
 

@@ -92,7 +92,7 @@ export class PeerNetwork implements Network {
       clock,
       logger,
       maxOutbound: resolved.maxOutbound,
-      dialsStrangers: resolved.dialsStrangers,
+      dialsGossipedPeers: resolved.dialsGossipedPeers,
       outbound: () => this.#outbound().length,
       protocol: this.#bestProtocol,
       isConnected: (host, port) => this.#connections.isConnected(host, port),

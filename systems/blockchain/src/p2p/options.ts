@@ -47,7 +47,7 @@ export interface NetworkOptions {
   /** Whether to talk to peers from the start, or only once `setActive` says so. Default: true. */
   readonly isActive?: boolean;
   /** Whether to dial addresses that were learned from peers (gossip). Default: true. */
-  readonly dialsStrangers?: boolean;
+  readonly dialsGossipedPeers?: boolean;
   readonly banMs?: number;
   readonly bans?: readonly Ban[];
   readonly onBansChanged?: (bans: readonly Ban[]) => void;
@@ -86,7 +86,7 @@ export const NETWORK_DEFAULTS = {
   maxOutbound: 10,
   permissions: permissionsOf([]),
   isActive: true,
-  dialsStrangers: true,
+  dialsGossipedPeers: true,
   takesTransactions: true,
   minimumWork: 0n,
   banMs: 24 * 3_600_000,

@@ -5,7 +5,7 @@ import type { ResolvedNetworkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import { SERVICES } from "./wire/types.ts";
 
-/** Two nodes may differ by this many blocks when one asks the other. */
+/** A margin for the tips of two nodes differing while a request is in flight. */
 const RACE_BUFFER_BLOCKS = 2;
 
 /** The services that say which blocks this node has. */
@@ -14,7 +14,7 @@ const blockServices = ({ pruning, snapshot }: Pick<Chain, "pruning" | "snapshot"
     ? SERVICES.network | SERVICES.networkLimited
     : SERVICES.networkLimited;
 
-/** All that this node offers. */
+/** The service bits that this node advertises. */
 export const servicesOf = ({ chain, filters, encrypts }: ResolvedNetworkOptions): bigint =>
   blockServices(chain) | SERVICES.witness | (filters ? SERVICES.filters : 0n) | (encrypts ? SERVICES.encryption : 0n);
 

@@ -2,7 +2,7 @@
 import { BlockList, isIP } from "node:net";
 import { addressBytes, addressText } from "./wire/addresses.ts";
 
-/** Of an IPv4 address, the first 12 of its 16 bytes are always the same. */
+/** IPv4 addresses are handled in their IPv4-mapped IPv6 form, which has this fixed prefix. */
 const V4_PREFIX_BITS = 96;
 
 /**

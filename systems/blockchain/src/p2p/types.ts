@@ -131,8 +131,5 @@ export interface Network {
   stop(): Promise<void>;
 }
 
-/**
- * What a connection that this node opens is for: everything; only blocks, so that nobody can tell from transactions who
- * is connected to whom; asking for addresses once; or finding out whether a node is there.
- */
+/** The type of an outbound connection. In Bitcoin Core: full-relay, block-relay-only, addr-fetch and feeler. */
 export type ConnectionKind = "full" | "blocks" | "addresses" | "feeler";

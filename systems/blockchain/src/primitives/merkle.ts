@@ -24,7 +24,7 @@ export function merkleRoot(leaves: readonly Buffer[]): MerkleRoot {
   let mutated = false;
   for (let count = leaves.length; count > 1; count = Math.ceil(count / 2)) {
     mutated ||= hasEqualPair(hashes, count);
-    // The last of an odd number is its own neighbour.
+    // On a level with an odd number of hashes, the last is paired with itself.
     if (count % 2 === 1) hashes.copyWithin(count * HASH_BYTES, (count - 1) * HASH_BYTES, count * HASH_BYTES);
     if (hasher) hasher.hash(Math.ceil(count / 2));
     else hashPairs(hashes, Math.ceil(count / 2));
@@ -48,7 +48,7 @@ function hasEqualPair(hashes: Buffer, count: number): boolean {
   const end = (count - 1) * HASH_BYTES;
   for (let left = 0; left < end; left += 2 * HASH_BYTES) {
     const right = left + HASH_BYTES;
-    // Mostly the first byte tells, without a call.
+    // Comparing the first bytes usually avoids the native call.
     if (hashes[left] === hashes[right] && hashes.compare(hashes, left, right, right, right + HASH_BYTES) === 0)
       return true;
   }

@@ -23,8 +23,8 @@ export interface RpcContext {
   readonly calls: ReadonlySet<RunningCall>;
   readonly userAgent: string;
   readonly startedAtMs: number;
-  /** Bitcoin Core's tools expect to see only the indexes that they asked for. */
-  readonly namesTransactionIndex: boolean;
+  /** Whether `getindexinfo` lists `txindex`. Bitcoin Core's tools expect only the indexes that they asked for. */
+  readonly listsTransactionIndex: boolean;
   /** In milliseconds since 1970. Returns the time set by `setmocktime`, if any. */
   now(): number;
   /**

@@ -24,7 +24,7 @@ export function createInvoke(parts: Omit<RpcContext, "calls">, methods: readonly
       return await method.run(context, values, call);
     } finally {
       calls.delete(running);
-      // A lazy result keeps what it is made from until it is written.
+      // Hold the semaphore until the response is written: a lazy result keeps its source data in memory until then.
       if (leave && call.whenWritten) call.whenWritten(leave);
       else leave?.();
     }

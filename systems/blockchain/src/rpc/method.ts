@@ -118,13 +118,13 @@ export const param = {
           : `of length 64 (not ${value.length}, for '${shown}')`;
       throw new RpcError("invalidParameter", `${name} must be ${why}`);
     }),
-  /** `errorCode` is for text that is not hexadecimal. `what` names the content in that error's message. */
-  hex: (help: string, errorCode: RpcCode = "deserialization", what = "TX") =>
+  /** `errorCode` is for text that is not hexadecimal. `contentName` names the content in that error's message. */
+  hex: (help: string, errorCode: RpcCode = "deserialization", contentName = "TX") =>
     defineParameter(help, (value, name) => {
       if (typeof value !== "string") return throwWrongType(name, value, "string");
       const bytes = bytesFromHex(value);
       if (bytes) return bytes;
-      const failure = errorCode === "deserialization" ? `${what} decode failed. ` : "";
+      const failure = errorCode === "deserialization" ? `${contentName} decode failed. ` : "";
       throw new RpcError(errorCode, `${failure}${name} must be hexadecimal string (not '${value.slice(0, 100)}')`);
     }),
   /** Any JSON. The method checks it itself. */

@@ -54,7 +54,7 @@ function addScripts(prevout: JsonObject, output: Buffer, store: KeyStore, isNeed
   if (!script && !isNeeded) return;
   if (!script) throwInvalidParameter("Missing redeemScript/witnessScript");
   const program = witnessScript(0, sha256(script));
-  // Callers may name the witness script as the redeem script too, or what commits to it.
+  // If both are given, the redeem script must be the witness script itself or its P2WSH program.
   if (witness && redeem && !redeem.equals(witness) && !redeem.equals(program))
     throwInvalidParameter("redeemScript does not correspond to witnessScript");
   const matchingScripts =

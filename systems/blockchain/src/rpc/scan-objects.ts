@@ -99,7 +99,7 @@ const MAX_SCRIPTS = 1_000_000;
 export const scanObjects = param.list("what to look for", param.json("a descriptor, or an object with desc and range"));
 
 /** Only the action `start` needs them. */
-export function neededObjects(objects: readonly unknown[] | undefined): readonly unknown[] {
+export function requireScanObjects(objects: readonly unknown[] | undefined): readonly unknown[] {
   if (!objects) throw new RpcError("misc", "scanobjects argument is required for the start action");
   return objects;
 }

@@ -18,8 +18,8 @@ export const scanAction = param.string("start, abort or status");
 export class Scans {
   #running: Running | undefined;
 
-  /** Does what the caller asks for. `work` is the scan itself. */
-  act(action: string, call: Call, work: (scan: Scan) => Promise<object>): unknown {
+  /** Handles the actions `start`, `status` and `abort`. `work` is the scan that `start` runs. */
+  dispatch(action: string, call: Call, work: (scan: Scan) => Promise<object>): unknown {
     if (action === "start") return this.#start(call, work);
     if (action === "status") return this.#running?.status ?? null;
     if (action !== "abort") throw new RpcError("invalidParameter", `Invalid action '${action}'`);
@@ -31,15 +31,15 @@ export class Scans {
     if (this.#running)
       throw new RpcError("invalidParameter", 'Scan already in progress, use action "abort" or "status"');
     const abort = new AbortController();
-    const onGone = (): void => abort.abort();
-    call.signal.addEventListener("abort", onGone);
+    const onCallAborted = (): void => abort.abort();
+    call.signal.addEventListener("abort", onCallAborted);
     const running: Running = { abort, signal: abort.signal, status: { progress: 0 } };
     this.#running = running;
     try {
       return await work(running);
     } finally {
       this.#running = undefined;
-      call.signal.removeEventListener("abort", onGone);
+      call.signal.removeEventListener("abort", onCallAborted);
     }
   }
 }

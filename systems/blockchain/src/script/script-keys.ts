@@ -39,7 +39,7 @@ function multisigOf(script: Buffer): ScriptKeys | undefined {
     : undefined;
 }
 
-/** The number that the last opcode pushes, which is more than 16 only in its own bytes. -1 if it pushes none. */
+/** The number that the last opcode pushes, as OP_1 to OP_16 or as minimally encoded data. -1 if it pushes none. */
 function numberAt({ code, data }: ScriptCursor): number {
   if (code >= op.OP_1 && code <= op.OP_16) return code - op.OP_1 + 1;
   const isNumber = data !== undefined && data.length <= 4 && isMinimalPush(code, data) && isMinimalNumber(data);

@@ -41,8 +41,8 @@ export function verifyWitnessProgram(
 
 const discouraged = (
   { flags }: ScriptContext,
-  what: "DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM" | "DISCOURAGE_UPGRADABLE_TAPROOT_VERSION" | "DISCOURAGE_OP_SUCCESS",
-): ScriptResult => (flags & scriptFlag[what] ? what : undefined);
+  flag: "DISCOURAGE_UPGRADABLE_WITNESS_PROGRAM" | "DISCOURAGE_UPGRADABLE_TAPROOT_VERSION" | "DISCOURAGE_OP_SUCCESS",
+): ScriptResult => (flags & scriptFlag[flag] ? flag : undefined);
 
 function verifyVersion0(program: Buffer, witness: readonly Buffer[], context: ScriptContext): ScriptResult {
   if (program.length === 20) {

@@ -18,14 +18,13 @@ export interface TapKey extends KeyOrigin {
   readonly leafHashes: readonly Buffer[];
 }
 
-/** Keys of 32 bytes and leaf hashes are joined to name a signature of the script path. */
 export interface TaprootSignatureData {
   keySignature?: Buffer | undefined;
   internalKey?: Buffer | undefined;
   merkleRoot?: Buffer | undefined;
   /** By control block in hexadecimal. */
   readonly leaves: Map<string, TapLeaf>;
-  /** By key and leaf hash in hexadecimal. */
+  /** Script path signatures, by x-only key and leaf hash, concatenated in hexadecimal. */
   readonly signatures: Map<string, Buffer>;
   /** By key in hexadecimal. */
   readonly keys: Map<string, TapKey>;

@@ -85,7 +85,7 @@ const scriptByHash = ({ store, sigData }: SigningContext, hash: Buffer): Buffer 
   store.script(hash) ??
   [sigData.redeemScript, sigData.witnessScript].find((script) => script && hash160(script).equals(hash));
 
-/** Solves scripts with keys that they name openly or by one hash. */
+/** Solves P2PK, P2PKH and multisig scripts. */
 function solveScript(context: SigningContext, script: Buffer, isWitness: boolean): Stack {
   const destination = destinationOf(script);
   if (destination?.kind === "pubkeyhash") {

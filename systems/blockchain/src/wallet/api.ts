@@ -44,10 +44,10 @@ export interface Wallet {
    * or `withChange` is set. Transactions in blocks up to `afterHeight` are left out.
    */
   history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
-  /** The history entries in reverse order. Each is created only when requested. */
-  lastSeen(): Iterable<HistoryEntry>;
+  /** The entries of `history` in reverse order. Each is created only when requested. */
+  historyNewestFirst(): Iterable<HistoryEntry>;
   /** A page of the history, newest first, and the total number of entries. Costs only as much as the page. */
-  historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
+  historyPage(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
   transaction(txid: string): WalletTransaction | undefined;
 
   /** Returns an address that was never handed out before. */
@@ -73,12 +73,12 @@ export interface Wallet {
   extendLookAhead(addresses: number): Promise<void>;
 
   /** Whether coins stay locked after a restart, unless `lockCoins` is told otherwise. */
-  readonly locksLast: boolean;
-  /** Excludes coins from spending, or includes them again. `lasting`: also after a restart. */
+  readonly persistsCoinLocks: boolean;
+  /** Excludes coins from spending, or includes them again. `persistent`: also after a restart. */
   lockCoins(
     coins: readonly { readonly txid: string; readonly vout: number }[],
     locked: boolean,
-    lasting?: boolean,
+    persistent?: boolean,
   ): Promise<void>;
   /** Includes coins that `coins` does not list now, such as those that an unconfirmed payment spends. */
   unlockAllCoins(): Promise<void>;

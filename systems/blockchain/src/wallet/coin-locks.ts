@@ -2,32 +2,32 @@
 export class CoinLocks {
   readonly #all: Set<string>;
   /** The locks that are saved in the wallet file, and so survive a restart. */
-  readonly #lasting: Set<string>;
+  readonly #persistent: Set<string>;
 
-  constructor(lasting: Iterable<string>) {
-    this.#lasting = new Set(lasting);
-    this.#all = new Set(this.#lasting);
+  constructor(persistent: Iterable<string>) {
+    this.#persistent = new Set(persistent);
+    this.#all = new Set(this.#persistent);
   }
 
   get all(): ReadonlySet<string> {
     return this.#all;
   }
 
-  get lasting(): ReadonlySet<string> {
-    return this.#lasting;
+  get persistent(): ReadonlySet<string> {
+    return this.#persistent;
   }
 
-  lock(outpoints: Iterable<string>, lasting: boolean): void {
+  lock(outpoints: Iterable<string>, persistent: boolean): void {
     for (const outpoint of outpoints) {
       this.#all.add(outpoint);
-      if (lasting) this.#lasting.add(outpoint);
+      if (persistent) this.#persistent.add(outpoint);
     }
   }
 
   unlock(outpoints: Iterable<string>): void {
     for (const outpoint of outpoints) {
       this.#all.delete(outpoint);
-      this.#lasting.delete(outpoint);
+      this.#persistent.delete(outpoint);
     }
   }
 }

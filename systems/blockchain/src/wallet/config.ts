@@ -49,7 +49,7 @@ export interface WalletDefaults {
    */
   readonly gapLimit?: number | undefined;
   /** Whether coins stay locked after a restart if a request does not say so. Default: true. */
-  readonly locksLast?: boolean | undefined;
+  readonly persistsCoinLocks?: boolean | undefined;
   /** Whether wallets that are loaded when the node stops are loaded at its next start too. Default: true. */
   readonly staysLoaded?: boolean | undefined;
 }

@@ -39,7 +39,7 @@ interface MissedAccount {
   readonly branches: readonly Branch[];
 }
 
-/** The accounts that the wallet lacks although they were paid. A locked wallet can't tell. */
+/** The mnemonic's accounts that received payments but are not in the wallet. Empty while the wallet is locked. */
 export function missedAccounts({ config, keychain }: AddressSources): MissedAccount[] {
   const { accounts, fingerprint } = keychain.record;
   const all = accounts && keychain.isOpen && keychain.accounts();
@@ -98,14 +98,14 @@ async function addAccount(
   try {
     await txStoreSync.rescan();
   } catch (error) {
-    // A wallet whose history this node lacks could not be loaded again.
+    // Undo the addition: a wallet that needs blocks which this node lacks would fail to load at the next start.
     for (const { undo } of additions) undo();
     keychain.adoptAccounts(accounts!);
     throw error;
   }
 }
 
-/** An imported descriptor of the account stays and serves in its place, since it has a range and a next index. */
+/** If the same descriptor was imported before, reuses that branch, to keep its range and next index. */
 function addBranch(keyPool: KeyPool, type: AddressType, options: BranchOptions): { branch: Branch; undo: () => void } {
   const known = keyPool.find(options.text);
   if (!known) {

@@ -25,7 +25,7 @@ export function walletChain(chain: Chain): WalletChain {
       if (chain.snapshot.isAssumed(script)) throw notChecked(chain);
       if (await lacksHistory(chain, script, fromHeight)) throw prunedError();
     },
-    explainsCoins: (script, fromHeight) => explainsCoins(chain, script, fromHeight),
+    historyMatchesCoins: (script, fromHeight) => historyMatchesCoins(chain, script, fromHeight),
     heightSince: (seconds) => heightSince(chain, seconds),
   };
 }
@@ -70,7 +70,7 @@ async function lacksHistory(chain: Chain, script: Buffer, fromHeight: number): P
   }
 }
 
-async function explainsCoins(chain: Chain, script: Buffer, fromHeight: number): Promise<boolean> {
+async function historyMatchesCoins(chain: Chain, script: Buffer, fromHeight: number): Promise<boolean> {
   for (;;) {
     const { tip } = chain;
     const expected = await unspentInHistory(chain, script, fromHeight);

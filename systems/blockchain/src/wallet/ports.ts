@@ -34,7 +34,7 @@ export interface WalletChain {
   /** Rejects with `pruned` or `scanning` if `historyOf` would leave out transactions whose blocks are not here. */
   requireHistory(script: Buffer, fromHeight: number): Promise<void>;
   /** Whether `historyOf` leaves exactly those coins unspent that the script has from this height on. */
-  explainsCoins?(script: Buffer, fromHeight: number): Promise<boolean>;
+  historyMatchesCoins?(script: Buffer, fromHeight: number): Promise<boolean>;
   /** The height of the first block with this time or a later one. One above the tip if there is none. */
   heightSince(seconds: number): number;
 }

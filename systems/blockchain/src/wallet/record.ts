@@ -39,7 +39,7 @@ export function recordOf({
     ...(descriptors.length > 0 && { descriptors }),
     ...(avoidReuse && { avoidReuse: true }),
     labels: book.labels(),
-    lockedCoins: [...locks.lasting].map(outpointText),
+    lockedCoins: [...locks.persistent].map(outpointText),
     // The transaction store is empty until the first scan is complete. Until then, keep what the file remembers.
     unconfirmed: ready ? unconfirmedRecordsOf(txStore).map(toStoredTransaction) : record.unconfirmed,
     notes: ready ? [...txStoreSync.notes()].map(storedNote) : record.notes,

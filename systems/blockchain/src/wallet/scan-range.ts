@@ -6,7 +6,10 @@ import type { NextIndexes } from "./file/document.ts";
 import { GAP_LIMIT, type KeyPool } from "./keys/key-pool.ts";
 import type { WalletTx } from "./tx-store/wallet-tx.ts";
 
-/** Lowers the birthdays that lie after this payment to `height`, or else to its block. Returns whether there were any. */
+/**
+ * For each paid descriptor whose birthday is after the payment's block, lowers the birthday to that block, or to
+ * `height` if that is lower. Returns whether any changed.
+ */
 export function lowerBirthdaysFor(keyPool: KeyPool, { block, credits }: WalletTx, height = Infinity): boolean {
   if (!block) return false;
   const early = credits.filter(({ owner }) => block.height < owner.branch.birthday);

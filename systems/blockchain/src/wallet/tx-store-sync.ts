@@ -208,8 +208,9 @@ export class TxStoreSync {
   }
 
   /**
-   * The index tells that transactions were pruned, but not their heights. If the history from `first` on was kept, they
-   * are older. The coins must confirm that, since the wallet file may have come from another node.
+   * Rejects if the script's history from `first` on is incomplete. The index shows that transactions were pruned, but
+   * not at which heights. Pruning has kept this branch's transactions since `keptFrom`, so the missing ones should be
+   * older. The UTXO set must confirm that, since the wallet file may have come from another node.
    */
   async #requireHistory(owned: OwnedScript, first: number): Promise<void> {
     const { chain, keyPool } = this.#options;
@@ -219,7 +220,7 @@ export class TxStoreSync {
       const isPruned = error instanceof WalletError && error.code === "pruned";
       // No payment is older than block 1.
       const mayBeOlder = first > 1 && first >= (owned.branch.keptFrom ?? Infinity);
-      if (!isPruned || !mayBeOlder || !(await chain.explainsCoins?.(owned.script, first))) throw error;
+      if (!isPruned || !mayBeOlder || !(await chain.historyMatchesCoins?.(owned.script, first))) throw error;
       keyPool.markUsed(owned);
     }
   }

@@ -56,7 +56,7 @@ export class ChainWallet implements Wallet {
   readonly #book: AddressBook;
   readonly #locks: CoinLocks;
   readonly #rebroadcaster: Rebroadcaster;
-  readonly locksLast: boolean;
+  readonly persistsCoinLocks: boolean;
   #avoidReuse: boolean;
   #defaultFeeRate: number | undefined;
   readonly #passphrase: Passphrase;
@@ -72,7 +72,7 @@ export class ChainWallet implements Wallet {
     this.#locks = new CoinLocks(record.lockedCoins.map(outpointOf));
     this.#avoidReuse = record.avoidReuse ?? false;
     this.#defaultFeeRate = config.defaultFeeRate;
-    this.locksLast = config.locksLast ?? true;
+    this.persistsCoinLocks = config.persistsCoinLocks ?? true;
     this.#txStoreSync = new TxStoreSync({ ...config, keyPool, onChange: (change) => this.#changed(change) });
     this.#rebroadcaster = new Rebroadcaster({
       ...config,
@@ -182,12 +182,12 @@ export class ChainWallet implements Wallet {
     return entriesAfter(this.#historyContext, afterHeight, withChange ? "all" : "labelled");
   }
 
-  *lastSeen(): Iterable<HistoryEntry> {
+  *historyNewestFirst(): Iterable<HistoryEntry> {
     const context = this.#historyContext;
     for (const wtx of [...context.txStore.wtxs()].reverse()) yield* entriesOf(context, wtx).reverse();
   }
 
-  historyPart(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
+  historyPage(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
     const context = this.#historyContext;
     return { entries: entriesBetween(context, skip, count), total: context.txStore.timeline.entryCount };
   }
@@ -273,12 +273,12 @@ export class ChainWallet implements Wallet {
   async lockCoins(
     coins: readonly Pick<Coin, "txid" | "vout">[],
     locked: boolean,
-    lasting = this.locksLast,
+    persistent = this.persistsCoinLocks,
   ): Promise<void> {
     const outpoints = coins.map(({ txid, vout }) => outpointOf(`${txid}:${vout}`));
     if (!outpoints.every((outpoint) => this.#txStoreSync.txStore.coin(outpoint)))
       throw new WalletError("bad-argument", "Invalid parameter, unknown transaction");
-    if (locked) this.#locks.lock(outpoints, lasting);
+    if (locked) this.#locks.lock(outpoints, persistent);
     else this.#locks.unlock(outpoints);
     await this.#save();
   }

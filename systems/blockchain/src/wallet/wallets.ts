@@ -10,7 +10,7 @@ import type { Wallets } from "./api.ts";
 import type { WalletConfig } from "./config.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { readWallets, WalletFile } from "./file/store.ts";
-import { firstPurposes, purposes } from "./keys/account.ts";
+import { defaultPurposes, purposes } from "./keys/account.ts";
 import { accountBranches, importedBranch } from "./keys/branches.ts";
 import { GAP_LIMIT, KeyPool } from "./keys/key-pool.ts";
 import { Keychain, type KeychainOptions, type KeyRecord } from "./keys/keychain.ts";
@@ -95,7 +95,7 @@ export class ChainWallets implements Wallets {
     });
   }
 
-  /** Keeps the default accounts (`firstPurposes`) and any that a restored mnemonic used. Others come on demand. */
+  /** Keeps the default accounts (`defaultPurposes`) and any that a restored mnemonic used. Others come on demand. */
   #withUsedAccounts(keyRecord: KeyRecord, isRestored: boolean): KeyRecord & Pick<WalletRecord, "next"> {
     const { hasAllTypes = false } = this.#config;
     const accounts: Partial<Record<Purpose, string>> = {};
@@ -104,7 +104,7 @@ export class ChainWallets implements Wallets {
       const key = keyRecord.accounts![purpose]!;
       const singleAccount = { accounts: { [purpose]: key }, fingerprint: keyRecord.fingerprint };
       const wasUsed = (): boolean => isAccountUsed(this.#config, singleAccount);
-      if (!hasAllTypes && !firstPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
+      if (!hasAllTypes && !defaultPurposes.includes(purpose) && !(isRestored && wasUsed())) continue;
       accounts[purpose] = key;
       next[purpose] = [0, 0];
     }

@@ -21,12 +21,12 @@ const MAX_KEY_LENGTH = 256;
  * Returns a function that checks one request. It throws BlockchainError("unauthorized") if the key is missing or
  * unknown, and BlockchainError("forbidden") if the key's role is not sufficient.
  */
-export function createGate(keys: ApiKeys): (access: Access, key: string | undefined) => void {
+export function createKeyCheck(keys: ApiKeys): (access: Access, key: string | undefined) => void {
   const digests = { admin: digest(keys.admin), wallet: digest(keys.wallet) };
   return (access, key) => {
     if (access === "open") return;
     if (key === undefined || key.length > MAX_KEY_LENGTH) throw unauthorized();
-    if (isPublished(key)) throw outdated(key);
+    if (isPublished(key)) throw publishedKeyError(key);
     const given = digest(key);
     // Always compare both, using digests of the same length, so that the duration reveals nothing about the keys.
     const isAdmin = timingSafeEqual(given, digests.admin);
@@ -41,7 +41,7 @@ const digest = (key: string): Buffer => createHash("sha256").update(key).digest(
 const unauthorized = (): BlockchainError =>
   new BlockchainError("unauthorized", "send a valid key in the header X-API-Key");
 
-const outdated = (key: string): BlockchainError =>
+const publishedKeyError = (key: string): BlockchainError =>
   new BlockchainError(
     "unauthorized",
     `${key} has been published and no longer works. This node's own keys are in the Secret blockchain-secrets, ` +

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { BlockchainError } from "../errors.ts";
 import { createSemaphores } from "../limits/request-classes.ts";
 import type { Semaphore } from "../limits/semaphore.ts";
-import { type Access, type ApiKeys, createGate } from "./access.ts";
+import { type Access, type ApiKeys, createKeyCheck } from "./access.ts";
 import type { WebBackend } from "./backend.ts";
 import { success } from "./envelope.ts";
 import type { EventHub } from "./events.ts";
@@ -38,13 +38,13 @@ export interface ApiContext {
 
 /** Checks keys. Install this after the rate limits, so that attempts to guess a key are limited too. */
 export function installKeys(server: FastifyInstance, keys: ApiKeys): void {
-  const gate = createGate(keys);
+  const checkKey = createKeyCheck(keys);
   server.addHook("onRequest", async (request) => {
     const { access = "open" } = request.routeOptions.config;
     const key = request.headers["x-api-key"];
     // Require the key before answering 404 too, so that clients without it can't probe for routes.
-    const asked = request.is404 ? accessOfUnknown(request.url) : access;
-    gate(asked, Array.isArray(key) ? undefined : key);
+    const required = request.is404 ? accessOfUnknown(request.url) : access;
+    checkKey(required, Array.isArray(key) ? undefined : key);
   });
 }
 
@@ -90,7 +90,7 @@ function serve(
       const client = addressOf(request, trustedHops);
       if (ownerRule && (await walletRouter.forward(request, reply, { ownerRule, isRepeatable, client }))) return reply;
       const { params, query, body } = request;
-      const withOthers = (own: readonly WalletView[]) => walletRouter.withOthers(request, own);
+      const withRemoteWallets = (own: readonly WalletView[]) => walletRouter.withRemoteWallets(request, own);
       const once = <T>(task: Task<T>): Promise<T> => {
         const key = idempotencyKeyIn(request.headers["idempotency-key"]);
         return idempotency.once(key === undefined ? undefined : { key, request: [route.path, params, body] }, task);
@@ -99,7 +99,7 @@ function serve(
       const { find: effectOf } = idempotency;
       const signal = disconnectSignal(reply);
       const handle = (): unknown =>
-        route.handle({ backend, params, query, body, signal, once, effectOf, idOf, withOthers });
+        route.handle({ backend, params, query, body, signal, once, effectOf, idOf, withRemoteWallets });
       const data = await (semaphore ? semaphore.run(signal, handle) : handle());
       return reply.status(status).send(success(data, now()));
     },

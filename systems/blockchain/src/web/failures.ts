@@ -56,5 +56,5 @@ export function failureOf(error: unknown): Failure | undefined {
   return status === undefined ? undefined : { status, text: messageOf(error) };
 }
 
-export const notFound = (what: string): BlockchainError =>
-  new BlockchainError("not-found", `${what} is not known here`);
+export const notFound = (subject: string): BlockchainError =>
+  new BlockchainError("not-found", `${subject} is not known here`);

@@ -13,7 +13,7 @@ import { findWebservers } from "./wallet-routing/webservers.ts";
 
 export interface OpenWebOptions {
   readonly parts: Omit<NodeDependencies, "confirmedMnemonics">;
-  readonly settings: Omit<WebSettings, "webHost" | "anyName"> &
+  readonly settings: Omit<WebSettings, "webHost" | "allowsAnyHost"> &
     KeySettings & {
       /** Default: in a pod every address, elsewhere only this machine. */
       readonly webHost?: string | undefined;
@@ -36,7 +36,7 @@ export async function openWeb({ parts: deps, settings, logger, version, metrics 
   const keys = await openKeys(settings, logger);
   const identity = podIdentity();
   // In a cluster, clients arrive under the names of Services and ingresses, so any `Host` header is accepted.
-  const anyName = identity.inKubernetes;
+  const allowsAnyHost = identity.inKubernetes;
   const webHost = listenHost(settings.webHost ?? (identity.inKubernetes ? "0.0.0.0" : "127.0.0.1"));
   const confirmedMnemonics = await openConfirmedMnemonics(confirmedMnemonicsPath(settings.walletFile));
   const { wallets, now } = deps;
@@ -46,7 +46,7 @@ export async function openWeb({ parts: deps, settings, logger, version, metrics 
   try {
     const web = await createWebServer({
       backend,
-      settings: { ...settings, webHost, anyName },
+      settings: { ...settings, webHost, allowsAnyHost },
       keys,
       limits,
       logger,

@@ -13,7 +13,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { failure } from "./envelope.ts";
 
 export interface OriginGuardSettings {
-  readonly anyName: boolean;
+  readonly allowsAnyHost: boolean;
   readonly allowedHosts?: readonly string[] | undefined;
   readonly allowedOrigins?: readonly string[] | undefined;
 }
@@ -21,13 +21,13 @@ export interface OriginGuardSettings {
 /** Install this before the rate limits and the check of keys. */
 export function installOriginGuard(
   server: FastifyInstance,
-  { anyName, allowedHosts: hosts = [], allowedOrigins: origins = [] }: OriginGuardSettings,
+  { allowsAnyHost, allowedHosts: hosts = [], allowedOrigins: origins = [] }: OriginGuardSettings,
   now: () => number,
   /** Whether another webserver sent the request. It checked the name that the client used. */
   isChecked: (request: FastifyRequest) => boolean,
 ): void {
   const byName = requestGuard({ hosts, origins });
-  const fallback = anyName && hosts.length === 0 ? requestGuard({ hosts: ["*"], origins }) : byName;
+  const fallback = allowsAnyHost && hosts.length === 0 ? requestGuard({ hosts: ["*"], origins }) : byName;
   server.addHook("onRequest", async (request, reply) => {
     if (isChecked(request)) return;
     const refused = (request.routeOptions.config.isUnguarded ? byName : fallback)(request.raw);

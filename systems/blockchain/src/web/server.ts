@@ -37,7 +37,7 @@ export interface WebSettings {
   readonly openSpending: boolean;
   readonly trustedProxyHops: number;
   /** Whether any `Host` header is accepted. Never applies to routes that spend or mine without a key. */
-  readonly anyName: boolean;
+  readonly allowsAnyHost: boolean;
   readonly allowedHosts?: readonly string[] | undefined;
   readonly allowedOrigins?: readonly string[] | undefined;
   readonly redisPassword?: string | undefined;

@@ -2,8 +2,8 @@
 import { setting } from "@coracle/pod";
 import { TOPICS, type TopicName } from "./topics.ts";
 
-const addresses = (what: string) =>
-  setting.list({ help: `ZeroMQ addresses, such as tcp://127.0.0.1:28332, to publish ${what} on`, default: [] });
+const addresses = (content: string) =>
+  setting.list({ help: `ZeroMQ addresses, such as tcp://127.0.0.1:28332, to publish ${content} on`, default: [] });
 const highWaterMark = (topic: TopicName) =>
   setting.integer({
     help: `drop ${topic} messages once this many are queued for a subscriber; 0: no limit`,

@@ -20,5 +20,5 @@ it.each([
     transaction: async (id) => ({ tx: kept.find((tx) => txid(tx).equals(id)), entry: {} }),
     scriptCoins: async () => ({ items: heights.map((height) => ({ outpoint, coin: { height } })) }),
   });
-  expect(await chain.explainsCoins(script, 5)).toBe(expected);
+  expect(await chain.historyMatchesCoins(script, 5)).toBe(expected);
 });

@@ -114,10 +114,10 @@ function expectParts(wallet: Wallet): void {
     Number(status.kind === "mempool" || (status.kind === "inactive" && replacedBy !== undefined));
   const newestFirst = [...whole.values()].reverse().sort(([a], [b]) => waits(b!) - waits(a!) || b!.time - a!.time);
   const parts: HistoryEntry[] = [];
-  const { total } = wallet.historyPart(0, 0);
-  while (parts.length < total) parts.push(...wallet.historyPart(parts.length, 5).entries);
+  const { total } = wallet.historyPage(0, 0);
+  while (parts.length < total) parts.push(...wallet.historyPage(parts.length, 5).entries);
   expect(parts).toEqual(newestFirst.flat());
-  expect(wallet.historyPart(total, 5)).toEqual({ entries: [], total });
+  expect(wallet.historyPage(total, 5)).toEqual({ entries: [], total });
 }
 
 /**

@@ -94,7 +94,7 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
   });
 
   it("can make a coin's existing lock persistent, but refuses to lock it twice otherwise", async () => {
-    const { call, reopen } = await openRpc({ locksLast: false });
+    const { call, reopen } = await openRpc({ persistsCoinLocks: false });
     const [{ txid: id, vout }] = await call("listunspent");
     await call("lockunspent", false, [{ txid: id, vout }]);
     const again = call("lockunspent", false, [{ txid: id, vout }]);

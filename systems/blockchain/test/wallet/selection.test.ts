@@ -183,7 +183,7 @@ describe("a sweep of all coins", () => {
       coins: [{ outpoint, value: 100_000, script: changeScript, weight: keyInputWeight.bech32 }],
       recipients: [{ script, value: undefined, address: "" }],
       feeRate: 1,
-      worthwhileOnly: false,
+      skipsUneconomic: false,
     });
     expect(transaction).toMatchObject({ lockTime: options.lockTime, inputs: [{ sequence }] });
   });

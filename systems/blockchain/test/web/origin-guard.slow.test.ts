@@ -34,12 +34,12 @@ describe("a public host name in the Host header", () => {
   });
 
   it("is accepted in Kubernetes while none is listed, except for spending without a key", async () => {
-    const pod = await startWeb({ settings: { anyName: true, openSpending: true } });
+    const pod = await startWeb({ settings: { allowsAnyHost: true, openSpending: true } });
     expect(await ask(pod, "/api/v1/blockchain", named)).toBe(200);
     expect(await ask(pod, "/api/admin/peers", { ...named, ...key })).toBe(200);
     expect(await ask(pod, "/api/v1/transactions", named, payment)).toBe(421);
     expect(await ask(pod, "/api/v1/transactions", {}, payment)).toBe(201);
-    const listed = await startWeb({ settings: { anyName: true, allowedHosts: ["chain.example.com"] } });
+    const listed = await startWeb({ settings: { allowsAnyHost: true, allowedHosts: ["chain.example.com"] } });
     expect(await ask(listed, "/api/v1/blockchain", { host: "other.example.com" })).toBe(421);
   });
 });

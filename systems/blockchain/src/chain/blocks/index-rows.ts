@@ -7,7 +7,7 @@ import { isUnspendable } from "../../script/programs.ts";
 import type { Steps } from "../../time-slices.ts";
 import { type CoinChanges, shouldYieldAfter } from "../coins/changes.ts";
 import type { Operation } from "../store/database.ts";
-import { historyKey, scriptCoinKey, scriptName, summaryKey, transactionKey } from "../store/keys.ts";
+import { historyKey, scriptCoinKey, scriptIndexHash, summaryKey, transactionKey } from "../store/keys.ts";
 import { decodeSummary, encodeSummary, encodeTxPosition } from "../store/records.ts";
 import type { Coin, ScriptSummary } from "../types.ts";
 
@@ -20,7 +20,7 @@ export interface IndexOptions {
 }
 
 interface Delta {
-  readonly name: Buffer;
+  readonly scriptHash: Buffer;
   balance: number;
   received: number;
   coinCount: number;
@@ -31,30 +31,30 @@ interface Delta {
 /** For each script, how connecting the block changes it. */
 export type ScriptDeltas = ReadonlyMap<string, Delta>;
 
-/** Caches `scriptName`, the hash by which the indexes key a script, for the scripts of one block. */
-export class ScriptNames {
-  readonly #names = new Map<string, Buffer>();
+/** Caches `scriptIndexHash`, the hash by which the indexes key a script, for the scripts of one block. */
+export class ScriptHashCache {
+  readonly #hashes = new Map<string, Buffer>();
 
   of(script: Buffer): Buffer {
     const text = hashKey(script);
-    const known = this.#names.get(text);
+    const known = this.#hashes.get(text);
     if (known) return known;
-    const name = scriptName(script);
-    this.#names.set(text, name);
-    return name;
+    const scriptHash = scriptIndexHash(script);
+    this.#hashes.set(text, scriptHash);
+    return scriptHash;
   }
 }
 
 export function* scriptDeltas(
   block: Block,
   spent: readonly (readonly Coin[])[],
-  names: ScriptNames,
+  hashes: ScriptHashCache,
 ): Steps<ScriptDeltas> {
   const deltas = new Map<string, Delta>();
   const touch = (script: Buffer, position: number): Delta => {
-    const name = names.of(script);
-    const key = hashKey(name);
-    const delta = deltas.get(key) ?? { name, balance: 0, received: 0, coinCount: 0, positions: new Set() };
+    const scriptHash = hashes.of(script);
+    const key = hashKey(scriptHash);
+    const delta = deltas.get(key) ?? { scriptHash, balance: 0, received: 0, coinCount: 0, positions: new Set() };
     deltas.set(key, delta);
     delta.positions.add(position);
     return delta;
@@ -103,14 +103,14 @@ export function* scriptRows(
   for (const delta of deltas.values()) {
     yield summaryRow(delta, decodeSummary(stored[i++]), sign);
     for (const position of delta.positions) {
-      const key = historyKey(delta.name, height, position);
+      const key = historyKey(delta.scriptHash, height, position);
       yield sign > 0 ? { type: "put", key, value: txid(block.transactions[position]!) } : { type: "del", key };
     }
   }
 }
 
 function summaryRow(delta: Delta, before: ScriptSummary, sign: 1 | -1): Operation {
-  const key = summaryKey(delta.name);
+  const key = summaryKey(delta.scriptHash);
   const after = {
     balance: before.balance + sign * delta.balance,
     received: before.received + sign * delta.received,
@@ -125,9 +125,9 @@ function summaryRow(delta: Delta, before: ScriptSummary, sign: 1 | -1): Operatio
 
 const NOTHING = Buffer.alloc(0);
 
-export function* scriptCoinRows(changes: CoinChanges, names: ScriptNames): Generator<Operation> {
+export function* scriptCoinRows(changes: CoinChanges, hashes: ScriptHashCache): Generator<Operation> {
   for (const [outpoint, { before, after }] of changes) {
-    if (after) yield { type: "put", key: scriptCoinKey(names.of(after.script), outpoint), value: NOTHING };
-    else if (before) yield { type: "del", key: scriptCoinKey(names.of(before.script), outpoint) };
+    if (after) yield { type: "put", key: scriptCoinKey(hashes.of(after.script), outpoint), value: NOTHING };
+    else if (before) yield { type: "del", key: scriptCoinKey(hashes.of(before.script), outpoint) };
   }
 }

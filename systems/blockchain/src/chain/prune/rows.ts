@@ -2,7 +2,7 @@
 import type { Block } from "../../primitives/block.ts";
 import { type Transaction, txid } from "../../primitives/transaction.ts";
 import { runToEnd } from "../../time-slices.ts";
-import { type IndexOptions, ScriptNames, scriptDeltas } from "../blocks/index-rows.ts";
+import { type IndexOptions, ScriptHashCache, scriptDeltas } from "../blocks/index-rows.ts";
 import type { Operation } from "../store/database.ts";
 import { historyKey, keptTransactionKey, transactionKey } from "../store/keys.ts";
 import { encodeKeptTransaction } from "../store/records.ts";
@@ -32,7 +32,7 @@ export function* unindexRows(
     } else if (indexes.transactions) yield { type: "del", key: transactionKey(txid(tx)) };
   }
   if (!indexes.scripts) return;
-  for (const { name, positions } of runToEnd(scriptDeltas(block, spent, new ScriptNames())).values())
+  for (const { scriptHash, positions } of runToEnd(scriptDeltas(block, spent, new ScriptHashCache())).values())
     for (const position of positions)
-      if (!kept.has(position)) yield { type: "del", key: historyKey(name, height, position) };
+      if (!kept.has(position)) yield { type: "del", key: historyKey(scriptHash, height, position) };
 }

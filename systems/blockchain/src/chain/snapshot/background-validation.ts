@@ -11,7 +11,7 @@ import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
 import { inSlices } from "../../time-slices.ts";
 import { collectRows } from "../blocks/collect.ts";
-import { type IndexOptions, ScriptNames, scriptDeltas, scriptRows, transactionRows } from "../blocks/index-rows.ts";
+import { type IndexOptions, ScriptHashCache, scriptDeltas, scriptRows, transactionRows } from "../blocks/index-rows.ts";
 import { CoinSet, operationsOf } from "../coins/coin-set.ts";
 import { countCoins } from "../coins/scan.ts";
 import type { Rules } from "../rules.ts";
@@ -139,17 +139,17 @@ export class BackgroundValidation {
     const { indexes, store } = this.#deps;
     const ofTransactions = indexes.transactions ? transactionRows(block, height, "connect") : [];
     if (!indexes.scripts) return collectRows(ofTransactions);
-    const whole = await inSlices(scriptDeltas(block, spent, new ScriptNames()));
+    const whole = await inSlices(scriptDeltas(block, spent, new ScriptHashCache()));
     const deltas = new Map([...whole].map(([key, delta]) => [key, { ...delta, balance: 0, coinCount: 0 }]));
-    const stored = await store.database.getMany([...deltas.values()].map(({ name }) => summaryKey(name)));
+    const stored = await store.database.getMany([...deltas.values()].map(({ scriptHash }) => summaryKey(scriptHash)));
     return collectRows(ofTransactions, scriptRows(block, height, deltas, stored, "connect"));
   }
 }
 
-const badSnapshot = (what: string, dir: string): BlockchainError =>
+const badSnapshot = (why: string, dir: string): BlockchainError =>
   new BlockchainError(
     "bad-snapshot",
-    `The snapshot that this node started from is wrong: ${what}. So its balances may be wrong too, and it has stopped. ` +
+    `The snapshot that this node started from is wrong: ${why}. So its balances may be wrong too, and it has stopped. ` +
       `Wallets are not in ${dir} and are safe, but payments since the start may be void. Stop the node, move that ` +
       "folder away, and start again without SNAPSHOT_HASH: the node then fetches and checks all blocks itself.",
   );

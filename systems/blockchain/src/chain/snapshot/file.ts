@@ -101,8 +101,10 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
-const badSnapshot = (path: string, what: string, cause?: unknown): BlockchainError =>
-  new BlockchainError("bad-snapshot", `${path} is not a complete snapshot: ${what}. Nothing was changed.`, { cause });
+const badSnapshot = (path: string, problem: string, cause?: unknown): BlockchainError =>
+  new BlockchainError("bad-snapshot", `${path} is not a complete snapshot: ${problem}. Nothing was changed.`, {
+    cause,
+  });
 
 /** Rejects with `bad-snapshot`, or with the file system's error. */
 export async function openSnapshot(path: string): Promise<SnapshotFile> {

@@ -7,7 +7,7 @@ import type { IndexOptions } from "../blocks/index-rows.ts";
 import { serializeCoin } from "../coins/scan.ts";
 import { encodeCoin } from "../store/coins.ts";
 import type { Database, Operation } from "../store/database.ts";
-import { assumedScriptKey, coinKey, scriptCoinKey, scriptName, summaryKey } from "../store/keys.ts";
+import { assumedScriptKey, coinKey, scriptCoinKey, scriptIndexHash, summaryKey } from "../store/keys.ts";
 import { decodeSummary, encodeSummary } from "../store/records.ts";
 import type { CoinItem } from "../types.ts";
 import type { SnapshotFile } from "./file.ts";
@@ -39,23 +39,23 @@ export async function loadCoins(database: Database, file: SnapshotFile, indexes:
 }
 
 async function scriptRows(database: Database, items: readonly CoinItem[]): Promise<Operation[]> {
-  const totals = new Map<string, { readonly name: Buffer; balance: number; coinCount: number }>();
+  const totals = new Map<string, { readonly scriptHash: Buffer; balance: number; coinCount: number }>();
   const rows: Operation[] = [];
   for (const { outpoint, coin } of items) {
-    const name = scriptName(coin.script);
-    rows.push({ type: "put", key: scriptCoinKey(name, outPointKey(outpoint)), value: NOTHING });
-    const total = totals.get(hashKey(name)) ?? { name, balance: 0, coinCount: 0 };
+    const scriptHash = scriptIndexHash(coin.script);
+    rows.push({ type: "put", key: scriptCoinKey(scriptHash, outPointKey(outpoint)), value: NOTHING });
+    const total = totals.get(hashKey(scriptHash)) ?? { scriptHash, balance: 0, coinCount: 0 };
     total.balance += coin.value;
     total.coinCount++;
-    totals.set(hashKey(name), total);
+    totals.set(hashKey(scriptHash), total);
   }
-  const names = [...totals.values()];
-  const stored = await database.getMany(names.map(({ name }) => summaryKey(name)));
-  for (const [i, { name, balance, coinCount }] of names.entries()) {
+  const scriptTotals = [...totals.values()];
+  const stored = await database.getMany(scriptTotals.map(({ scriptHash }) => summaryKey(scriptHash)));
+  for (const [i, { scriptHash, balance, coinCount }] of scriptTotals.entries()) {
     const before = decodeSummary(stored[i]);
     const summary = { ...before, balance: before.balance + balance, coinCount: before.coinCount + coinCount };
-    rows.push({ type: "put", key: summaryKey(name), value: encodeSummary(summary) });
-    rows.push({ type: "put", key: assumedScriptKey(name), value: NOTHING });
+    rows.push({ type: "put", key: summaryKey(scriptHash), value: encodeSummary(summary) });
+    rows.push({ type: "put", key: assumedScriptKey(scriptHash), value: NOTHING });
   }
   return rows;
 }

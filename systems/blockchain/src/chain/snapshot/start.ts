@@ -14,7 +14,7 @@ import { Listeners } from "../listeners.ts";
 import type { Rules } from "../rules.ts";
 import { type ChainStore, tipRow } from "../store/chain-store.ts";
 import type { Operation } from "../store/database.ts";
-import { assumedScriptKey, META_KEYS, scriptName } from "../store/keys.ts";
+import { assumedScriptKey, META_KEYS, scriptIndexHash } from "../store/keys.ts";
 import type { Entry } from "../tree/entry.ts";
 import type { HeaderTree } from "../tree/tree.ts";
 import type { ChainEntry, ChainSnapshot, LoadedSnapshot } from "../types.ts";
@@ -76,7 +76,7 @@ export class SnapshotLoader implements ChainSnapshot {
     const { store } = this.#deps;
     return (
       this.#backgroundValidation !== undefined &&
-      store.database.getSync(assumedScriptKey(scriptName(script))) !== undefined
+      store.database.getSync(assumedScriptKey(scriptIndexHash(script))) !== undefined
     );
   }
 

@@ -55,10 +55,10 @@ const OUTPOINT_BYTES = HASH_BYTES + NUMBER_BYTES;
  * Allocates a key once and fills it in place. A block has thousands of keys, and concatenating parts takes up to three
  * times as long.
  */
-function keyOf(table: Buffer, name: Buffer, moreBytes = 0): Buffer {
-  const key = Buffer.allocUnsafe(1 + name.length + moreBytes);
+function keyOf(table: Buffer, hash: Buffer, moreBytes = 0): Buffer {
+  const key = Buffer.allocUnsafe(1 + hash.length + moreBytes);
   key[0] = table[0]!;
-  key.set(name, 1);
+  key.set(hash, 1);
   return key;
 }
 
@@ -72,7 +72,7 @@ export const blockKey = (hash: Buffer): Buffer => keyOf(TABLES.blocks, hash);
 export const undoKey = (hash: Buffer): Buffer => keyOf(TABLES.undo, hash);
 export const transactionKey = (txid: Buffer): Buffer => keyOf(TABLES.transactions, txid);
 
-export const assumedScriptKey = (name: Buffer): Buffer => keyOf(TABLES.assumedScripts, name);
+export const assumedScriptKey = (hash: Buffer): Buffer => keyOf(TABLES.assumedScripts, hash);
 export const keptTransactionKey = (txid: Buffer): Buffer => keyOf(TABLES.kept, txid);
 
 export function headersAt(height: number): { readonly gte: Buffer; readonly lt: Buffer } {
@@ -106,15 +106,15 @@ export function outpointAtEnd(bytes: Buffer): { readonly hash: Buffer; readonly 
 const SCRIPT_HASH_BYTES = 20;
 
 /**
- * The name of a script in the indexes: 160 bits of its SHA-256. Finding two scripts with the same name takes 2^80
- * attempts, and would only mix up the pages of the two.
+ * Identifies a script in the indexes: 160 bits of its SHA-256. Finding a collision takes 2^80 attempts, and would only
+ * mix up the index entries of the two scripts.
  */
-export const scriptName = (script: Buffer): Buffer => sha256(script).subarray(0, SCRIPT_HASH_BYTES);
+export const scriptIndexHash = (script: Buffer): Buffer => sha256(script).subarray(0, SCRIPT_HASH_BYTES);
 
-export const summaryKey = (name: Buffer): Buffer => keyOf(TABLES.summaries, name);
-export function historyKey(name: Buffer, height: number, position: number): Buffer {
-  const key = keyOf(TABLES.history, name, 2 * NUMBER_BYTES);
-  key.writeUInt32BE(position, key.writeUInt32BE(height, 1 + name.length));
+export const summaryKey = (hash: Buffer): Buffer => keyOf(TABLES.summaries, hash);
+export function historyKey(hash: Buffer, height: number, position: number): Buffer {
+  const key = keyOf(TABLES.history, hash, 2 * NUMBER_BYTES);
+  key.writeUInt32BE(position, key.writeUInt32BE(height, 1 + hash.length));
   return key;
 }
 export const historyPosition = (bytes: Buffer): { readonly height: number; readonly position: number } => ({
@@ -122,8 +122,8 @@ export const historyPosition = (bytes: Buffer): { readonly height: number; reado
   position: bytes.readUInt32BE(bytes.length - 4),
 });
 /** `outpoint` is an `outPointKey`. */
-export const scriptCoinKey = (name: Buffer, outpoint: string): Buffer =>
-  putOutpoint(keyOf(TABLES.scriptCoins, name, OUTPOINT_BYTES), outpoint, 1 + name.length);
+export const scriptCoinKey = (hash: Buffer, outpoint: string): Buffer =>
+  putOutpoint(keyOf(TABLES.scriptCoins, hash, OUTPOINT_BYTES), outpoint, 1 + hash.length);
 
 /** The first key after all keys that start with `prefix`. */
 export function endOf(prefix: Buffer): Buffer {

@@ -19,14 +19,14 @@ interface ScriptInputs {
   /** Whether the first subexpression needs a separate OP_VERIFY, since its last opcode has no …VERIFY form. */
   readonly needsVerify: boolean;
   /** Returns the opcode itself, or its …VERIFY form if the expression is wrapped in `v:`. */
-  readonly last: (operation: number) => number;
+  readonly finalOpcode: (operation: number) => number;
 }
 
 type ScriptItems = readonly (number | Buffer)[];
 
 const hashLock =
   (operation: number) =>
-  ({ hash, last: finalOpcode }: ScriptInputs): ScriptItems => [
+  ({ hash, finalOpcode }: ScriptInputs): ScriptItems => [
     op.OP_SIZE,
     pushNumber(32),
     op.OP_EQUALVERIFY,
@@ -52,7 +52,7 @@ const SCRIPTS: Readonly<Record<Fragment, (parts: ScriptInputs) => ScriptItems>> 
   hash160: hashLock(op.OP_HASH160),
   a: enclose([op.OP_TOALTSTACK], [op.OP_FROMALTSTACK]),
   s: enclose([op.OP_SWAP], []),
-  c: ({ scripts, last: finalOpcode }) => [...scripts, finalOpcode(op.OP_CHECKSIG)],
+  c: ({ scripts, finalOpcode }) => [...scripts, finalOpcode(op.OP_CHECKSIG)],
   d: enclose([op.OP_DUP, op.OP_IF], [op.OP_ENDIF]),
   v: ({ scripts, needsVerify }) => [...scripts, ...(needsVerify ? [op.OP_VERIFY] : [])],
   j: enclose([op.OP_SIZE, op.OP_0NOTEQUAL, op.OP_IF], [op.OP_ENDIF]),
@@ -64,18 +64,18 @@ const SCRIPTS: Readonly<Record<Fragment, (parts: ScriptInputs) => ScriptItems>> 
   or_d: ({ scripts: [x, y] }) => [x!, op.OP_IFDUP, op.OP_NOTIF, y!, op.OP_ENDIF],
   or_i: ({ scripts: [x, y] }) => [op.OP_IF, x!, op.OP_ELSE, y!, op.OP_ENDIF],
   andor: ({ scripts: [x, y, z] }) => [x!, op.OP_NOTIF, z!, op.OP_ELSE, y!, op.OP_ENDIF],
-  multi: ({ keys, number, last: finalOpcode }) => [
+  multi: ({ keys, number, finalOpcode }) => [
     pushNumber(number),
     ...keys.map(pushOf),
     pushNumber(keys.length),
     finalOpcode(op.OP_CHECKMULTISIG),
   ],
-  multi_a: ({ keys, number, last: finalOpcode }) => [
+  multi_a: ({ keys, number, finalOpcode }) => [
     ...keys.flatMap((key, index) => [pushOf(key), index === 0 ? op.OP_CHECKSIG : op.OP_CHECKSIGADD]),
     pushNumber(number),
     finalOpcode(op.OP_NUMEQUAL),
   ],
-  thresh: ({ scripts, number, last: finalOpcode }) => [
+  thresh: ({ scripts, number, finalOpcode }) => [
     ...scripts.flatMap((sub, index) => (index === 0 ? [sub] : [sub, op.OP_ADD])),
     pushNumber(number),
     finalOpcode(op.OP_EQUAL),
@@ -94,7 +94,7 @@ export function miniscriptScript(node: Miniscript, keyBytes: KeyBytes, verifies 
     hash,
     needsVerify: has(subs[0]?.properties ?? 0, "x"),
     // The …VERIFY form of an opcode has the next number.
-    last: (operation) => (verifies ? operation + 1 : operation),
+    finalOpcode: (operation) => (verifies ? operation + 1 : operation),
   });
   return Buffer.concat(items.map((part) => (typeof part === "number" ? Buffer.of(part) : part)));
 }

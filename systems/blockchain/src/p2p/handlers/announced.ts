@@ -5,12 +5,12 @@ import type { NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
 import { INVENTORY, SERVICES } from "../wire/types.ts";
 
-/** As in Bitcoin Core. */
+/** A branch with more missing blocks is not fetched directly, as in Bitcoin Core. */
 const MAX_ANNOUNCED = 16;
 
 /**
- * Fetches a branch that a peer has just announced, although that peer knows a better one. Its blocks of the better one
- * may never come.
+ * Fetches a branch that a peer has just announced, even though the peer announced one with more work earlier: it may
+ * never deliver the blocks of that one.
  */
 export function fetchAnnounced(net: NetState, peer: Peer, last: ChainEntry): void {
   const { chain, downloads, clock, processing } = net;

@@ -52,18 +52,18 @@ async function rebuild(net: NetState, peer: Peer, entry: ChainEntry, body: Compa
   peer.send({ command: "getblocktxn", hash: entry.hash, indexes: missing });
 }
 
-/** How many peers may complete the same block at a time. */
-const MAX_COMPLETING = 3;
+/** How many peers may be asked for one block's missing transactions at a time. */
+const MAX_PARALLEL_REQUESTS = 3;
 
 /**
- * Whether to ask this peer too, although another was asked first: that one may be slow on purpose. Only peers that were
- * chosen to announce blocks are asked. The last slot is for one that this node dialled, unless it has one already.
+ * Whether to ask this peer too, although another was asked first: that one may be slow on purpose. Only high-bandwidth
+ * peers are asked. The last slot is reserved for an outbound peer, unless one was asked already.
  */
 function mayRequestInParallel({ peers }: NetState, peer: Peer, entry: ChainEntry): boolean {
   if (peer.announcesCompactSinceMs === undefined) return false;
   const asked = [...peers.values()].filter(({ rebuilding }) => rebuilding?.entry === entry);
-  const hasDialled = !peer.isInbound || asked.some(({ isInbound }) => !isInbound);
-  return asked.length < (hasDialled ? MAX_COMPLETING : MAX_COMPLETING - 1);
+  const hasOutbound = !peer.isInbound || asked.some(({ isInbound }) => !isInbound);
+  return asked.length < (hasOutbound ? MAX_PARALLEL_REQUESTS : MAX_PARALLEL_REQUESTS - 1);
 }
 
 export const onBlockTransactions: Handler<Bodies["blocktxn"]> = async (net, peer, { hash, transactions }) => {
@@ -86,7 +86,7 @@ async function complete(
 ): Promise<void> {
   const block = reconstruction.complete(rest);
   // A transaction in the mempool may have the same short id as a different one in the block.
-  const isWhole = block && txMerkleRoot(block.transactions).root.equals(block.header.merkleRoot);
-  if (isWhole) await processBlock(net, peer, block, { isRebuilt: true });
+  const matchesMerkleRoot = block && txMerkleRoot(block.transactions).root.equals(block.header.merkleRoot);
+  if (matchesMerkleRoot) await processBlock(net, peer, block, { isRebuilt: true });
   else net.downloads.refused(entry.key, peer.id);
 }

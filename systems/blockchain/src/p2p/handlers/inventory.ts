@@ -21,8 +21,8 @@ export const onInv: Handler<InventoryBody> = (net, peer, { items }) => {
     peer.knownInventory.add(hashKey(item.hash));
     if (isBlock(item.type)) unknownBlock = noteBlock(net, peer, item) ?? unknownBlock;
     else if (!takesTransactionsFrom(net, peer)) {
-      const what = `transaction (${hashText(item.hash)}) inv sent in violation of protocol`;
-      return net.disconnect(peer, `${what}, disconnecting`);
+      const violation = `transaction (${hashText(item.hash)}) inv sent in violation of protocol`;
+      return net.disconnect(peer, `${violation}, disconnecting`);
     } else if (!net.isSyncing) noteTransaction(net, peer, item);
   }
   // Ask for headers first, even if a block is announced by hash: only its header shows the work behind it.

@@ -28,7 +28,7 @@ export interface DialerOptions {
   readonly logger: Logger;
   readonly maxOutbound: number;
   /** Whether to dial addresses that were learned from peers (gossip). */
-  readonly dialsStrangers: boolean;
+  readonly dialsGossipedPeers: boolean;
   /** What peers are dialled with, unless another protocol was chosen manually. */
   readonly protocol: Protocol;
   /** The number of outbound connections, without those being dialled. */
@@ -60,10 +60,10 @@ export class Dialer {
 
   /** Dials the addresses that are due, as long as slots are free. Manual ones need none. */
   tick(): void {
-    const { knownPeers, clock, isConnected, dialsStrangers } = this.#options;
+    const { knownPeers, clock, isConnected, dialsGossipedPeers } = this.#options;
     const isTaken = (key: string): boolean => this.#dialling.has(key);
     for (const entry of knownPeers.due(clock.now(), this.#freeSlots(clock.now()), isTaken)) {
-      if (entry.source === "gossip" && !dialsStrangers) continue;
+      if (entry.source === "gossip" && !dialsGossipedPeers) continue;
       // Postpone connected addresses: otherwise every tick would look up all their names in the DNS.
       if (isConnected(entry.host, entry.port)) knownPeers.postpone(entry.host, entry.port, clock.now() + RECHECK_MS);
       else this.#start(entry);

@@ -27,10 +27,7 @@ export interface SessionKeys {
 
 export const createKeyPair = (): KeyPair => elligatorSwift.keygen();
 
-/**
- * What both sides derive from their own private and the other's public key. The library has this too, but takes several
- * times as long, and every connection needs it.
- */
+/** The x-only ECDH secret of BIP 324. The library's own function takes several times as long. */
 function sharedSecret({ privateKey, publicKey }: KeyPair, theirs: Uint8Array, isInitiator: boolean): Buffer {
   // Either of the two points with this x will do, as only the x of the product counts.
   const point = Buffer.concat([Buffer.of(2), elligatorSwift.decode(theirs)]);

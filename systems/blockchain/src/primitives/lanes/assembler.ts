@@ -54,7 +54,7 @@ export const op = {
   /** Loads the 32-bit word at a fixed address into all four lanes. */
   splatFrom: (address: number) => [...op.i32(0), ...simd(9, ...memoryArgument(address, 2))],
   splat: simd(17),
-  /** The same at an address on the stack plus `offset`. */
+  /** As `splatFrom`, at an address on the stack plus `offset`. */
   splatAt: (offset: number) => simd(9, ...memoryArgument(offset, 2)),
   /** Replaces one lane of a vector by the 32-bit word at an address plus `offset`, or stores a lane there. */
   loadLane: (offset: number, lane: number) => simd(86, ...memoryArgument(offset, 2), lane),
@@ -65,7 +65,7 @@ export const op = {
     for (const [i, value] of values.entries()) bytes.writeInt32LE(value | 0, 4 * i);
     return simd(12, ...bytes);
   },
-  /** Reverses the bytes of each lane, by shuffling one operand with itself. */
+  /** `i8x16.swizzle`. With `byteOrder` as its second operand, it reverses the bytes of each lane. */
   swapBytes: simd(14),
   byteOrder: simd(12, 3, 2, 1, 0, 7, 6, 5, 4, 11, 10, 9, 8, 15, 14, 13, 12),
   and: simd(78),

@@ -7,7 +7,7 @@ import { inSlices, mapSteps, TimeSlicer } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { type Call, optional, param, withFields } from "../method.ts";
-import { neededObjects, scanObjects, type WantedScripts, wantedScripts } from "../scan-objects.ts";
+import { requireScanObjects, scanObjects, type WantedScripts, wantedScripts } from "../scan-objects.ts";
 import { type Scan, Scans, scanAction } from "../scans.ts";
 import { filtersOf, filterType, stillIndexing } from "./indexes.ts";
 
@@ -110,8 +110,8 @@ export function blockScanMethods(): readonly RpcMethod[] {
         ),
       },
       (context, { action, scanobjects, start_height: start, stop_height: stop, filtertype: type, options }, call) =>
-        scans.act(action, call, (scan) =>
-          run(context, { objects: neededObjects(scanobjects), start, stop, type, options }, scan, call),
+        scans.dispatch(action, call, (scan) =>
+          run(context, { objects: requireScanObjects(scanobjects), start, stop, type, options }, scan, call),
         ),
     ),
   ];

@@ -6,7 +6,13 @@ import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
 import { type Call, optional } from "../method.ts";
-import { neededObjects, type ScriptSource, scanObjects, type WantedScripts, wantedScripts } from "../scan-objects.ts";
+import {
+  requireScanObjects,
+  type ScriptSource,
+  scanObjects,
+  type WantedScripts,
+  wantedScripts,
+} from "../scan-objects.ts";
 import { type Scan, Scans, scanAction } from "../scans.ts";
 import { coins } from "../views/numbers.ts";
 
@@ -78,7 +84,7 @@ export function coinScanMethods(): readonly RpcMethod[] {
       "scans the UTXO set for outputs that match descriptors",
       { action: scanAction, scanobjects: optional(scanObjects) },
       (context, { action, scanobjects: objects }, call) =>
-        scans.act(action, call, (scan) => run(context, neededObjects(objects), scan, call)),
+        scans.dispatch(action, call, (scan) => run(context, requireScanObjects(objects), scan, call)),
     ),
   ];
 }

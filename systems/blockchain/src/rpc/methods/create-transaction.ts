@@ -62,8 +62,8 @@ export function* outputsOf(given: unknown, prefixes: AddressPrefixes): Steps<TxO
       const output = name === "data" ? dataOutput(value) : payment(name, value, prefixes);
       const sizeBefore = usedKeys.size;
       if (usedKeys.add(name === "data" ? name : output.script.toString("hex")).size > sizeBefore) return output;
-      const what = name === "data" ? "duplicate key" : "duplicated address";
-      throw new RpcError("invalidParameter", `Invalid parameter, ${what}: ${name}`);
+      const problem = name === "data" ? "duplicate key" : "duplicated address";
+      throw new RpcError("invalidParameter", `Invalid parameter, ${problem}: ${name}`);
     },
   );
 }

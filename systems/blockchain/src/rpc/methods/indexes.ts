@@ -32,14 +32,14 @@ async function blockFilter(context: RpcContext, hash: Buffer, type: string): Pro
 export const stillIndexing = (): RpcError =>
   new RpcError("misc", "Filter not found. Block filters are still in the process of being indexed.");
 
-function indexes({ chain, filters, namesTransactionIndex }: RpcContext, indexName: string | undefined): object {
+function indexes({ chain, filters, listsTransactionIndex }: RpcContext, indexName: string | undefined): object {
   const view = (isSynced: boolean, best: ChainEntry | undefined): object => ({
     synced: isSynced,
     best_block_height: best?.height ?? 0,
   });
   const all = {
-    // Each block changes it in the same write as the tip. On a pruned node it is incomplete, so it is not named.
-    ...(namesTransactionIndex && chain.pruning.mode.kind === "off" && { txindex: view(true, chain.tip) }),
+    // `txindex` is written with the tip, so it is always synced. A pruned node omits it, since it is incomplete.
+    ...(listsTransactionIndex && chain.pruning.mode.kind === "off" && { txindex: view(true, chain.tip) }),
     ...(filters && { "basic block filter index": view(filters.isSynced, filters.best) }),
   };
   return Object.fromEntries(Object.entries(all).filter(([name]) => !indexName || name === indexName));

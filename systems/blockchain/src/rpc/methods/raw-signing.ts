@@ -41,7 +41,7 @@ function* signWithKeys(
     if (compressed) store.addScript(witnessScript(0, hash160(publicKeyOf(privateKey))));
     yield;
   }
-  return yield* signedWith(
+  return yield* signAndRender(
     context,
     tx,
     previous,
@@ -54,7 +54,7 @@ function* signWithKeys(
 type SpentBy = Parameters<typeof signTransaction>[1];
 
 /** Looks up the spent outputs, puts the scripts of `previous` into `store`, calls `sign` and renders its result. */
-export function* signedWith(
+export function* signAndRender(
   context: RpcContext,
   tx: Transaction,
   previous: readonly Readonly<Record<string, unknown>>[] = [],

@@ -22,13 +22,13 @@ export function createRest(parts: Pick<RpcContext, "chain" | "mempool" | "filter
     const call = (method: string, ...params: readonly unknown[]): Promise<unknown> =>
       invoke(method, params, { signal, wallet: undefined });
     try {
-      const [whole, query] = readUrl(url);
-      const [path, format] = splitFormat(whole);
+      const [fullPath, query] = readUrl(url);
+      const [path, format] = splitFormat(fullPath);
       const [prefix, requestClass, route] = ROUTES.find(([each]) => path.startsWith(each)) ?? [];
       if (prefix === undefined || !requestClass || !route) return { status: 404, type: "text/plain", body: "" };
-      const asked = { path: path.slice(prefix.length), query, body, format };
+      const request = { path: path.slice(prefix.length), query, body, format };
       const reply = async (): Promise<RestReply> =>
-        replyIn(format, await route({ ...parts, call }, asked), new ResponseWriter(signal, options));
+        replyIn(format, await route({ ...parts, call }, request), new ResponseWriter(signal, options));
       return await (semaphores.get(requestClass)?.run(signal, reply) ?? reply());
     } catch (error) {
       if (!(error instanceof BlockchainError)) throw error;

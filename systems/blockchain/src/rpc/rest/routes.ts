@@ -31,7 +31,7 @@ export interface RestRequest {
   readonly format: Format | undefined;
 }
 
-type Route = (deps: RestDependencies, asked: RestRequest) => Content | Promise<Content>;
+type Route = (deps: RestDependencies, request: RestRequest) => Content | Promise<Content>;
 
 const DEFAULT_HEADERS = "5";
 

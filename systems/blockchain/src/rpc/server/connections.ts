@@ -24,13 +24,12 @@ export class Connections {
     socket.once("close", () => this.#forget(socket));
   }
 
-  /** Records activity, which moves an unauthenticated connection to the end of the eviction order. */
-  heard(socket: Socket): void {
+  /** Moves an unauthenticated connection to the end of the eviction order. */
+  markActive(socket: Socket): void {
     if (this.#unauthenticated.delete(socket)) this.#unauthenticated.add(socket);
   }
 
-  /** Marks a connection as authenticated, so that it is never evicted. */
-  trust(socket: Socket): void {
+  markAuthenticated(socket: Socket): void {
     this.#unauthenticated.delete(socket);
   }
 

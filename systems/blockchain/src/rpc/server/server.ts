@@ -121,7 +121,7 @@ async function serve(
   capacity: Capacity,
 ): Promise<void> {
   const { url = "/", socket } = request;
-  capacity.connections.heard(socket);
+  capacity.connections.markActive(socket);
   const refusal = isFromBrowser(request) ? guard(request) : undefined;
   if (refusal) return void end(response, refusal.status, `${refusal.message}\n`);
   if (rest && url.startsWith(REST_PATH))
@@ -136,7 +136,7 @@ async function serve(
     response.setHeader("WWW-Authenticate", 'Basic realm="jsonrpc"');
     return void end(response, 401, "");
   }
-  capacity.connections.trust(socket);
+  capacity.connections.markAuthenticated(socket);
   const invokeLogged: Invoke = (name, params, call) => {
     // The method's name is not validated yet, so log it only if it is harmless.
     logger.debug("call", { method: /^\w{1,64}$/.test(name) ? name : "unknown" });

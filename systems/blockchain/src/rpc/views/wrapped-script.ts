@@ -9,14 +9,19 @@ import { ScriptCursor } from "../../script/parse.ts";
 import { keysOf } from "../../script/script-keys.ts";
 import { scriptType, scriptView } from "./script.ts";
 
-const UNWRAPPED: ReadonlySet<string> = new Set(["nulldata", "scripthash", "witness_unknown", "witness_v1_taproot"]);
+const UNWRAPPABLE_TYPES: ReadonlySet<string> = new Set([
+  "nulldata",
+  "scripthash",
+  "witness_unknown",
+  "witness_v1_taproot",
+]);
 const MAX_SCRIPT_BYTES = 10_000;
 const MAX_PUSH_BYTES = 520;
 
 /** Empty if nobody could spend the script in that form. */
 export function wrappedViews(script: Buffer, prefixes: AddressPrefixes): object {
   const type = scriptType(script);
-  if (UNWRAPPED.has(type) || !canBeSpent(script)) return {};
+  if (UNWRAPPABLE_TYPES.has(type) || !canBeSpent(script)) return {};
   const p2sh = p2shAddress(script, prefixes);
   const segwit = type.startsWith("witness") ? undefined : segwitScript(script);
   if (segwit === undefined) return { p2sh };

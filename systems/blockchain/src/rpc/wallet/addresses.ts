@@ -12,8 +12,8 @@ import { typeOf } from "./address-type.ts";
 import { canonicalAddress, slicedWalletMethod, walletMethod } from "./common.ts";
 
 const addressType = optional(param.string("legacy, p2sh-segwit, bech32 or bech32m; by default the node's"));
-const typeIn = (text: string | undefined, what?: "change"): AddressType | undefined =>
-  text === undefined ? undefined : typeOf(text, what);
+const optionalTypeOf = (text: string | undefined, purpose?: "change"): AddressType | undefined =>
+  text === undefined ? undefined : typeOf(text, purpose);
 const address = param.string("an address");
 
 /** Refuses `*`, as Bitcoin Core does: elsewhere it means all labels. */
@@ -54,10 +54,10 @@ export const addressMethods: readonly RpcMethod[] = [
     "getnewaddress",
     "a new receiving address",
     { label: withDefault(param.string("a label"), ""), address_type: addressType },
-    (wallet, values) => wallet.newAddress({ label: labelOf(values.label), type: typeIn(values.address_type) }),
+    (wallet, values) => wallet.newAddress({ label: labelOf(values.label), type: optionalTypeOf(values.address_type) }),
   ),
   walletMethod("getrawchangeaddress", "an address for change", { address_type: addressType }, (wallet, values) =>
-    wallet.newChangeAddress(typeIn(values.address_type, "change")),
+    wallet.newChangeAddress(optionalTypeOf(values.address_type, "change")),
   ),
   walletMethod(
     "keypoolrefill",

@@ -104,7 +104,7 @@ function* chosenCoins(
   wallet: Wallet,
   given: readonly Readonly<Record<string, unknown>>[],
   unlock: boolean,
-  lasting: boolean,
+  persistent: boolean,
 ): Steps<Outpoint[]> {
   const refuse = (why: string): never => {
     throw new RpcError("invalidParameter", `Invalid parameter, ${why}`);
@@ -122,7 +122,7 @@ function* chosenCoins(
       return refuse(vout < transaction.outputs ? "expected unspent output" : "vout index out of bounds");
     }
     if (unlock && !coin.locked) return refuse("expected locked output");
-    if (!unlock && coin.locked && !lasting) return refuse("output already locked");
+    if (!unlock && coin.locked && !persistent) return refuse("output already locked");
     return { txid, vout };
   });
 }
@@ -169,7 +169,7 @@ export const coinMethods: readonly RpcMethod[] = [
       ),
       persistent: optional(param.boolean("false: only until a restart")),
     },
-    async (wallet, { transactions, unlock, persistent = wallet.locksLast }, _, { signal }) => {
+    async (wallet, { transactions, unlock, persistent = wallet.persistsCoinLocks }, _, { signal }) => {
       if (transactions === undefined && !unlock) return true;
       // Reading yields. Nobody else may take a coin between its check and its lock.
       await wallet.betweenPayments(async () => {

@@ -33,7 +33,7 @@ export const walletMethod = <const P extends ParameterTable>(
     codes,
   );
 
-/** Defines a method that reads long lists of the wallet. */
+/** Defines a method that reads long lists of the wallet, yielding to the event loop in between. */
 export const slicedWalletMethod = <const P extends ParameterTable>(
   name: MethodName,
   help: string,
@@ -72,23 +72,26 @@ export function lastBlock(wallet: Wallet, { chain }: RpcContext) {
   return { lastprocessedblock: { ...(hash && { hash: hashText(hash) }), height } };
 }
 
-/** The script of an address. `what` begins the error's message. Throws RpcError `invalidAddressOrKey`. */
+/** The script of an address. Throws RpcError `invalidAddressOrKey`. */
 export function scriptOfText(
   address: string,
   network: RpcContext["chain"]["network"],
-  what = "Invalid address",
+  errorPrefix = "Invalid address",
 ): Buffer {
   try {
     return scriptOfAddress(address, network);
   } catch (cause) {
     if (!(cause instanceof AddressError)) throw cause;
-    throw new RpcError("invalidAddressOrKey", `${what}: ${cause.message}`, { cause });
+    throw new RpcError("invalidAddressOrKey", `${errorPrefix}: ${cause.message}`, { cause });
   }
 }
 
 /** An address as the wallet writes it, since bech32 may also be in capitals. Throws as `scriptOfText` does. */
-export const canonicalAddress = (address: string, network: RpcContext["chain"]["network"], what?: string): string =>
-  addressOfScript(scriptOfText(address, network, what), network) ?? address;
+export const canonicalAddress = (
+  address: string,
+  network: RpcContext["chain"]["network"],
+  errorPrefix?: string,
+): string => addressOfScript(scriptOfText(address, network, errorPrefix), network) ?? address;
 
 /** Reads payments: `{address: coins}` or a list of such objects. Does not support data outputs. */
 export function paymentsOf(outputs: unknown): { readonly address: string; readonly amount: number }[] {
@@ -98,7 +101,8 @@ export function paymentsOf(outputs: unknown): { readonly address: string; readon
     return Object.entries(one);
   });
   const known = new Set<string>();
-  const [twice] = pairs.find(([address], at) => known.add(address).size === at) ?? [];
-  if (twice !== undefined) throw new RpcError("invalidParameter", `Invalid parameter, duplicated address: ${twice}`);
+  const [duplicate] = pairs.find(([address], at) => known.add(address).size === at) ?? [];
+  if (duplicate !== undefined)
+    throw new RpcError("invalidParameter", `Invalid parameter, duplicated address: ${duplicate}`);
   return pairs.map(([address, amount]) => ({ address, amount: satoshis(param.amount("").read(amount, "Amount")) }));
 }

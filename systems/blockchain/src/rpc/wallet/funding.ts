@@ -86,8 +86,8 @@ function* sweepRecipientsOf(recipients: readonly unknown[], network: Network): S
 
 async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: GivenPlan, context: RpcContext) {
   const shares = await inSlices(sweepRecipientsOf(recipients, context.chain.network));
-  const { inputs, send_max: worthwhileOnly } = given as GivenPlan & { readonly send_max?: boolean };
-  if (inputs && worthwhileOnly !== undefined)
+  const { inputs, send_max: skipsUneconomic } = given as GivenPlan & { readonly send_max?: boolean };
+  if (inputs && skipsUneconomic !== undefined)
     return throwInvalidParameter("Cannot combine send_max with specific inputs.");
   if (inputs && (given.minconf !== undefined || given.maxconf !== undefined))
     return throwInvalidParameter("Cannot combine minconf or maxconf with specific inputs.");
@@ -99,7 +99,7 @@ async function sendAll(wallet: Wallet, recipients: readonly unknown[], given: Gi
     replaceable: given.replaceable,
     lockTime: given.locktime,
     lockCoins: given.lock_unspents,
-    worthwhileOnly,
+    skipsUneconomic,
     // As in Bitcoin Core, a sweep also spends the coins of reused addresses.
     includeReused: true,
     inputs: inputs && chosenInputs(inputs, given, context),
@@ -136,9 +136,9 @@ export const fundingMethods: readonly RpcMethod[] = [
     },
     (wallet, values, context) => {
       const { send_max, ...others } = values.options;
-      const worthwhileOnly = optional(param.boolean("")).read(send_max, "send_max");
+      const skipsUneconomic = optional(param.boolean("")).read(send_max, "send_max");
       const chosen = readSendOptions(others);
-      const given = { ...chosen, ...mergedFee(values, chosen), send_max: worthwhileOnly };
+      const given = { ...chosen, ...mergedFee(values, chosen), send_max: skipsUneconomic };
       return sendAll(wallet, values.recipients, given, context);
     },
   ),

@@ -87,7 +87,7 @@ export function* historyView(wallet: Wallet, entries: readonly HistoryEntry[], c
 /** The newest entries, in ascending order. A label selects only payments to us. */
 function* newest(wallet: Wallet, label: string | undefined, skip: number, count: number): Steps<HistoryEntry[]> {
   const found: HistoryEntry[] = [];
-  for (const historyEntry of wallet.lastSeen()) {
+  for (const historyEntry of wallet.historyNewestFirst()) {
     if (found.length >= skip + count) break;
     if (label === undefined || (historyEntry.category !== "send" && (historyEntry.label ?? "") === label))
       found.push(historyEntry);

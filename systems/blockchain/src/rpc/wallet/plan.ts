@@ -140,7 +140,7 @@ export function chosenInputs(
     const weight =
       givenWeight?.weight ??
       (output && weightFromSolvingData(output.script, given.solving_data, context.chain.network));
-    // Bitcoin Core takes a coin once too, even if it is given twice.
+    // As in Bitcoin Core, a duplicate input counts once.
     chosen.set(outPointKey(outpoint), { outpoint, sequence, weight, output });
   }
   return [...chosen.values()];

@@ -7,7 +7,7 @@ import { inSlices } from "../../time-slices.ts";
 import type { RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
-import { signedWith } from "../methods/raw-signing.ts";
+import { signAndRender } from "../methods/raw-signing.ts";
 import { decode } from "../methods/transactions.ts";
 import { sighashTypeNamed } from "../sighash-types.ts";
 import { hexOf } from "../views/script.ts";
@@ -55,7 +55,7 @@ export const signingMethods: readonly RpcMethod[] = [
     async (wallet, values, context, { signal }) => {
       const tx = await inSlices(decode(values.hexstring), signal);
       const [store, hashType] = [new KeyStore(), sighashTypeNamed(values.sighashtype)];
-      const sign = signedWith(context, tx, values.prevtxs, store, (spentBy) =>
+      const sign = signAndRender(context, tx, values.prevtxs, store, (spentBy) =>
         wallet.signer.signTransaction(tx, spentBy, { store, hashType }),
       );
       // Not aborted halfway, since its last step overwrites the private keys.

@@ -10,11 +10,11 @@ import { decodeDraft } from "../methods/transactions.ts";
 import { coins } from "../views/numbers.ts";
 import { walletMethod } from "./common.ts";
 
-function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], context: RpcContext): Steps<number> {
-  /** The outputs of the given transactions that none of them has spent, with what they are worth to the wallet. */
-  const made = new Map<string, number>();
+function* balanceChangeOf(wallet: Wallet, rawtxs: readonly Buffer[], context: RpcContext): Steps<number> {
+  /** The values of the given transactions' outputs, by outpoint; 0 for those that the wallet does not own. */
+  const createdValues = new Map<string, number>();
   const spent = new Set<string>();
-  const worthOf = (prevout: OutPoint): number => {
+  const ownValueOf = (prevout: OutPoint): number => {
     const coin = outputAt(context, prevout);
     if (!coin) return throwInvalidParameter("One or more transaction inputs are missing or have been spent already");
     return wallet.owns(coin.script) ? coin.value : 0;
@@ -25,13 +25,13 @@ function* changeBy(wallet: Wallet, rawtxs: readonly Buffer[], context: RpcContex
       const key = outPointKey(prevout);
       if (spent.has(key)) return throwInvalidParameter("Transaction(s) are spending the same output more than once");
       spent.add(key);
-      change -= made.get(key) ?? worthOf(prevout);
+      change -= createdValues.get(key) ?? ownValueOf(prevout);
       yield;
     }
     for (const [index, { value, script }] of transaction.outputs.entries()) {
-      const worth = wallet.owns(script) ? value : 0;
-      made.set(outPointKey({ hash: txid(transaction), index }), worth);
-      change += worth;
+      const ownValue = wallet.owns(script) ? value : 0;
+      createdValues.set(outPointKey({ hash: txid(transaction), index }), ownValue);
+      change += ownValue;
       yield;
     }
   }
@@ -49,7 +49,7 @@ export const simulationMethods: readonly RpcMethod[] = [
       ]),
     },
     async (wallet, values, context, { signal }) => ({
-      balance_change: coins(await inSlices(changeBy(wallet, values.rawtxs, context), signal)),
+      balance_change: coins(await inSlices(balanceChangeOf(wallet, values.rawtxs, context), signal)),
     }),
   ),
 ];

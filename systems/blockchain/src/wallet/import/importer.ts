@@ -33,7 +33,7 @@ export async function importDescriptors(
   const { config, keyPool, keychain, txStoreSync, save } = deps;
   txStoreSync.requireIdle();
   if (keychain.hasSecret) keychain.requireOpen();
-  // Most requests name the same time, and it takes a look at every block to find its height.
+  // Most requests name the same time, and finding its height scans all headers.
   const heights = new Map<number, number>();
   const heightSince = (seconds: number): number => {
     const height = heights.get(seconds) ?? config.chain.heightSince(seconds);
@@ -71,7 +71,7 @@ export async function importDescriptors(
     isSaved = true;
     await txStoreSync.rescan();
   } catch (error) {
-    // A wallet whose history this node lacks could not be loaded again.
+    // Undo the addition: a wallet that needs blocks which this node lacks would fail to load at the next start.
     const lacksBlocks = error instanceof WalletError && (error.code === "pruned" || error.code === "scanning");
     if (!isSaved || lacksBlocks) await rollBack(deps, before);
     throw error;

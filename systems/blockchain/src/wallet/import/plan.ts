@@ -7,7 +7,7 @@ import type { WalletNetwork } from "../config.ts";
 import { publicForm } from "../keys/branches.ts";
 import { hardenedDescriptor } from "../keys/hardened.ts";
 import type { Branch, BranchOptions } from "../keys/key-pool.ts";
-import { joinedText } from "./private-text.ts";
+import { mergePrivateKeys } from "./private-text.ts";
 
 export interface DescriptorRequest {
   /** With its checksum. */
@@ -94,7 +94,7 @@ export function planImport(request: DescriptorRequest, context: ImportContext): 
       lookAhead: context.lookAhead,
     },
     privateText: context.hasSecret
-      ? joinedText(context.imported(text), request.descriptor, context.network)
+      ? mergePrivateKeys(context.imported(text), request.descriptor, context.network)
       : undefined,
     label: parsed.isRange || internal ? undefined : (label ?? ""),
     warnings,

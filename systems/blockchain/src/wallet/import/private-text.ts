@@ -7,7 +7,7 @@ import type { DescriptorPrefixes } from "../../descriptors/parse-key.ts";
 import { expressionText } from "../../descriptors/text.ts";
 
 /** The descriptor with the private keys of both texts. They differ in nothing but which keys are private. */
-export function joinedText(known: string | undefined, given: string, prefixes: DescriptorPrefixes): string {
+export function mergePrivateKeys(known: string | undefined, given: string, prefixes: DescriptorPrefixes): string {
   if (known === undefined) return given;
   const { expression } = parseDescriptor(given, prefixes);
   const earlier = keysOf(parseDescriptor(known, prefixes).expression);

@@ -10,7 +10,7 @@ export const purposes: readonly Purpose[] = [44, 49, 84, 86];
  * Every wallet with a mnemonic has these accounts. The others are added once somebody asks for an address of their
  * type.
  */
-export const firstPurposes: readonly Purpose[] = [84, 86];
+export const defaultPurposes: readonly Purpose[] = [84, 86];
 
 const TYPES = { 44: "legacy", 49: "p2sh-segwit", 84: "bech32", 86: "bech32m" } as const;
 

@@ -16,7 +16,7 @@ export interface Change extends ChangeTarget {
   readonly problem?: string | undefined;
 }
 
-/** Stands for the script of change that can't be made, so that coins can be selected. */
+/** A dummy change script, so that coin selection can run even if the wallet has no change address. */
 const PLACEHOLDER = witnessScript(0, Buffer.alloc(20));
 
 export function changeFor(
@@ -33,11 +33,11 @@ export function changeFor(
     return { script, inputWeight: (owned && inputWeightOf(owned)) ?? keyInputWeight[typeOfScript(script)] };
   }
   const { changeType: preferred, addressType } = view().config;
-  const fallback = preferred ?? (addressType === "legacy" ? addressType : typeLike(outputs));
+  const fallback = preferred ?? (addressType === "legacy" ? addressType : typeMatching(outputs));
   const types = changeType ? [changeType] : [fallback, ...addressTypes.toReversed()];
-  const fitting = types.flatMap((type) => keyPool.active(type, true) ?? []);
+  const candidates = types.flatMap((type) => keyPool.active(type, true) ?? []);
   // A wallet may watch descriptors that are not solvable. Change goes there only if there are no others.
-  const branch = fitting.find(({ scripts: [one] }) => one && inputWeightOf(one) !== undefined) ?? fitting[0];
+  const branch = candidates.find(({ scripts: [one] }) => one && inputWeightOf(one) !== undefined) ?? candidates[0];
   if (branch) {
     const owned = keyPool.peek(branch);
     return { owned, script: owned.script, inputWeight: inputWeightOf(owned) ?? keyInputWeight[fallback] };
@@ -59,7 +59,7 @@ function scriptOfChange(address: string, book: PayerDependencies["book"]): Buffe
 }
 
 /** The same type of address as that of the payments, so that an observer can't tell the change apart. */
-const typeLike = (outputs: readonly TxOutput[]): AddressType =>
+const typeMatching = (outputs: readonly TxOutput[]): AddressType =>
   outputs.length > 0 && outputs.every(({ script }) => typeOfScript(script) === "bech32m") ? "bech32m" : "bech32";
 
 function typeOfScript(script: Buffer): AddressType {

@@ -62,7 +62,7 @@ export interface PlanOptions extends SendOptions, CoinFilter {
 export interface SweepPlan extends CoinFilter, Pick<PlanOptions, "inputs" | "lockTime" | "lockCoins" | "replaceable"> {
   readonly feeRate?: number | undefined;
   readonly confirmationTarget?: number | undefined;
-  readonly worthwhileOnly?: boolean | undefined;
+  readonly skipsUneconomic?: boolean | undefined;
 }
 
 interface PlannedPayment {
@@ -175,7 +175,7 @@ export class Planner {
       feeRate: feeRateFor(view.config, options, view.defaultFeeRate).rate,
       replaceable: options.replaceable ?? view.config.replaceable ?? true,
       lockTime: options.lockTime ?? 0,
-      worthwhileOnly: options.worthwhileOnly ?? false,
+      skipsUneconomic: options.skipsUneconomic ?? false,
       highestFee: view.config.highestFee,
     });
   }

@@ -23,7 +23,7 @@ export interface SweepOptions {
   /** See `WalletDefaults`. */
   readonly highestFee?: number | undefined;
   /** Leaves out coins that are worth less than spending them costs. */
-  readonly worthwhileOnly: boolean;
+  readonly skipsUneconomic: boolean;
 }
 
 const REPLACEABLE = 0xfffffffd;
@@ -40,8 +40,8 @@ const throwInsufficient = (message: string): never => {
 
 /** Throws `insufficient`, `bad-amount`, `bad-fee` or `unfundable`. */
 export function buildSweep(options: SweepOptions): BuiltTransaction {
-  const { feeRate, recipients, worthwhileOnly } = options;
-  const coins = worthwhileOnly
+  const { feeRate, recipients, skipsUneconomic } = options;
+  const coins = skipsUneconomic
     ? options.coins.filter(({ value, weight }) => value >= feeOf(weight, feeRate))
     : options.coins;
   const total = totalValue(coins);
@@ -52,7 +52,7 @@ export function buildSweep(options: SweepOptions): BuiltTransaction {
   const { fee } = checkedFee({ fee: feeOf(weight, feeRate) }, options);
   if (total <= fee)
     return throwInsufficient(
-      worthwhileOnly
+      skipsUneconomic
         ? "Total value of UTXO pool too low to pay for transaction, try using lower feerate."
         : "Total value of UTXO pool too low to pay for transaction. Try using lower feerate or excluding uneconomic UTXOs with 'send_max' option.",
     );

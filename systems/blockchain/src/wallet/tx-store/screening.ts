@@ -31,7 +31,7 @@ export class Screening {
   }
 
   /** Whether this transaction was found to be related. If the wallet adds any other, the screening is out of date. */
-  foresees(key: string): boolean {
+  isRelated(key: string): boolean {
     return this.#related.has(key);
   }
 

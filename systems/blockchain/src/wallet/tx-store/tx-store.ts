@@ -299,7 +299,7 @@ export class TxStore {
     wtx.note = this.#options.noteOf?.(wtx.key) ?? wtx.note;
     this.#wtxs.set(wtx.key, wtx);
     // The pre-filter did not expect this transaction, so its results for the coming block no longer hold.
-    if (!this.#screening?.foresees(wtx.key)) this.#screening = undefined;
+    if (!this.#screening?.isRelated(wtx.key)) this.#screening = undefined;
     for (const { owner } of wtx.credits) this.#options.onPaid?.(owner);
     for (const credit of wtx.credits) this.#addCoin(wtx, credit);
     for (const outpoint of wtx.inputs) this.#addSpender(wtx, outpoint);

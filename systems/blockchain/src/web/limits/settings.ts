@@ -46,8 +46,8 @@ export async function readLimitSettings(path: string): Promise<LimitSettings> {
 }
 
 export function parseLimitSettings(text: string, path = "Settings.toml"): LimitSettings {
-  const refuse = (what: string, cause?: unknown): never => {
-    throw new BlockchainError("config", `${path}: ${what}`, { cause });
+  const refuse = (problem: string, cause?: unknown): never => {
+    throw new BlockchainError("config", `${path}: ${problem}`, { cause });
   };
   if (text.length > MAX_FILE_BYTES) refuse(`longer than ${MAX_FILE_BYTES} bytes`);
   let file: Table;
@@ -70,9 +70,9 @@ export function parseLimitSettings(text: string, path = "Settings.toml"): LimitS
 
 /** Each method checks a value from the file and refuses an invalid one, naming it. */
 class Reader {
-  readonly #refuse: (what: string) => never;
+  readonly #refuse: (problem: string) => never;
 
-  constructor(refuse: (what: string) => never) {
+  constructor(refuse: (problem: string) => never) {
     this.#refuse = refuse;
   }
 

@@ -6,11 +6,11 @@ import { BufferBudget } from "../../limits/buffer-budget.ts";
 const SMALL_BYTES = 16 * 1024;
 
 export function limitUnread(server: FastifyInstance, maxBytes: number): void {
-  const held = new BufferBudget(maxBytes);
+  const budget = new BufferBudget(maxBytes);
   server.addHook("onSend", async ({ raw: { socket } }, { raw }, payload) => {
     const { length } = typeof payload === "string" || Buffer.isBuffer(payload) ? payload : "";
     if (length <= SMALL_BYTES || socket.destroyed) return;
-    const reservation = held.open();
+    const reservation = budget.open();
     reservation.add(length);
     reservation.waitForClient(() => socket.destroy());
     raw.once("close", reservation.release);

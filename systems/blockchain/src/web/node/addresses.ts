@@ -61,7 +61,7 @@ export async function addressPage(
   const first = (page - 1) * limit;
   const items = await views.waiting(waiting.slice(first, first + limit));
   const skipped = Math.max(0, first - waiting.length);
-  const { part, count = chain.scriptSummary(script).transactionCount } = await historyPart(
+  const { part, count = chain.scriptSummary(script).transactionCount } = await historyPage(
     chain,
     script,
     skipped,
@@ -75,14 +75,14 @@ export async function addressPage(
   return { items, page, limit, total: waiting.length + count };
 }
 
-interface HistoryPart {
+interface HistoryPage {
   readonly part: readonly HistoryItem[];
   /** The length of the whole history, if this part has its end. The script's summary also counts pruned transactions. */
   readonly count: number | undefined;
 }
 
 /** Newest first. */
-async function historyPart(chain: Chain, script: Buffer, skip: number, count: number): Promise<HistoryPart> {
+async function historyPage(chain: Chain, script: Buffer, skip: number, count: number): Promise<HistoryPage> {
   const found: HistoryItem[] = [];
   let cursor: string | undefined;
   do {

@@ -24,7 +24,7 @@ export function indexPool(mempool: Pick<Mempool, "entries" | "get" | "subscribe"
   };
   for (const entry of mempool.entries()) add(entry);
   const backlog = new Backlog<MempoolEvent>(({ kind, entry }) => (kind === "added" ? add(entry) : remove(entry)));
-  // A block brings thousands of events at once. The index lags behind them, but its answers don't.
+  // A block brings thousands of events at once, so the index may lag. Lookups also check the unhandled events.
   const of = (script: Buffer): MempoolEntry[] => {
     const added = backlog.waiting.filter(({ kind, entry }) => kind === "added" && touches(entry, script));
     const all = [...(byScript.get(script.toString("latin1")) ?? []), ...added.map(({ entry }) => entry)];

@@ -4,14 +4,14 @@ import * as schemas from "../schemas.ts";
 import { type Route, route } from "./route.ts";
 import { infoOf, type WalletParams, walletOf, walletParamsSchema, walletRouteDefaults } from "./wallet-of.ts";
 
-const BRIEF_SECONDS = 60;
+const TEMPORARY_UNLOCK_SECONDS = 60;
 
 /** If the wallet has a passphrase, that is always needed, even while the wallet is unlocked. */
 export async function mnemonicOfWallet(wallet: Wallet, passphrase = ""): Promise<string> {
   const { encrypted, unlockedUntil = 0 } = wallet.info();
   if (!encrypted) return wallet.mnemonic();
   // Unlocking checks the passphrase. Afterwards the wallet stays open for as long as it would have.
-  const leftSeconds = unlockedUntil === 0 ? BRIEF_SECONDS : Math.max(1, unlockedUntil - Date.now() / 1000);
+  const leftSeconds = unlockedUntil === 0 ? TEMPORARY_UNLOCK_SECONDS : Math.max(1, unlockedUntil - Date.now() / 1000);
   await wallet.unlock(passphrase, leftSeconds);
   try {
     return wallet.mnemonic();

@@ -24,11 +24,11 @@ interface PaymentBody extends PreviewBody {
   readonly max_fee?: number;
 }
 
-interface Bumped extends WalletParams {
+interface PaymentParams extends WalletParams {
   readonly txid: string;
 }
 
-const byPayment = schemas.object({ name: schemas.walletId, txid: schemas.hash });
+const paymentParamsSchema = schemas.object({ name: schemas.walletId, txid: schemas.hash });
 
 function* previewOf({ quotes }: Wallet, body: PreviewBody): Steps<PaymentPreview> {
   const { to_address, fee_rate } = body;
@@ -105,13 +105,13 @@ export const paymentRoutes: readonly Route[] = [
       );
     },
   }),
-  route<Bumped, { fee_rate?: number }>({
+  route<PaymentParams, { fee_rate?: number }>({
     ...walletRouteDefaults,
     method: "GET",
     path: "/wallets/:name/payments/:txid/bump",
     requestClass: "wallet",
     summary: "What a higher fee for a waiting payment would be. Changes nothing",
-    params: byPayment,
+    params: paymentParamsSchema,
     query: schemas.object({ fee_rate: schemas.feeRate }, ["fee_rate"]),
     answer: schemas.bumpPreview,
     handle: async ({ backend, params, query, signal }): Promise<BumpPreview> => {
@@ -121,13 +121,13 @@ export const paymentRoutes: readonly Route[] = [
       return { fee, old_fee: oldFee, fee_rate: fee / vsize, old_fee_rate: oldFee / oldVsize };
     },
   }),
-  route<Bumped, unknown, { fee_rate?: number; max_fee?: number }>({
+  route<PaymentParams, unknown, { fee_rate?: number; max_fee?: number }>({
     ...walletRouteDefaults,
     method: "POST",
     path: "/wallets/:name/payments/:txid/bump",
     requestClass: "ledger",
     summary: "Replaces a waiting payment by one with a higher fee",
-    params: byPayment,
+    params: paymentParamsSchema,
     body: schemas.object({ fee_rate: schemas.feeRate, max_fee: schemas.satoshis }, ["fee_rate", "max_fee"]),
     answer: schemas.object({ txid: schemas.hash, fee: schemas.satoshis, old_fee: schemas.satoshis }),
     isRepeatable: true,

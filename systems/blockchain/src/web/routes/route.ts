@@ -25,7 +25,7 @@ export interface Call<P = unknown, Q = unknown, B = unknown> {
   /** The id by which clients address a wallet of this node. */
   idOf(name: string): string;
   /** Adds the wallets that other webservers keep. */
-  withOthers(own: readonly WalletView[]): Promise<readonly WalletView[]>;
+  withRemoteWallets(own: readonly WalletView[]): Promise<readonly WalletView[]>;
 }
 
 export interface Route {

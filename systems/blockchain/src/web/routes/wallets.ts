@@ -30,7 +30,7 @@ export const walletRoutes: readonly Route[] = [
     summary: "The node's wallets, and those of the other webservers behind the same address",
     ownerRule: undefined,
     answer: schemas.list(schemas.walletInfo),
-    handle: (call) => call.withOthers(call.backend.wallets.loaded().map((wallet) => infoOf(wallet, call))),
+    handle: (call) => call.withRemoteWallets(call.backend.wallets.loaded().map((wallet) => infoOf(wallet, call))),
   }),
   route<unknown, unknown, CreateBody>({
     ...walletRouteDefaults,
@@ -101,7 +101,7 @@ export const walletRoutes: readonly Route[] = [
     answer: schemas.page(schemas.historyEntry),
     handle: ({ backend, params, query }) => {
       const { page, limit } = query;
-      const { entries, total } = walletOf(backend, params).historyPart((page - 1) * limit, limit);
+      const { entries, total } = walletOf(backend, params).historyPage((page - 1) * limit, limit);
       return { items: entries.map(historyView), page, limit, total };
     },
   }),

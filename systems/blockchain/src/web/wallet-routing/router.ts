@@ -28,7 +28,7 @@ export interface WalletRouter extends Pick<WebserverClient, "sentByWebserver" | 
   /** The id, `POD:NAME`, by which every webserver addresses a wallet of this one. */
   idOf(name: string): string;
   /** Adds the wallets of the other webservers to those of this one. */
-  withOthers(request: FastifyRequest, own: readonly WalletView[]): Promise<readonly WalletView[]>;
+  withRemoteWallets(request: FastifyRequest, own: readonly WalletView[]): Promise<readonly WalletView[]>;
   /** Closes the forwarded event streams, which never end by themselves. */
   endStreams(): void;
   /** Call this once no request is being answered: it gives up those that were forwarded. */
@@ -48,7 +48,7 @@ export function createWalletRouter(
       clientOf,
       forward: async () => false,
       idOf: (name) => name,
-      withOthers: async (_, own) => own,
+      withRemoteWallets: async (_, own) => own,
       endStreams: () => {},
       stop: async () => {},
     };
@@ -123,7 +123,7 @@ export function createWalletRouter(
       }
     },
     idOf: (name) => qualified(self, name),
-    withOthers: async (request, own) => {
+    withRemoteWallets: async (request, own) => {
       if (sentByWebserver(request)) return own;
       const others = await askAllWebservers<readonly RemoteWallet[]>(request, "/api/wallet/wallets");
       const remote = others.flatMap(([pod, list]) =>

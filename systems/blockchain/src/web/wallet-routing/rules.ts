@@ -28,7 +28,7 @@ export function partsOf(id: string): { readonly pod: string | undefined; readonl
   return colon < 0 ? { pod: undefined, name: id } : { pod: id.slice(0, colon), name: id.slice(colon + 1) };
 }
 
-/** The URL of a request about a wallet, as its owner knows it. Versions without several webservers take only names. */
+/** Removes the `POD:` prefix from the wallet's id in a URL, since an owner of an older version accepts only names. */
 export const urlAtOwner = (url: string, id: string): string =>
   url.replace(/(\/wallets\/)[^/?]+/, `$1${encodeURIComponent(partsOf(id).name)}`);
 

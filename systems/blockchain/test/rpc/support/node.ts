@@ -13,7 +13,7 @@ export async function openRpc(options?: NodeOptions, more = {}) {
     miner,
     userAgent: "/test/",
     startedAtMs: 0,
-    namesTransactionIndex: true,
+    listsTransactionIndex: true,
     now: clock.wallMs,
     ...more,
   };

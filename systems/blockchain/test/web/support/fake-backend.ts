@@ -156,7 +156,7 @@ function fakeWallets(calls: string[], names: readonly string[]): Wallets {
 
       lastSeen: () => [],
       descriptors: () => [],
-      historyPart: () => ({ entries: [], total: 0 }),
+      historyPage: () => ({ entries: [], total: 0 }),
       lock: () => undefined,
       mnemonic: () => `words of ${name}`,
       transaction: () => undefined,

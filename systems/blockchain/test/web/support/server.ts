@@ -43,7 +43,7 @@ export async function startWeb({ settings, limits, keys, ...rest }: Overrides = 
       webHost: "127.0.0.1",
       webPort: 0,
       openSpending: false,
-      anyName: false,
+      allowsAnyHost: false,
       trustedProxyHops: 0,
       ...settings,
     },
