@@ -110,7 +110,7 @@ describe("after authentication", () => {
 });
 
 describe("the memory limit for all clients' input", () => {
-  const holder = (heldBytes: number) => ({ heldBytes, destroy: vi.fn() });
+  const holder = (inputBytes: number) => ({ inputBytes, destroy: vi.fn() });
 
   it("never disconnects the only client, and stops counting clients that have left", () => {
     const inputBudget = new InputBudget(100);
@@ -120,7 +120,7 @@ describe("the memory limit for all clients' input", () => {
     expect(inputBudget.update(second)).toBeUndefined();
     expect(inputBudget.update(holder(98))).toBeUndefined();
     const third = holder(2);
-    expect(inputBudget.update(third)?.heldBytes).toBe(98);
+    expect(inputBudget.update(third)?.inputBytes).toBe(98);
     expect(second.destroy).not.toHaveBeenCalled();
     expect(third.destroy).not.toHaveBeenCalled();
   });

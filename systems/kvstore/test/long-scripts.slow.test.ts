@@ -152,7 +152,7 @@ it("new writes get BUSY as soon as the waiting writes do, even if the busy timer
   let script!: LongScript;
   await new Promise((refuseWaiting) => {
     script = new LongScript(config, refuseWaiting);
-    script.expect({ name: "eval", isFunction: false, words: [] }, performance.now());
+    script.begin({ name: "eval", isFunction: false, words: [] }, performance.now());
     config.busyMs = 60_000;
   });
   expect(script.refusal?.message).toMatch(/^BUSY /);

@@ -104,7 +104,7 @@ it.each<Words>([
   ["incr", "n"],
   ["eval", "return redis.call('incr', 'n')", "0"],
 ])("a transaction with %s and many watched keys runs on a worker thread, and honours WATCH", async (...write) => {
-  const offloads = [vi.spyOn(LongWrites.prototype, "attempt"), vi.spyOn(LongScript.prototype, "expect")];
+  const offloads = [vi.spyOn(LongWrites.prototype, "attempt"), vi.spyOn(LongScript.prototype, "begin")];
   const execAfter = async (...between: Words[]) =>
     (await run(["watch", ...keys(50)], ...between, ["multi"], write, ["exec"])).at(-1);
   expect(await execAfter()).toBe("*1 [:1]");

@@ -31,8 +31,8 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
     expect(nextPreferredStep({ ...state, ...change })).toMatchObject(step);
   });
 
-  const empty = { isHeld: false, hasData: false };
-  const used = { isHeld: false, hasData: true };
+  const empty = { isLeaseHeld: false, hasData: false };
+  const used = { isLeaseHeld: false, hasData: true };
 
   it.each([
     ["has a head start over other pods on the first start", {}, empty, 0, true],
@@ -40,7 +40,7 @@ describe("the preferred primary (MASTER_ORDINAL)", () => {
     ["loses its head start after FIRST_HEAD_START_MS", {}, empty, FIRST_HEAD_START_MS, false],
     ["has a head start over members with data, after a new setting or a lost Lease", {}, used, 0, true],
     ["loses its head start over members with data after HEAD_START_MS", {}, used, HEAD_START_MS, false],
-    ["has no head start while the Lease is held", {}, { ...empty, isHeld: true }, 0, false],
+    ["has no head start while the Lease is held", {}, { ...empty, isLeaseHeld: true }, 0, false],
     ["has no head start after a failover", { honoured: "1" }, used, 0, false],
     ["never delays its own candidacy", { id: "kvstore-1" }, empty, 0, false],
   ])("%s", (_, change, facts, uptimeMs, waits) => {

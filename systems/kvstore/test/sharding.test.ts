@@ -97,7 +97,7 @@ describe("the shard layout follows the settings", () => {
       log,
       minInSync: 1,
       isReplicated: true,
-      whyNotData: () => undefined,
+      whyDataIsUnshardable: () => undefined,
       ready: new Set(),
       ...inputs,
     });
@@ -120,7 +120,7 @@ describe("the shard layout follows the settings", () => {
       { log: { ...log, replicas: [{ id: "kv-1", commandsVersion: SHARDS_VERSION - 1 }] } },
     ],
     ["async", { log: { ...log, mode: "async" } }],
-    ["database 3", { whyNotData: () => "database 3 has keys" }],
+    ["database 3", { whyDataIsUnshardable: () => "database 3 has keys" }],
     ["MIN_IN_SYNC is 4", { minInSync: 4 }],
     ["REPLICATION_ENABLED", { isReplicated: false }],
   ])("but stays unchanged while sharding is blocked, and reports the reason: %s", (reason, inputs) => {
@@ -205,7 +205,7 @@ describe("the topology", () => {
     const seeLease = (...inSync: number[]) => {
       const record = JSON.stringify({ dataId: "ours", epoch: 1, version: 1, members: pods(...inSync) });
       const annotations = { ...annotationsOf({ membersPerShard: 2, shards: 2 }), "coracle.dev/in-sync": record };
-      topology.seeOwnLease({ holder: "kv-0", annotations });
+      topology.onOwnLease({ holder: "kv-0", annotations });
     };
     return { topology, show, seeLease, peerIds: () => topology.peers.peers().map(({ id }) => id) };
   }
@@ -218,7 +218,7 @@ describe("the topology", () => {
     expect(topology.groups()[1]?.members.map(({ isReady }) => isReady)).toEqual([false, false]);
     seeLease(0, 1);
     expect(peerIds()).toEqual(pods(0, 1));
-    topology.seeOwnLease(undefined);
+    topology.onOwnLease(undefined);
     expect(topology.wanted()).toBe(2);
   });
 

@@ -48,14 +48,14 @@ export async function withMovesPaused<T>(
     return { shard: layout.shard, client, slots: jsonIn<SlotRanges>(await client.call("REPLACEMENT", "HOLD")) };
   };
   try {
-    const held = await withAllSlots(target, async (owners) => {
+    const paused = await withAllSlots(target, async (owners) => {
       await release();
       const shards = await allSettledOrThrow(owners.map(pauseShard)).catch((error: unknown) =>
         Promise.reject(unchangedError(error)),
       );
       return coverAllSlots(shards.map(({ slots }) => slots)) ? shards : undefined;
     });
-    return await work(held.map(({ slots, ...shard }) => ({ ...shard, owns: keyFilterOf(slots) })));
+    return await work(paused.map(({ slots, ...shard }) => ({ ...shard, owns: keyFilterOf(slots) })));
   } finally {
     await release();
   }

@@ -52,7 +52,7 @@ export class Arguments {
   }
 
   error(position: number, reason: string): Error {
-    const name = this.machine.isDirect ? "?" : this.#name;
+    const name = this.machine.isCalledByPcall ? "?" : this.#name;
     return this.machine.error(`bad argument #${position} to '${name}' (${reason})`);
   }
 

@@ -162,8 +162,8 @@ class Compiler {
       const set = this.#assigner(node);
       return (frame) => void set(frame, value(frame));
     }
-    const [base, key, what] = this.#field(node);
-    return (frame) => void assign(this.#machine, base(frame), key(frame), value(frame), what);
+    const [base, key, label] = this.#field(node);
+    return (frame) => void assign(this.#machine, base(frame), key(frame), value(frame), label);
   }
 
   /** Compiles one target of a multiple assignment. All targets are evaluated first, each to a setter for its value. */
@@ -172,15 +172,15 @@ class Compiler {
       const set = this.#assigner(node);
       return (frame: Frame) => (value: Value) => set(frame, value);
     }
-    const [base, key, what] = this.#field(node);
+    const [base, key, label] = this.#field(node);
     return (frame: Frame) => {
       const [object, at] = [base(frame), key(frame)];
-      return (value: Value) => assign(this.#machine, object, at, value, what);
+      return (value: Value) => assign(this.#machine, object, at, value, label);
     };
   }
 
-  /** Compiles the `a` and `b` of `a[b]` or `a.b`. `what` describes `a` in error messages. */
-  #field(node: Field): readonly [base: Evaluate, key: Evaluate, what: string] {
+  /** Compiles the `a` and `b` of `a[b]` or `a.b`. `label` describes `a` in error messages. */
+  #field(node: Field): readonly [base: Evaluate, key: Evaluate, label: string] {
     const key = node.type === "MemberExpression" ? constant(node.identifier.name) : this.#expression(node.index);
     return [this.#expression(node.base), key, describe(node.base, this.#scopes.referenceOf)];
   }
@@ -297,11 +297,11 @@ class Compiler {
   }
 
   #index(node: Field): Evaluate {
-    const [base, key, what] = this.#field(node);
+    const [base, key, label] = this.#field(node);
     return (frame) => {
       const object = base(frame);
       if (object instanceof LuaTable && !object.metatable) return object.get(key(frame));
-      return index(this.#machine, object, key(frame), what);
+      return index(this.#machine, object, key(frame), label);
     };
   }
 
@@ -333,10 +333,10 @@ class Compiler {
         ? this.#expressionList(node.arguments)
         : this.#expressionList([node.type === "TableCallExpression" ? node.arguments : node.argument]);
     const { base } = node;
-    const what = describe(base, this.#scopes.referenceOf);
+    const label = describe(base, this.#scopes.referenceOf);
     const run = (callee: Value, values: readonly Value[]): readonly Value[] => {
       machine.line = line;
-      const results = call(machine, callee, values, what);
+      const results = call(machine, callee, values, label);
       // Restore the line number, which the callee has changed.
       machine.line = line;
       return results;

@@ -41,7 +41,7 @@ export class Machine {
    * Whether `pcall` calls a library function directly. The error message then has no line number, since no line of the
    * program made the call.
    */
-  isDirect = false;
+  isCalledByPcall = false;
   json: JsonSettings = JSON_DEFAULTS;
   #deadline = Number.POSITIVE_INFINITY;
   #timeMs = Number.POSITIVE_INFINITY;
@@ -76,7 +76,7 @@ export class Machine {
 
   /** The prefix of error messages: program and line. */
   get prefix(): string {
-    return this.isDirect ? "" : `${this.location}: `;
+    return this.isCalledByPcall ? "" : `${this.location}: `;
   }
 
   /** Counts one step, and checks time and memory at intervals. Call this wherever a program could run for ever. */
@@ -117,7 +117,7 @@ export class Machine {
   }
 
   enter(): void {
-    this.isDirect = false;
+    this.isCalledByPcall = false;
     this.step();
     if (++this.#depth > MAX_DEPTH) throw this.error("stack overflow");
   }

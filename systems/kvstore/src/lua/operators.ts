@@ -100,11 +100,11 @@ export const UNARY: ReadonlyMap<string, (machine: Machine, value: Value) => Valu
   ],
 ]);
 
-const describeValue = (value: Value, what: string): string =>
-  what ? `${what} (a ${typeOf(value)} value)` : `a ${typeOf(value)} value`;
+const describeValue = (value: Value, label: string): string =>
+  label ? `${label} (a ${typeOf(value)} value)` : `a ${typeOf(value)} value`;
 
-/** `what` names the value in error messages, such as `global 'x'`. */
-export function index(machine: Machine, base: Value, key: Value, what = ""): Value {
+/** `label` names the value in error messages, such as `global 'x'`. */
+export function index(machine: Machine, base: Value, key: Value, label = ""): Value {
   let at = base;
   for (let i = 0; i < MAX_CHAIN; i++) {
     if (at instanceof LuaTable) {
@@ -114,15 +114,15 @@ export function index(machine: Machine, base: Value, key: Value, what = ""): Val
       if (typeof event === "function") return event([at, key])[0];
       at = event;
     } else if (typeof at === "string") return machine.strings?.get(key);
-    else throw machine.error(`attempt to index ${describeValue(at, i === 0 ? what : "")}`);
+    else throw machine.error(`attempt to index ${describeValue(at, i === 0 ? label : "")}`);
   }
   throw machine.error("loop in gettable");
 }
 
-export function assign(machine: Machine, base: Value, key: Value, value: Value, what = ""): void {
+export function assign(machine: Machine, base: Value, key: Value, value: Value, label = ""): void {
   let at = base;
   for (let i = 0; i < MAX_CHAIN; i++) {
-    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${describeValue(at, i === 0 ? what : "")}`);
+    if (!(at instanceof LuaTable)) throw machine.error(`attempt to index ${describeValue(at, i === 0 ? label : "")}`);
     const event = at.metatable && at.get(key) === undefined ? at.metatable.get("__newindex") : undefined;
     if (event === undefined) {
       put(machine, at, key, value);
@@ -145,9 +145,9 @@ function put(machine: Machine, table: LuaTable, key: Value, value: Value): void 
   }
 }
 
-export function call(machine: Machine, callee: Value, args: readonly Value[], what = ""): readonly Value[] {
+export function call(machine: Machine, callee: Value, args: readonly Value[], label = ""): readonly Value[] {
   if (typeof callee === "function") return callee(args);
   const run = metamethod(callee, "__call");
   if (typeof run === "function") return run([callee, ...args]);
-  throw machine.error(`attempt to call ${describeValue(callee, what)}`);
+  throw machine.error(`attempt to call ${describeValue(callee, label)}`);
 }

@@ -1,7 +1,7 @@
 /** The addresses of members in Kubernetes, as they are told to Sentinel's clients. */
 import type { Peer } from "@coracle/pod";
 import type { Locate } from "../sentinel/group.ts";
-import { split } from "../server/info/replication.ts";
+import { splitAddress } from "../server/info/replication.ts";
 import { announcedIn } from "./sharding/pod-topology.ts";
 
 type Pod = Pick<Peer, "id" | "host" | "annotations">;
@@ -17,7 +17,7 @@ export function locateInCluster(
   pods: () => readonly Pod[],
 ): Locate {
   return (id, kind, caller) => {
-    const { host, port: clientPort } = split(clientAddress(id));
+    const { host, port: clientPort } = splitAddress(clientAddress(id));
     const port = kind === "client" ? clientPort : sentinelPort;
     const pod = caller.address === "127.0.0.1" ? pods().find((candidate) => candidate.id === id) : undefined;
     if (!pod?.host.startsWith("127.")) return { host, port };

@@ -65,7 +65,7 @@ export class PreferredPrimary {
   /** Why this pod should not take the Lease yet (see `headStart`). */
   abstention(): string | undefined {
     const { election, log } = this.#options;
-    const facts = { isHeld: election.observed?.holder !== undefined, hasData: log.status().last.index > 0 };
+    const facts = { isLeaseHeld: election.observed?.holder !== undefined, hasData: log.status().last.index > 0 };
     return headStart(this.#state(), facts, this.#now() - this.#startedAt);
   }
 

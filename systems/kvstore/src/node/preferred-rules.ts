@@ -60,11 +60,11 @@ export const HEAD_START_MS = 1500;
 /** Why this pod should not take the Lease yet; undefined if it may. */
 export function headStart(
   state: Pick<PreferredState, "wanted" | "honoured" | "id" | "set">,
-  { isHeld, hasData }: { readonly isHeld: boolean; readonly hasData: boolean },
+  { isLeaseHeld, hasData }: { readonly isLeaseHeld: boolean; readonly hasData: boolean },
   uptimeMs: number,
 ): string | undefined {
   const { wanted, honoured, id, set } = state;
-  if (isHeld || wanted === undefined || `${set}-${wanted}` === id) return undefined;
+  if (isLeaseHeld || wanted === undefined || `${set}-${wanted}` === id) return undefined;
   const waitMs = hasData ? HEAD_START_MS : FIRST_HEAD_START_MS;
   if (honoured === String(wanted) || uptimeMs >= waitMs) return undefined;
   return `${set}-${wanted} is to be primary and may be about to start`;

@@ -5,7 +5,7 @@ import { tlsTargetOf } from "../client/tls-target.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Group, Locate } from "../sentinel/group.ts";
 import { Sentinel } from "../sentinel/sentinel.ts";
-import { split } from "../server/info/replication.ts";
+import { splitAddress } from "../server/info/replication.ts";
 import { type Passwords, passwordsOf } from "../server/passwords.ts";
 import type { KvServer } from "../server/server.ts";
 import type { TlsTerminator } from "../server/tls-terminator.ts";
@@ -73,5 +73,5 @@ async function switchover({ clientAddress, settings }: ReplicaOptions, parts: Me
     ...ownCredentials,
   };
   const login = { password: storePasswords()[0], tls: members && { members } };
-  await callOnce({ ...split(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
+  await callOnce({ ...splitAddress(address), ...login, timeoutMs: SWITCHOVER_TIMEOUT_MS }, "FAILOVER");
 }

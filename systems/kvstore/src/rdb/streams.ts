@@ -1,6 +1,6 @@
 /** Parses a Redis stream in an RDB dump: its entries, its counters, then its consumer groups. */
 import { firstIndex } from "../store/collections/runs.ts";
-import { ID_BYTES, type Id, idIn, idOf, msOf, numberOf } from "../store/collections/streams/ids.ts";
+import { ID_BYTES, type Id, idIn, idOf, msOf, sequenceOf } from "../store/collections/streams/ids.ts";
 import { countAt } from "../store/collections/streams/progress.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
 import { parseInteger } from "../store/numbers.ts";
@@ -78,7 +78,7 @@ function* entriesOf(nodeId: Id, packed: Iterable<Buffer>): Generator<StreamEntry
   next();
   for (let flagsItem = items.next(); !flagsItem.done; flagsItem = items.next()) {
     const flags = Number(integerIn(flagsItem.value));
-    const id = idOf(addDelta(msOf(nodeId)), addDelta(numberOf(nodeId)));
+    const id = idOf(addDelta(msOf(nodeId)), addDelta(sequenceOf(nodeId)));
     const fields =
       flags & HAS_SAME_FIELDS ? names.flatMap((name) => [name, next()]) : nextItems(2n * integerIn(next()));
     // The entry's number of items, for reading backwards.

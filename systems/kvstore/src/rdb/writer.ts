@@ -1,5 +1,5 @@
 /** Writes RDB dumps for Redis and Valkey. Collections are written unpacked; the server packs them as it loads. */
-import { type Id, idBytes, msOf, numberOf } from "../store/collections/streams/ids.ts";
+import { type Id, idBytes, msOf, sequenceOf } from "../store/collections/streams/ids.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
 import { bytesOf } from "./commands.ts";
 import { Crc64 } from "./crc64.ts";
@@ -159,7 +159,7 @@ function encodeTime(ms: number): Buffer {
   return bytes;
 }
 
-const encodeId = (id: Id): Buffer => Buffer.concat([encodeLength(msOf(id)), encodeLength(numberOf(id))]);
+const encodeId = (id: Id): Buffer => Buffer.concat([encodeLength(msOf(id)), encodeLength(sequenceOf(id))]);
 
 function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
   const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
@@ -187,7 +187,7 @@ function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntr
 function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
   const firstId = entries[0]?.id ?? 0n;
   const items = entries.flatMap(({ id, fields }) => {
-    const difference = [msOf(id) - msOf(firstId), numberOf(id) - numberOf(firstId)];
+    const difference = [msOf(id) - msOf(firstId), sequenceOf(id) - sequenceOf(firstId)];
     return [0, ...difference, fields.length / 2, ...fields, fields.length + 4];
   });
   return [...stringParts(idBytes(firstId)), ...stringParts(listpackOf([entries.length, 0, 0, 0, ...items]))];

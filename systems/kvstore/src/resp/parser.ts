@@ -111,8 +111,8 @@ export class RequestParser {
     return true;
   }
 
-  #refused(what: string): KvStoreError {
-    return protocolError(`${this.limits.refusedAs ?? "invalid"} ${what} length`);
+  #refused(kind: string): KvStoreError {
+    return protocolError(`${this.limits.refusedAs ?? "invalid"} ${kind} length`);
   }
 
   #nameBulk(): string | undefined {
@@ -166,14 +166,14 @@ export class RequestParser {
   }
 
   /** Reads the number after `*` or `$`. Undefined while the line is incomplete. */
-  #header(what: string, line: string): number | undefined {
+  #header(kind: string, line: string): number | undefined {
     const end = this.#lineEnd();
     if (end < 0 || end + 1 >= this.#input.length) {
       if (this.#input.length - this.#at > this.limits.maxInlineBytes) throw protocolError(`too big ${line}`);
       return undefined;
     }
     const value = integerIn(this.#input, this.#at + 1, end);
-    if (value === undefined || this.#input[end + 1] !== LF) throw protocolError(`invalid ${what} length`);
+    if (value === undefined || this.#input[end + 1] !== LF) throw protocolError(`invalid ${kind} length`);
     this.#at = end + 2;
     return value;
   }

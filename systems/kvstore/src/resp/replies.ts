@@ -35,7 +35,7 @@ export class ReplyParser {
   /** The next complete reply; undefined if there is none yet. Throws `protocol` if the server does not speak RESP2. */
   next(): Reply | undefined {
     if (this.#unparsedBytes < this.#neededBytes) return undefined;
-    this.#gather();
+    this.#joinChunks();
     for (let item = this.#item(); item !== undefined; item = this.#item()) {
       const list = this.#lists.at(-1);
       if (list) list.items.push(item);
@@ -47,7 +47,7 @@ export class ReplyParser {
     return undefined;
   }
 
-  #gather(): void {
+  #joinChunks(): void {
     if (this.#chunks.length === 0) return;
     this.#input = Buffer.concat([this.#input.subarray(this.#at), ...this.#chunks]);
     this.#chunks = [];

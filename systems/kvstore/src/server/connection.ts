@@ -149,7 +149,7 @@ export class Connection {
   }
 
   /** The memory of the incomplete request and the open transaction. */
-  get heldBytes(): number {
+  get inputBytes(): number {
     return this.pendingBytes + this.session.transaction.sizeBytes;
   }
 

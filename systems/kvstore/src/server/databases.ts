@@ -12,11 +12,11 @@ export function integerIn(word: Buffer): number | ReplyError {
   return value === BigInt.asIntN(32, value) ? Number(value) : NOT_32_BITS;
 }
 
-export const exists = (index: number): boolean => index >= 0 && index < DATABASES;
+export const isDatabaseIndex = (index: number): boolean => index >= 0 && index < DATABASES;
 
 export function databaseIn(word: Buffer): number | ReplyError {
   const index = integerIn(word);
-  return index instanceof ReplyError || exists(index) ? index : NO_SUCH_DB;
+  return index instanceof ReplyError || isDatabaseIndex(index) ? index : NO_SUCH_DB;
 }
 
 /** The database that is selected after this call, if it is a valid SELECT. */

@@ -6,7 +6,7 @@
 import { getHeapStatistics } from "node:v8";
 
 export interface InputClient {
-  readonly heldBytes: number;
+  readonly inputBytes: number;
   destroy(): void;
 }
 
@@ -24,10 +24,10 @@ export class InputBudget {
 
   /** Call this when a client's memory use may have changed. Returns the client that was disconnected, if any. */
   update(client: InputClient): InputClient | undefined {
-    const { heldBytes } = client;
-    if (heldBytes === 0 && this.#bytesByClient.size === 0) return undefined;
-    this.#sizeBytes += heldBytes - (this.#bytesByClient.get(client) ?? 0);
-    if (heldBytes > 0) this.#bytesByClient.set(client, heldBytes);
+    const { inputBytes } = client;
+    if (inputBytes === 0 && this.#bytesByClient.size === 0) return undefined;
+    this.#sizeBytes += inputBytes - (this.#bytesByClient.get(client) ?? 0);
+    if (inputBytes > 0) this.#bytesByClient.set(client, inputBytes);
     else this.#bytesByClient.delete(client);
     if (this.#sizeBytes <= this.#maxBytes || this.#bytesByClient.size < 2) return undefined;
     const [largest] = [...this.#bytesByClient].reduce((a, b) => (b[1] > a[1] ? b : a));

@@ -2,7 +2,7 @@
  * Who watches which keys (WATCH). Comparing values at EXEC is not enough: a change that was undone must abort the
  * transaction too, since programs use such changes as signals.
  */
-import { idOf } from "./key-id.ts";
+import { keyIdOf } from "./key-id.ts";
 
 /** Whether any of a client's watched keys has changed since WATCH. */
 export interface Watch {
@@ -38,7 +38,7 @@ export class Watchers {
   /** Without a key, all of the database may have changed. */
   changed(database: number, key?: Uint8Array): void {
     if (this.#byKey.size === 0) return;
-    const id = idOf(database, key);
+    const id = keyIdOf(database, key);
     for (const one of key ? [id] : [...this.#byKey.keys()].filter((other) => other.startsWith(id)))
       for (const watch of this.#byKey.get(one) ?? []) watch.hasChanged = true;
   }

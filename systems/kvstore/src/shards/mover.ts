@@ -48,7 +48,7 @@ export interface MoverPorts {
   /** The number of shards that should own slots. */
   wanted(): number | undefined;
   /** The shards that must report before shard 0 takes all slots; undefined while it may not take them at all. */
-  witnesses(): readonly number[] | undefined;
+  shardsToConsult(): readonly number[] | undefined;
   blockers(): MoveBlockers;
   /** Whether so many changes wait for the data file that more would slow down all writers. */
   isBacklogged(): boolean;
@@ -175,8 +175,8 @@ export class SlotMover {
     const { shard, term, statuses } = this.#ports;
     const join = (storeId: string): RecordChange => ({ type: "join", storeId, shard, incarnation: term });
     if (shard === 0) {
-      const witnesses = this.#ports.witnesses();
-      return witnesses && mayClaimAllSlots(statuses, witnesses, term) ? join(term) : undefined;
+      const shardsToConsult = this.#ports.shardsToConsult();
+      return shardsToConsult && mayClaimAllSlots(statuses, shardsToConsult, term) ? join(term) : undefined;
     }
     const shardZero = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
     return shardZero && this.#ports.blockers().obstacle === undefined ? join(shardZero.storeId) : undefined;

@@ -67,9 +67,9 @@ function round(numerator: bigint, denominator: bigint, exponent: number): LongDo
     shift >= 0 ? [magnitude << BigInt(shift), denominator] : [magnitude, denominator << BigInt(-shift)];
   const extra = Math.max(0, bitLength(top / bottom) - PRECISION_BITS);
   const mantissa = nearest(top, bottom << BigInt(extra));
-  const index = exponent - shift + extra;
-  if (bitLength(mantissa) + index > MAX_EXPONENT) return "infinite";
-  return { mantissa: numerator < 0n ? -mantissa : mantissa, exponent: index };
+  const resultExponent = exponent - shift + extra;
+  if (bitLength(mantissa) + resultExponent > MAX_EXPONENT) return "infinite";
+  return { mantissa: numerator < 0n ? -mantissa : mantissa, exponent: resultExponent };
 }
 
 const bitLength = (value: bigint): number => (value === 0n ? 0 : value.toString(2).length);

@@ -58,16 +58,16 @@ export const readMetadata = (parts: ReadablePartsTable, kind: MetadataKind, name
 
 /** The code of a function library, if the row holds one. */
 export const libraryIn = ({ key, stored }: Row): Buffer | undefined =>
-  isOf("libraries", key) && key.length > PREFIX_BYTES ? valueIn(stored) : undefined;
+  isMetadataOfKind("libraries", key) && key.length > PREFIX_BYTES ? valueIn(stored) : undefined;
 
 /** Whether the row with that key is a text of this kind, or its mark. */
-export const isOf = (kind: MetadataKind, key: Buffer): boolean =>
+export const isMetadataOfKind = (kind: MetadataKind, key: Buffer): boolean =>
   key.length >= PREFIX_BYTES && isSystemRow(key) && key[PREFIX_BYTES - 1] === KINDS[kind];
 
 /** Whether a metadata row holds the version token of its kind, and not a text. */
 export const isVersionRow = (key: Buffer): boolean => key.length === PREFIX_BYTES;
 
-export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isOf(kind, key));
+export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isMetadataOfKind(kind, key));
 
 /** A name and its new text; undefined removes it. Names have at least one byte. */
 export type MetadataChange = readonly [name: string, text: Uint8Array | undefined];

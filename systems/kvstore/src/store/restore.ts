@@ -75,7 +75,7 @@ const NO_RESTORES: StagedRestoreState = { live: 0, replaced: [] };
 
 function wipe(lmdb: LmdbFile, tables: LmdbTables, updateRestoringFlag: (meta: LmdbFile["meta"]) => void): void {
   lmdb.transact(() => {
-    for (const space of tables) space.clear();
+    for (const table of tables) table.clear();
     writePosition(lmdb.meta, { epoch: 0, index: 0 }, NO_RESTORES.live, "none");
     writeRestoreState(lmdb.meta, NO_RESTORES);
     writeTime(lmdb.meta, 0);

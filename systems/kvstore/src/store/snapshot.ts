@@ -240,24 +240,24 @@ function checkCount(payload: Buffer, count: number): void {
 }
 
 async function* payloads(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  let held: Buffer[] = [];
-  let heldBytes = 0;
+  let buffered: Buffer[] = [];
+  let bufferedBytes = 0;
   let neededBytes = PREFIX_BYTES;
   let hasSeenFrame = false;
   for await (const chunk of chunks) {
-    held.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-    heldBytes += chunk.length;
-    if (heldBytes < neededBytes) continue;
-    let rest = held.length === 1 ? (held[0] as Buffer) : Buffer.concat(held, heldBytes);
+    buffered.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
+    bufferedBytes += chunk.length;
+    if (bufferedBytes < neededBytes) continue;
+    let rest = buffered.length === 1 ? (buffered[0] as Buffer) : Buffer.concat(buffered, bufferedBytes);
     for (neededBytes = frameBytes(rest); rest.length >= neededBytes; neededBytes = frameBytes(rest)) {
       yield openFrame(rest.subarray(0, neededBytes));
       hasSeenFrame = true;
       rest = rest.subarray(neededBytes);
     }
-    held = [rest];
-    heldBytes = rest.length;
+    buffered = [rest];
+    bufferedBytes = rest.length;
   }
-  if (heldBytes > 0)
+  if (bufferedBytes > 0)
     throw badSnapshot(hasSeenFrame ? "it is cut short" : "it is of another kind, or cut short before its first part");
 }
 

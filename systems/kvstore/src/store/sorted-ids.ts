@@ -15,20 +15,20 @@ export class SortedIds {
 
   /** `id` must not be in the list yet. */
   add(id: string): void {
-    const number = Math.min(this.#runFor(id), this.#runs.length - 1);
-    const run = this.#runs[number];
+    const runIndex = Math.min(this.#runFor(id), this.#runs.length - 1);
+    const run = this.#runs[runIndex];
     if (!run) {
       this.#runs.push([id]);
       return;
     }
     run.splice(lowerBound(run, id), 0, id);
-    if (run.length > 2 * RUN_LENGTH) this.#runs.splice(number + 1, 0, run.splice(RUN_LENGTH));
+    if (run.length > 2 * RUN_LENGTH) this.#runs.splice(runIndex + 1, 0, run.splice(RUN_LENGTH));
   }
 
   /** The ids from `first` on, or from the start, in ascending order. Do not add any before the walk ends. */
   *upwards(first = ""): Generator<string> {
-    for (let number = this.#runFor(first); number < this.#runs.length; number++) {
-      const run = this.#runs[number] as string[];
+    for (let runIndex = this.#runFor(first); runIndex < this.#runs.length; runIndex++) {
+      const run = this.#runs[runIndex] as string[];
       for (let at = lowerBound(run, first); at < run.length; at++) yield run[at] as string;
     }
   }
@@ -36,10 +36,10 @@ export class SortedIds {
   /** The ids from `last` on, or from the end, in descending order. Do not add any before the walk ends. */
   *downwards(last?: string): Generator<string> {
     const from = last === undefined ? this.#runs.length - 1 : Math.min(this.#runFor(last), this.#runs.length - 1);
-    for (let number = from; number >= 0; number--) {
-      const run = this.#runs[number] as string[];
+    for (let runIndex = from; runIndex >= 0; runIndex--) {
+      const run = this.#runs[runIndex] as string[];
       let at = run.length - 1;
-      if (last !== undefined && number === from) for (; at >= 0 && (run[at] as string) > last; at--);
+      if (last !== undefined && runIndex === from) for (; at >= 0 && (run[at] as string) > last; at--);
       for (; at >= 0; at--) yield run[at] as string;
     }
   }

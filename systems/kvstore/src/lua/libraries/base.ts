@@ -32,7 +32,7 @@ function errorValueOf(machine: Machine, error: unknown): Value {
 
 function protectedCall(machine: Machine, run: LuaFunction, handler?: LuaFunction): readonly Value[] {
   const depth = machine.mark();
-  machine.isDirect = true;
+  machine.isCalledByPcall = true;
   try {
     return [true, ...run([])];
   } catch (error) {
@@ -41,7 +41,7 @@ function protectedCall(machine: Machine, run: LuaFunction, handler?: LuaFunction
     machine.reset(depth);
     return [false, ...(handler ? handler([value]) : [value])];
   } finally {
-    machine.isDirect = false;
+    machine.isCalledByPcall = false;
   }
 }
 

@@ -11,13 +11,13 @@ export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
 export function moveBlockersOf(
   backend: ShardBackend,
   shard: number,
-  { isHeld, wouldOverflow }: { readonly isHeld: boolean; readonly wouldOverflow: boolean },
+  { areMovesPaused, wouldOverflow }: { readonly areMovesPaused: boolean; readonly wouldOverflow: boolean },
 ): MoveBlockers {
   const { store, log, disk } = backend;
   const obstacle =
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
-    (isHeld || store.staged ? "a backup or restore is under way" : undefined);
+    (areMovesPaused || store.staged ? "a backup or restore is under way" : undefined);
   return { obstacle, noRoom: disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined) };
 }
 

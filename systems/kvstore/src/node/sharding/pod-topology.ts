@@ -73,13 +73,13 @@ export class PodTopology implements Topology {
     return this.#options.pods.peers().some(({ labels }) => Number(labels?.[SHARD_LABEL] ?? this.shard) !== this.shard);
   }
 
-  seeOwnLease(record: Pick<LeaseRecord, "holder" | "annotations"> | undefined): void {
+  onOwnLease(record: Pick<LeaseRecord, "holder" | "annotations"> | undefined): void {
     this.#ownLease = record;
-    if (this.shard === 0) this.seeFirstLease(record?.annotations);
+    if (this.shard === 0) this.onShardZeroLease(record?.annotations);
     else this.#update();
   }
 
-  seeFirstLease(annotations: Annotations | undefined): void {
+  onShardZeroLease(annotations: Annotations | undefined): void {
     const leaseLayout = layoutIn(annotations);
     // The layout is in shard 0's Lease. Once it is known, only its number of shards may change.
     if (leaseLayout) this.#layout = { ...(this.#layout ?? leaseLayout), shards: leaseLayout.shards };

@@ -286,10 +286,10 @@ export class MemberShards implements Shards {
       },
       broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
       wanted: () => topology.wanted(),
-      witnesses: () => this.#shardsToConsult(),
+      shardsToConsult: () => this.#shardsToConsult(),
       blockers: () =>
         moveBlockersOf(this.#options, topology.shard, {
-          isHeld: this.#pauseWaiters.size > 0,
+          areMovesPaused: this.#pauseWaiters.size > 0,
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
         }),
       isBacklogged: () => store.fill >= THROTTLE_FILL,

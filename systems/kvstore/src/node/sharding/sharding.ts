@@ -110,7 +110,14 @@ export class Sharding {
     const { topology } = this;
     const label = (labels: object) =>
       kube.patch(resources.pods, id, { metadata: { labels } }, { namespace, timeoutMs: LABEL_TIMEOUT_MS });
-    const member = { id, set: this.#set, settings, log, shards, whyNotData: () => store.ownership.whyNotJoin(0) };
+    const member = {
+      id,
+      set: this.#set,
+      settings,
+      log,
+      shards,
+      whyDataIsUnshardable: () => store.ownership.whyNotJoin(0),
+    };
     const supervisor = new ShardSupervisor({ ...member, topology, election, label, logger });
     const stopping = new AbortController();
     health.serveJson("/shards", () => supervisor.report());
@@ -118,7 +125,7 @@ export class Sharding {
     return {
       name: "shards",
       start: (pod) => {
-        election.subscribe(({ observed }) => topology.seeOwnLease(observed));
+        election.subscribe(({ observed }) => topology.onOwnLease(observed));
         if (topology.shard > 0) void this.#followFirstLease(stopping.signal);
         supervisor.start((reason) => void pod.stop(reason));
       },
@@ -134,7 +141,8 @@ export class Sharding {
     const { kube, identity, settings, logger } = this.#options;
     const access = kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace });
     try {
-      for await (const lease of access.watch?.(signal) ?? []) this.topology.seeFirstLease(lease?.metadata?.annotations);
+      for await (const lease of access.watch?.(signal) ?? [])
+        this.topology.onShardZeroLease(lease?.metadata?.annotations);
     } catch (error) {
       if (!signal.aborted) logger.error("the Lease of shard 0 is no longer followed", { reason: messageOf(error) });
     }

@@ -10,8 +10,8 @@ import { CommandRules } from "./command-rules.ts";
 import { Patterns } from "./patterns.ts";
 import { SYNTAX, wrongRule } from "./rule-errors.ts";
 
-const redundantPattern = (what: string): string =>
-  `Adding a pattern after the * pattern (or the 'all${what}' flag) is not valid and does not have any effect. Try 'reset${what}' to start with an empty list of ${what === "keys" ? "patterns" : what}`;
+const redundantPattern = (kind: string): string =>
+  `Adding a pattern after the * pattern (or the 'all${kind}' flag) is not valid and does not have any effect. Try 'reset${kind}' to start with an empty list of ${kind === "keys" ? "patterns" : kind}`;
 
 export interface Denial {
   readonly reason: "command" | "key" | "channel";

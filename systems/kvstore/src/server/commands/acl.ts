@@ -24,7 +24,7 @@ import {
   keyword,
 } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
-import { countOf } from "../session/channels.ts";
+import { countSubscriptions } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned } from "../session/planned.ts";
@@ -147,7 +147,7 @@ const planSetUser: Change = function* (session, args, context) {
 function disconnectSubscribers(session: Session, user: User): void {
   const clients = session.server.sessions().filter(({ client }) => client.user === user.name);
   const meter = checkMeterFor(
-    clients.reduce((sum, subscriber) => sum + countOf(subscriber) + subscriber.subscriptions.shard.size, 0),
+    clients.reduce((sum, subscriber) => sum + countSubscriptions(subscriber) + subscriber.subscriptions.shard.size, 0),
   );
   for (const other of clients) {
     const { channel, pattern, shard } = other.subscriptions;

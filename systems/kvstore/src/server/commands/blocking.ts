@@ -106,12 +106,12 @@ function firstAttempt(
   const tryInTimeSlice: FirstAttempt = (_, __, context) => {
     const outcome = unlessLong(workLimits, () => take(context), MAX_ATTEMPT_MS);
     if (outcome !== LONG) return outcome;
-    longScript.expect({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
+    longScript.begin({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
     return LONG;
   };
   const retryAsync: LongPlanCommand = async (_, __, context) => {
     const outcome = await takeLong(session, context);
-    longScript.check();
+    longScript.throwIfKilled();
     return outcome;
   };
   return runPlanned(tryInTimeSlice, session, [], retryAsync);

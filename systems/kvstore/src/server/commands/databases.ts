@@ -4,7 +4,7 @@ import type { Operation } from "../../store/entry.ts";
 import { operation } from "../../store/operations.ts";
 import { DATABASES_VERSION } from "../../store/versions.ts";
 import { type Args, at, keyword, type WriteCommand } from "../command.ts";
-import { databaseIn, exists, integerIn } from "../databases.ts";
+import { databaseIn, integerIn, isDatabaseIndex } from "../databases.ts";
 import type { Command } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 
@@ -29,7 +29,7 @@ function swappedBy(args: Args): readonly [number, number] | ReplyError {
   const [first, second] = [integerIn(at(args, 0)), integerIn(at(args, 1))];
   if (first instanceof ReplyError) return new ReplyError("ERR invalid first DB index");
   if (second instanceof ReplyError) return new ReplyError("ERR invalid second DB index");
-  return exists(first) && exists(second) ? [first, second] : NO_SUCH_DB;
+  return isDatabaseIndex(first) && isDatabaseIndex(second) ? [first, second] : NO_SUCH_DB;
 }
 
 function planSwap(args: Args): Operation | ReplyError {

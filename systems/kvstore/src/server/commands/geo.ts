@@ -15,9 +15,9 @@ import { scoreIn } from "../../store/collections/scores.ts";
 import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, keysAfterOptions, readOnlyUnless } from "./edits.ts";
-import { readerOf } from "./members.ts";
+import { readCommandFor } from "./members.ts";
 
-const read = readerOf("zset");
+const read = readCommandFor("zset");
 
 function pointOfMember(set: ReadableMembers, name: Buffer | undefined): Point | undefined {
   const score = set.get(name as Buffer);

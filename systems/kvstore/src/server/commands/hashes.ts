@@ -8,9 +8,9 @@ import { SHARDS_VERSION } from "../../store/versions.ts";
 import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
-import { randomOf, readerOf, scanOf } from "./members.ts";
+import { randomMemberCommand, readCommandFor, scanCommand } from "./members.ts";
 
-const read = readerOf("hash");
+const read = readCommandFor("hash");
 
 const hsetCommand = (name: string): Command =>
   edit({
@@ -138,6 +138,6 @@ export const HASH_COMMANDS: readonly Command[] = [
     summary: "Counts the fields of a hash.",
     run: (space, args) => readHash(space, at(args, 0)).length,
   }),
-  scanOf("hash", "hscan", (member) => member),
-  randomOf("hash", "hrandfield", "WITHVALUES"),
+  scanCommand("hash", "hscan", (member) => member),
+  randomMemberCommand("hash", "hrandfield", "WITHVALUES"),
 ];

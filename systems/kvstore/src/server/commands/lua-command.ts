@@ -51,7 +51,7 @@ export function luaCommand(
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(definition.name), ...args];
-      if (error instanceof ScriptLimitError) session.server.longScript.expect({ name, isFunction, words }, startedAt);
+      if (error instanceof ScriptLimitError) session.server.longScript.begin({ name, isFunction, words }, startedAt);
       throw error;
     }
   };

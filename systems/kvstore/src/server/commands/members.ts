@@ -1,7 +1,7 @@
 /** Shared parts of the commands that read hashes, sets and sorted sets. */
 import { type Reply, ReplyPairs } from "../../reply.ts";
 import { randomCount } from "../../store/collections/arguments.ts";
-import { checkWork, collectBounded } from "../../store/collections/bounds.ts";
+import { checkMemberCount, collectBounded } from "../../store/collections/bounds.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { type CollectionType, headAt } from "../../store/collections/head.ts";
 import { type Member, type ReadableMembers, readMembers } from "../../store/collections/members.ts";
@@ -18,7 +18,7 @@ const membersAt = (space: ReadableKeyspace, key: Buffer, kind: CollectionType): 
   kind === "hash" ? readHash(space, key) : readMembers(space, key, kind);
 
 /** `run` receives the key's members and the arguments after the key. */
-export const readerOf =
+export const readCommandFor =
   (kind: CollectionType) =>
   ({ run, ...definition }: ReadDefinition): ReadCommand => ({
     ...definition,
@@ -30,7 +30,7 @@ export const readerOf =
 type FormatMember = (member: Member) => readonly Reply[];
 
 /** HSCAN, SSCAN or ZSCAN. `format` returns what the client sees of a member. */
-export const scanOf = (kind: CollectionType, name: string, format: FormatMember): ReadCommand => ({
+export const scanCommand = (kind: CollectionType, name: string, format: FormatMember): ReadCommand => ({
   kind: "read",
   name,
   arity: -3,
@@ -53,7 +53,7 @@ export const scanOf = (kind: CollectionType, name: string, format: FormatMember)
 });
 
 /** HRANDFIELD and the like. The keyword `valuesOption` asks for values too, which `format` converts. */
-export const randomOf = (
+export const randomMemberCommand = (
   kind: CollectionType,
   name: string,
   valuesOption?: string,
@@ -68,7 +68,7 @@ export const randomOf = (
     const { count, withValues } = randomCount(words, valuesOption);
     const members = membersAt(space, key as Buffer, kind);
     if (count === undefined) return members.randomMember(Math.random())?.[0] ?? null;
-    checkWork(count < 0 ? -count : Math.min(count, members.size));
+    checkMemberCount(count < 0 ? -count : Math.min(count, members.size));
     const found = pickRandom(members, count, Math.random);
     return withValues
       ? new ReplyPairs(collectBounded(found, ([name, value]) => [name, format(value)] as const))

@@ -17,7 +17,7 @@ import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
-import { MANY_COMMANDS, mayYield, type QueuedInDatabase, ReplyBudget, someTakeTurns } from "./transaction-replies.ts";
+import { MANY_COMMANDS, mayYield, type QueuedInDatabase, ReplyBudget, someMayYield } from "./transaction-replies.ts";
 
 /** Longer than other time slices, since exceeding it throws away the work done so far. */
 const FIRST_ATTEMPT_MS = 40;
@@ -57,13 +57,13 @@ export class PlannedTransaction {
     if (!isUnchanged) return asCommandResult(NULL_ARRAY);
     const budget = new ReplyBudget(session, this.#queued);
     // Decided up front, so that commands such as CLIENT SETNAME do not run twice.
-    const needsTurns =
-      isUnchanged === LONG || this.#queued.length > MANY_COMMANDS || someTakeTurns(session, this.#queued);
+    const mustYield =
+      isUnchanged === LONG || this.#queued.length > MANY_COMMANDS || someMayYield(session, this.#queued);
     try {
       const outcomes = unlessLong(session.server.workLimits, () => {
         const done: CommandResult[] = [];
         for (const item of this.#queued) {
-          if (needsTurns || turn.isOver()) {
+          if (mustYield || turn.isOver()) {
             this.#needsThreads = false;
             return LONG;
           }
@@ -78,7 +78,7 @@ export class PlannedTransaction {
   };
 
   #restartAsLong(): typeof LONG {
-    this.#session.server.longScript.expect({ name: "exec", isFunction: false, words: [] }, performance.now());
+    this.#session.server.longScript.begin({ name: "exec", isFunction: false, words: [] }, performance.now());
     return LONG;
   }
 
@@ -92,12 +92,12 @@ export class PlannedTransaction {
     let refusal: Reply | undefined;
     try {
       const outcomes = await mapInTurns(this.#queued, (item) => {
-        longScript.check();
+        longScript.throwIfKilled();
         const refusalNow = checkWritable(backend, undefined);
         if (!refusalNow !== !refusalAtStart) refusal ??= refusalNow ?? refusalAtStart;
         return refusal ? asCommandResult(refusal) : this.#runOne(item, context, budget);
       });
-      longScript.check();
+      longScript.throwIfKilled();
       return refusal ? asCommandResult(refusal) : this.#combined(outcomes);
     } catch (error) {
       if (error instanceof ScriptLimitError && !this.#needsThreads) return asCommandResult(RETRY_WITH_THREADS);

@@ -8,13 +8,13 @@ import { forward } from "../cluster/messages.ts";
 import { type Args, at } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
-import { type ChannelKind, countOf, FEW_CHANNELS, isSubscribed } from "../session/channels.ts";
+import { type ChannelKind, countSubscriptions, FEW_CHANNELS, isSubscribed } from "../session/channels.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 import { containerCommand, type Subcommands } from "./container.ts";
 
-const subscriptionCount = (session: Session, kind: ChannelKind): number =>
-  kind === "shard" ? session.subscriptions.shard.size : countOf(session);
+const reportedCount = (session: Session, kind: ChannelKind): number =>
+  kind === "shard" ? session.subscriptions.shard.size : countSubscriptions(session);
 
 /** In cluster mode, messages reach the replicas too. Some clients subscribe at any member. */
 const checkNotReplica = ({ server: { backend } }: Session): ReplyError | undefined =>
@@ -51,7 +51,7 @@ const subscribeCommand = (word: string, kind: ChannelKind, summary: string): Ses
       names,
       (name) =>
         session.server.channels.subscribe(session, kind, name) ??
-        new PushMessage([word, Buffer.from(name), subscriptionCount(session, kind)]),
+        new PushMessage([word, Buffer.from(name), reportedCount(session, kind)]),
     ),
 });
 
@@ -64,10 +64,10 @@ const unsubscribeCommand = (word: string, kind: ChannelKind, summary: string): S
   mayYield: (session, names) => (names.length || session.subscriptions[kind].size) > FEW_CHANNELS,
   run: (session, given) => {
     const ids = given.length > 0 ? given.map(latin1) : [...session.subscriptions[kind]];
-    if (ids.length === 0) return new PushMessage([word, null, subscriptionCount(session, kind)]);
+    if (ids.length === 0) return new PushMessage([word, null, reportedCount(session, kind)]);
     return confirm(session, ids, (id) => {
       session.server.channels.unsubscribe(session, kind, id);
-      return new PushMessage([word, fromLatin1(id), subscriptionCount(session, kind)]);
+      return new PushMessage([word, fromLatin1(id), reportedCount(session, kind)]);
     });
   },
 });

@@ -4,7 +4,7 @@ import { messageOf } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
-import { split } from "../info/replication.ts";
+import { splitAddress } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import { LOADING } from "../session/read-access.ts";
@@ -17,13 +17,13 @@ function role({ server }: Session): Reply {
   const { log, clientAddress } = server.backend;
   const status = log.status();
   if (status.role === "primary") return ["master", status.last.index, describeReplicas(status, clientAddress)];
-  const { host, port } = split((status.primary && clientAddress(status.primary)) ?? "");
+  const { host, port } = splitAddress((status.primary && clientAddress(status.primary)) ?? "");
   return ["slave", host, port, Number.isFinite(status.staleMs) ? "connected" : "connect", status.applied.index];
 }
 
 const describeReplicas = (status: LogStatus, addressOf: (id: string) => string | undefined): Reply =>
   status.replicas.map(({ id, durableIndex }) => {
-    const { host, port } = split(addressOf(id) ?? id);
+    const { host, port } = splitAddress(addressOf(id) ?? id);
     return [host, String(port), String(durableIndex)];
   });
 

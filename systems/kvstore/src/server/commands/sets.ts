@@ -10,9 +10,9 @@ import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, keysCounted, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
-import { randomOf, readerOf, scanOf } from "./members.ts";
+import { randomMemberCommand, readCommandFor, scanCommand } from "./members.ts";
 
-const read = readerOf("set");
+const read = readCommandFor("set");
 
 const combineCommand = (
   name: string,
@@ -113,6 +113,6 @@ export const SET_COMMANDS: readonly Command[] = [
     summary: "Counts the members of a set.",
     run: (set) => set.size,
   }),
-  scanOf("set", "sscan", ([name]) => [name]),
-  randomOf("set", "srandmember"),
+  scanCommand("set", "sscan", ([name]) => [name]),
+  randomMemberCommand("set", "srandmember"),
 ];

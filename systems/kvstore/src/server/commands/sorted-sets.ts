@@ -11,9 +11,9 @@ import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
-import { randomOf, readerOf, scanOf } from "./members.ts";
+import { randomMemberCommand, readCommandFor, scanCommand } from "./members.ts";
 
-const read = readerOf("zset");
+const read = readCommandFor("zset");
 
 const membersReply = (members: Iterable<ScoredMember>, withScores: boolean): Reply =>
   withScores ? new ReplyPairs(collectBounded(members, pairOf)) : collectBounded(members, ({ name }) => name);
@@ -185,8 +185,8 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     summary: "Counts the members of a sorted set.",
     run: (set) => set.size,
   }),
-  scanOf("zset", "zscan", ([name, score]) => [name, formatScore(scoreIn(score))]),
-  randomOf("zset", "zrandmember", "WITHSCORES", (score) => scoreReply(scoreIn(score))),
+  scanCommand("zset", "zscan", ([name, score]) => [name, formatScore(scoreIn(score))]),
+  randomMemberCommand("zset", "zrandmember", "WITHSCORES", (score) => scoreReply(scoreIn(score))),
 ];
 
 function scoreOrNull(score: Buffer | undefined): Reply {

@@ -13,7 +13,7 @@ import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES } from "../../store/keyspace.ts";
 import {
   isMetadataKey,
-  isOf,
+  isMetadataOfKind,
   METADATA_KINDS,
   type MetadataKind,
   readAllMetadata,
@@ -38,12 +38,12 @@ import { libraryToRestore } from "./functions.ts";
 const RETRY_MS = 250;
 const IN_MULTI = new ReplyError("ERR REPLACEMENT inside MULTI is not allowed");
 
-const NOT_HELD = new ReplyError(
+const MOVES_NOT_PAUSED = new ReplyError(
   "ERR this kvstore has shards, which must be restored together: use `kvstore restore` of its version. Nothing was changed",
 );
 
 /** Stops slot migration for this shard until the client disconnects. Replies with its slots, as JSON. */
-async function hold(session: Session): Promise<Reply> {
+async function pauseSlotMoves(session: Session): Promise<Reply> {
   const { backend } = session.server;
   const shards = activeShards(backend);
   if (!shards) return new ReplyError("ERR this kvstore has no shards");
@@ -61,7 +61,7 @@ async function begin(session: Session): Promise<Reply> {
   const { backend } = session.server;
   const refusal = checkWritable(backend, undefined) ?? checkVersions(backend, STAGED_RESTORE_VERSION);
   if (refusal) return refusal;
-  if (activeShards(backend) && !session.movePause) return NOT_HELD;
+  if (activeShards(backend) && !session.movePause) return MOVES_NOT_PAUSED;
   const id = randomBytes(8).toString("hex");
   session.restoreId = id;
   const reply = await session.commit(restoreOperation("begin", id));
@@ -182,13 +182,13 @@ function addParts(session: Session, args: Args): Reply | Promise<Reply> {
     : undefined;
   if (refusal) return refusal;
   for (const kind of METADATA_KINDS)
-    if (keys.some((key) => isOf(kind, key))) sentMetadata(session, String(args[1]))?.add(kind);
+    if (keys.some((key) => isMetadataOfKind(kind, key))) sentMetadata(session, String(args[1]))?.add(kind);
   return commitParts(session, args);
 }
 
 const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
   /** In cluster mode, this must precede BEGIN. */
-  HOLD: { arity: 2, run: hold },
+  HOLD: { arity: 2, run: pauseSlotMoves },
   BEGIN: { arity: 2, run: begin },
   PART: { arity: -4, run: committing(planPart) },
   /** `id number key bytes`: appends to the value of a key from an earlier part. */

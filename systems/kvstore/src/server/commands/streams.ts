@@ -225,14 +225,14 @@ const xreadgroup = blocking({
         const indexes = [...parsed.keys.keys()];
         const { longScript } = session.server;
         const refusals = await mapInTurns(indexes, (i) => {
-          longScript.check();
+          longScript.throwIfKilled();
           return orReplyError(() => checkGroup(space, parsed.keys[i] as Buffer, parsed.group?.[0], parsed.ids[i]));
         });
         const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
         const write = (editArgs: Args) => writeOrOffload(session, groupCommand, editArgs, context, session.respVersion);
         const outcomes = await mapInTurns(indexes, (i) => {
-          longScript.check();
+          longScript.throwIfKilled();
           return readForGroup(parsed, i, space, false, write);
         });
         return joinOutcomes(parsed.keys, outcomes);

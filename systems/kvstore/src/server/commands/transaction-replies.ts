@@ -3,7 +3,7 @@ import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_
 import { metered, WorkMeter } from "../../store/meter.ts";
 import { andThen, type MaybePromise } from "../../turns.ts";
 import { encoded } from "../encoded-reply.ts";
-import { countOf, FEW_CHANNELS } from "../session/channels.ts";
+import { countSubscriptions, FEW_CHANNELS } from "../session/channels.ts";
 import type { Session } from "../session/session.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 
@@ -20,8 +20,8 @@ export const mayYield = (session: Session, { command, args }: QueuedCommand): bo
   command.kind === "session" && command.mayYield?.(session, args) === true;
 
 /** Predicts `mayYield` for a whole transaction, in which an UNSUBSCRIBE may undo many earlier SUBSCRIBEs. */
-export function someTakeTurns(session: Session, queued: readonly QueuedCommand[]): boolean {
-  let channels = countOf(session) + session.subscriptions.shard.size;
+export function someMayYield(session: Session, queued: readonly QueuedCommand[]): boolean {
+  let channels = countSubscriptions(session) + session.subscriptions.shard.size;
   return queued.some((item) => {
     const { name, channelArgs } = item.command;
     if (channelArgs === "all" || channelArgs === "patterns") channels += item.args.length;

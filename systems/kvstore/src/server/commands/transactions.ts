@@ -267,10 +267,10 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
   if (session.transaction.refusal) return session.transaction.refusal;
   const operations = planned.filter(isOperation);
   // A flush is logged differently if users or libraries exist, so don't yield: nobody may add one until it is proposed.
-  const mayTakeTurns = !queued.some(({ command }) => command.kind === "write" && command.freesSpace === "all");
-  const encoding = mayTakeTurns ? mapInTurns(operations, encodeOperation) : operations.map(encodeOperation);
+  const isSafeToYield = !queued.some(({ command }) => command.kind === "write" && command.freesSpace === "all");
+  const encoding = isSafeToYield ? mapInTurns(operations, encodeOperation) : operations.map(encodeOperation);
   const transaction = transactionOfEncoded(watched, encoding instanceof Promise ? await encoding : encoding);
-  if (mayTakeTurns && (encoding instanceof Promise || watched.length > MANY_COMMANDS)) {
+  if (isSafeToYield && (encoding instanceof Promise || watched.length > MANY_COMMANDS)) {
     await nextTurn();
     if (session.server.pause.holdsAny(session, queued)) return PAUSED;
   }

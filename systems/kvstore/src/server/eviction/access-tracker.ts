@@ -32,7 +32,7 @@ export interface Access {
 }
 
 /** A key's hash in the table. It includes the physical database, not its number, so that it survives SWAPDB. */
-export const idOf = (space: Pick<LayeredKeyspace, "physicalDbOf">, database: number, key: Uint8Array): number =>
+export const keyHashOf = (space: Pick<LayeredKeyspace, "physicalDbOf">, database: number, key: Uint8Array): number =>
   hashOf(key) ^ Math.imul(space.physicalDbOf(database), 0x9e3779b1);
 
 export class AccessTracker {

@@ -16,7 +16,7 @@ import { checkWritable } from "../access.ts";
 import type { Backend } from "../backend.ts";
 import type { PriorityWrite } from "../proposal.ts";
 import type { Proposer } from "../proposer.ts";
-import { AccessTracker, idOf } from "./access-tracker.ts";
+import { AccessTracker, keyHashOf } from "./access-tracker.ts";
 import { KeySampler } from "./sampler.ts";
 import { type EvictionSettings, POLICIES } from "./settings.ts";
 import { VictimPool } from "./victims.ts";
@@ -138,7 +138,7 @@ export class Evictor {
   /** Records a client's read, for LRU and LFU. A key that is not tracked yet is added only if it exists. */
   read(database: number, key: Uint8Array): void {
     if (this.#store.isRestoring) return;
-    const id = idOf(this.#store.ownership.space, database, key);
+    const id = keyHashOf(this.#store.ownership.space, database, key);
     if (!this.accesses.touch(id) && this.#exists(database, key)) this.accesses.set(id);
   }
 
@@ -148,7 +148,7 @@ export class Evictor {
 
   written(database: number, key: Uint8Array, stored: Buffer): void {
     this.#victims?.expiring?.written(stored);
-    const id = idOf(this.#store.ownership.space, database, key);
+    const id = keyHashOf(this.#store.ownership.space, database, key);
     if (this.accesses.touch(id)) return;
     this.accesses.set(id);
     this.#sampler.added(database, key);
@@ -156,7 +156,7 @@ export class Evictor {
 
   /** Records a key's removal. Returns whether it was an eviction: those are the first operations of their entry. */
   removed(database: number, key: Uint8Array, operation: CurrentOperation | undefined): boolean {
-    this.accesses.forget(idOf(this.#store.ownership.space, database, key));
+    this.accesses.forget(keyHashOf(this.#store.ownership.space, database, key));
     return operation?.code === OPERATIONS.remove.code && this.#store.operationIndex < this.#evictionsInFlight;
   }
 

@@ -9,7 +9,7 @@ import { decode, isPacked } from "../../store/collections/head.ts";
 import { ROW_BYTES } from "../../store/size-counter.ts";
 import type { Store } from "../../store/store.ts";
 import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
-import { type AccessTracker, idOf } from "./access-tracker.ts";
+import { type AccessTracker, keyHashOf } from "./access-tracker.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { type FoundKey, type KeySampler, keyAt, type Position, positionOf } from "./sampler.ts";
 import type { Policy } from "./settings.ts";
@@ -115,7 +115,9 @@ export class VictimPool {
     if (isVolatile && (!stored || expiresAt === undefined || isExpired(stored, this.#store.reader().now)))
       return undefined;
     if (order === "ttl") return expiresAt;
-    return order === "random" ? Math.random() : this.#accesses.rankOf(idOf(this.#store.ownership.space, database, key));
+    return order === "random"
+      ? Math.random()
+      : this.#accesses.rankOf(keyHashOf(this.#store.ownership.space, database, key));
   }
 
   #headerOf({ database, key }: FoundKey): Buffer | undefined {

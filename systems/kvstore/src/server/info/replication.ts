@@ -29,7 +29,7 @@ export function replication({ backend }: ServerContext): Fields {
 
 function asMaster(status: LogStatus, addressOf: AddressOf): Fields {
   const replicas = status.replicas.map((replica, index) => {
-    const { host, port } = split(addressOf(replica.id) ?? replica.id);
+    const { host, port } = splitAddress(addressOf(replica.id) ?? replica.id);
     const state = replica.state === "streaming" ? "online" : replica.state === "snapshot" ? "send_bulk" : "wait_bgsave";
     const lag = Math.ceil(replica.lagMs / 1000);
     return [
@@ -43,7 +43,7 @@ function asMaster(status: LogStatus, addressOf: AddressOf): Fields {
 
 function asSlave(status: LogStatus, addressOf: AddressOf, isCopying: boolean): Fields {
   const address = status.primary === undefined ? undefined : addressOf(status.primary);
-  const { host, port } = split(address ?? "");
+  const { host, port } = splitAddress(address ?? "");
   return {
     master_host: host,
     master_port: port,
@@ -57,7 +57,7 @@ function asSlave(status: LogStatus, addressOf: AddressOf, isCopying: boolean): F
   };
 }
 
-export function split(address: string): { host: string; port: number } {
+export function splitAddress(address: string): { host: string; port: number } {
   const at = address.lastIndexOf(":");
   return at < 0 ? { host: address, port: 0 } : { host: address.slice(0, at), port: Number(address.slice(at + 1)) };
 }

@@ -77,7 +77,7 @@ export class LongScript {
   }
 
   /** Registers a script that has exceeded its time slice and will be restarted. `run` and `end` must follow. */
-  expect(call: ScriptCall, startedAt: number): void {
+  begin(call: ScriptCall, startedAt: number): void {
     const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, this.#busyMs - (performance.now() - startedAt)));
     const timer = setTimeout(() => this.#stopWaiting(), waitMs).unref();
     this.end();
@@ -86,7 +86,7 @@ export class LongScript {
 
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
   async run(job: Job, calls: ThreadHost, commandBytes: number): Promise<Result> {
-    this.check();
+    this.throwIfKilled();
     const running = this.#running as RunningScript;
     running.thread = startThread(job, calls, commandBytes);
     const deadline = setTimeout(() => this.stop(killedError(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
@@ -98,7 +98,7 @@ export class LongScript {
   }
 
   /** Throws if the running script was killed. A slow transaction or XREADGROUP counts as a script too. */
-  check(): void {
+  throwIfKilled(): void {
     if (this.#running?.stopReason) throw this.#running.stopReason;
   }
 

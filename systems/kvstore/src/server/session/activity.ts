@@ -109,13 +109,13 @@ export class CommandStats {
     }
   }
 
-  #add(commandStats: CommandActivity, times: number, failed: number, eachMs: number): void {
-    commandStats.calls += times;
-    commandStats.failed += failed;
-    commandStats.micros += times * eachMs * 1000;
+  #add(activity: CommandActivity, times: number, failed: number, eachMs: number): void {
+    activity.calls += times;
+    activity.failed += failed;
+    activity.micros += times * eachMs * 1000;
     if (!this.#config.measuresLatency) return;
-    commandStats.latency ??= new Histogram();
-    commandStats.latency.add(eachMs * 1_000_000, times);
+    activity.latency ??= new Histogram();
+    activity.latency.add(eachMs * 1_000_000, times);
   }
 
   #addSlow(session: Session, call: Call, ms: number): void {
@@ -134,10 +134,10 @@ export class CommandStats {
     const known = this.#ofCommand.get(command);
     if (known) return known;
     const name = fullNameOf(command, args);
-    const commandStats = this.#byName.get(name) ?? { calls: 0, micros: 0, rejected: 0, failed: 0, latency: undefined };
-    this.#byName.set(name, commandStats);
-    if (!command.subcommands) this.#ofCommand.set(command, commandStats);
-    return commandStats;
+    const activity = this.#byName.get(name) ?? { calls: 0, micros: 0, rejected: 0, failed: 0, latency: undefined };
+    this.#byName.set(name, activity);
+    if (!command.subcommands) this.#ofCommand.set(command, activity);
+    return activity;
   }
 }
 

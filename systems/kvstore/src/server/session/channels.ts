@@ -109,7 +109,7 @@ export class Channels {
   }
 
   /** What `publish` would return. */
-  audience(kind: "channel" | "shard", name: Buffer): number | ReplyError {
+  countReceivers(kind: "channel" | "shard", name: Buffer): number | ReplyError {
     const patterns = this.#matching(kind, latin1(name));
     if (patterns instanceof ReplyError) return patterns;
     return patterns.reduce((count, { sessions }) => count + sessions.size, this.subscribers(kind, name));
@@ -154,9 +154,10 @@ export class Channels {
 }
 
 /** The client's number of subscriptions as SUBSCRIBE reports it. Those of SSUBSCRIBE are counted separately. */
-export const countOf = ({ subscriptions: { channel, pattern } }: Session): number => channel.size + pattern.size;
+export const countSubscriptions = ({ subscriptions: { channel, pattern } }: Session): number =>
+  channel.size + pattern.size;
 
-const totalOf = (session: Session): number => countOf(session) + session.subscriptions.shard.size;
+const totalOf = (session: Session): number => countSubscriptions(session) + session.subscriptions.shard.size;
 
 export const isSubscribed = (session: Session): boolean => totalOf(session) > 0;
 

@@ -40,8 +40,8 @@ const GENERIC = new Set(["expire", "persist", "rename_to", "copy_to", "move_to",
 type EventNames = string | ((args: Args, isFirst: boolean) => string);
 
 /** An item that is moved within one list causes both events. */
-const move = (args: Args, isFirst: boolean, [taken, given]: readonly [string, string]): string =>
-  args[0] && args[1]?.equals(args[0]) ? `${given} ${taken}` : isFirst ? taken : given;
+const move = (args: Args, isFirst: boolean, [popEvent, pushEvent]: readonly [string, string]): string =>
+  args[0] && args[1]?.equals(args[0]) ? `${pushEvent} ${popEvent}` : isFirst ? popEvent : pushEvent;
 
 const side = (word: Buffer | undefined): string => (keyword(word) === "LEFT" ? "l" : "r");
 /** The argument after the keys, whose number is the first argument. */
@@ -122,9 +122,12 @@ function eventsOf(
   if (!stored) {
     if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
-    const taken = REMOVAL_EVENTS[name];
-    const gone = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
-    return taken ? [{ letter: taken, name }, gone] : [gone];
+    const removalLetter = REMOVAL_EVENTS[name];
+    const deletion = {
+      letter: "g",
+      name: operation === "rename" || operation === "move" ? `${operation}_from` : "del",
+    };
+    return removalLetter ? [{ letter: removalLetter, name }, deletion] : [deletion];
   }
   const events: KeyEvent[] = isNew ? [{ letter: "n", name: "new" }] : [];
   const letter = GENERIC.has(name) ? "g" : CLASS_OF[typeOf(stored)];

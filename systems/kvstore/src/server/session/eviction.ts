@@ -4,7 +4,7 @@ import type { ReplyError } from "../../reply.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import type { Args } from "../command.ts";
-import { type Access, idOf } from "../eviction/access-tracker.ts";
+import { type Access, keyHashOf } from "../eviction/access-tracker.ts";
 import { isDeniedOnOom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts";
 import { Evictor, type EvictorOptions } from "../eviction/evictor.ts";
 import { EVICTION_CONFIG, type EvictionSettings } from "../eviction/settings.ts";
@@ -104,11 +104,11 @@ export class Eviction {
 
   /** Undefined while `maxmemory` is unset. */
   accessOf(database: number, key: Uint8Array): Access | undefined {
-    return this.#evictor?.accesses.of(idOf(this.#options.backend.store.ownership.space, database, key));
+    return this.#evictor?.accesses.of(keyHashOf(this.#options.backend.store.ownership.space, database, key));
   }
 
   /** Sets a key's idle time or frequency, for RESTORE. */
   setAccess(database: number, key: Uint8Array, access: Partial<Access>): void {
-    this.#evictor?.accesses.set(idOf(this.#options.backend.store.ownership.space, database, key), access);
+    this.#evictor?.accesses.set(keyHashOf(this.#options.backend.store.ownership.space, database, key), access);
   }
 }

@@ -182,7 +182,7 @@ export function runSessionCommand(
   if (database !== undefined) return { reply: OK, operations: [], database };
   const kind = { publish: "channel", spublish: "shard" }[command.name] as "channel" | "shard" | undefined;
   if (kind) {
-    const reply = session.server.channels.audience(kind, args[0] ?? EMPTY);
+    const reply = session.server.channels.countReceivers(kind, args[0] ?? EMPTY);
     return {
       reply,
       operations: [],

@@ -2,7 +2,7 @@
 import type { ReplyError } from "../../reply.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import type { User } from "../acl/user.ts";
-import { idOf } from "../key-id.ts";
+import { keyIdOf } from "../key-id.ts";
 import type { Watch, Watchers } from "../watchers.ts";
 import type { Command } from "./command.ts";
 
@@ -106,7 +106,7 @@ export class Transaction {
 
   /** If a key is watched twice, the first digest counts. Returns false when too many keys are watched. */
   watch(key: Buffer, digest: Buffer, database: number): boolean {
-    const id = idOf(database, key);
+    const id = keyIdOf(database, key);
     if (this.#watched.has(id)) return true;
     if (this.#watched.size >= MAX_WATCHED) return false;
     this.#watched.set(id, [detached(key), digest, database]);

@@ -9,7 +9,7 @@ import type { Operation } from "../../store/entry.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
 import { OPERATIONS } from "../../store/operations.ts";
 import { type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
-import { idOf } from "../key-id.ts";
+import { keyIdOf } from "../key-id.ts";
 import type { BlockedClients, PlannedWrite } from "../proposal.ts";
 import { proposalOf, runPlanned } from "./planned.ts";
 import type { Session } from "./session.ts";
@@ -80,7 +80,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
 
   wait(call: WaitingCall): Promise<Reply> {
     return new Promise((resolve) => {
-      const keyIds = [...new Set(call.keys.map((key) => idOf(call.session.database, key)))];
+      const keyIds = [...new Set(call.keys.map((key) => keyIdOf(call.session.database, key)))];
       const timer =
         call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.timeoutReply), call.timeoutMs).unref() : undefined;
       const startedAt = performance.now();
@@ -107,7 +107,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     if (this.#byKey.size === 0) return false;
     return operations.some(
       ({ code, args, database = 0 }) =>
-        MAY_TOUCH_ANY_KEY.has(code) || args.some((arg) => this.#byKey.has(idOf(database, arg))),
+        MAY_TOUCH_ANY_KEY.has(code) || args.some((arg) => this.#byKey.has(keyIdOf(database, arg))),
     );
   }
 
@@ -186,7 +186,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
 
   *#idsToWake(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): Generator<string> {
     if (this.#byKey.size === 0) return;
-    const start = database === undefined ? "" : idOf(database, key);
+    const start = database === undefined ? "" : keyIdOf(database, key);
     for (const keyId of key ? [start] : [...this.#byKey.keys()].filter((other) => other.startsWith(start))) {
       const waiting = this.#byKey.get(keyId);
       if (waiting && (!isGone || [...waiting].some(({ call }) => call.wakesOnDelete))) yield keyId;

@@ -10,7 +10,7 @@ import { refusal } from "./arguments.ts";
 const MAX_MEMBERS_AT_ONCE = 1_000_000;
 
 /** Throws when a command would touch more members than it may. */
-export function checkWork(members: number): void {
+export function checkMemberCount(members: number): void {
   if (members > MAX_MEMBERS_AT_ONCE)
     throw refusal(`this would touch more than ${MAX_MEMBERS_AT_ONCE} members at once: do it in parts`);
 }

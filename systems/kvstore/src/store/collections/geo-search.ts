@@ -5,7 +5,7 @@
 import { type Reply, ReplyDouble, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
-import { checkWork, collectBounded } from "./bounds.ts";
+import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { cellsAround, distanceOf, isPoint, type Point, pointOf, rangesAround, scoreOfPoint } from "./geo.ts";
 import { readMembers } from "./members.ts";
 import { scoreBytes, scoreIn } from "./scores.ts";
@@ -164,7 +164,7 @@ function findInShape(space: ReadableKeyspace, key: Buffer, search: Search): read
     const end = scoreBytes(max);
     for (const item of sorted.from(sorted.rankOf(scoreBytes(min)))) {
       if (Buffer.compare(item, end) >= 0 || (isAny && found.length >= count)) break;
-      checkWork(++examined);
+      checkMemberCount(++examined);
       const scored = scoredIn(item);
       const point = pointOf(scored.score);
       const distance = distanceOf(centre, point);

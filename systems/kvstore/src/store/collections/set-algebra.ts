@@ -1,5 +1,5 @@
 /** Union, intersection and difference of sets. */
-import { checkWork } from "./bounds.ts";
+import { checkMemberCount } from "./bounds.ts";
 import type { ReadableMembers } from "./members.ts";
 
 type Sets = readonly ReadableMembers[];
@@ -9,7 +9,7 @@ const sizeOf = (sets: Sets): number => sets.reduce((size, set) => size + set.siz
 const idOf = (name: Buffer): string => name.toString("latin1");
 
 export function union(sets: Sets): readonly Buffer[] {
-  checkWork(sizeOf(sets));
+  checkMemberCount(sizeOf(sets));
   const found = new Map<string, Buffer>();
   for (const set of sets) for (const [name] of set.all()) found.set(idOf(name), name);
   return [...found.values()];
@@ -19,7 +19,7 @@ export function union(sets: Sets): readonly Buffer[] {
 export function* intersection(sets: Sets): Generator<Buffer> {
   const [smallest, ...others] = [...sets].sort((a, b) => a.size - b.size);
   if (!smallest) return;
-  checkWork(smallest.size * Math.max(1, others.length));
+  checkMemberCount(smallest.size * Math.max(1, others.length));
   const rest = others.map(membershipTest);
   for (const [name] of smallest.all()) if (rest.every((has) => has(name))) yield name;
 }
@@ -27,7 +27,7 @@ export function* intersection(sets: Sets): Generator<Buffer> {
 /** The members of the first set that no other set has. */
 export function difference([first, ...others]: Sets): readonly Buffer[] {
   if (!first) return [];
-  checkWork(first.size * Math.max(1, others.length));
+  checkMemberCount(first.size * Math.max(1, others.length));
   const rest = others.filter(({ size }) => size > 0).map(membershipTest);
   const found: Buffer[] = [];
   for (const [name] of first.all()) if (!rest.some((has) => has(name))) found.push(name);

@@ -23,13 +23,13 @@ const LIMITS: PackingLimits = {
 
 /** Returns the position in numeric order or, if the set has non-integer members, the end. */
 function insertionPointOfInteger(run: Buffer, name: Buffer): number {
-  let index = run.length;
+  let offset = run.length;
   for (let at = 0; at < run.length; at = itemEnd(run, itemEnd(run, at))) {
     const other = itemAt(run, at);
     if (!isInteger(other)) return run.length;
-    if (index === run.length && compareIntegers(other, name) > 0) index = at;
+    if (offset === run.length && compareIntegers(other, name) > 0) offset = at;
   }
-  return index;
+  return offset;
 }
 
 /** Sorts the set numerically once its last non-integer member is gone. */

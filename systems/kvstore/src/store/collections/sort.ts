@@ -8,7 +8,7 @@ import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
 import { isCollection, valueIn } from "../value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
-import { checkWork, collectBounded } from "./bounds.ts";
+import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { readHash } from "./hash-reader.ts";
 import { typeOf } from "./head.ts";
 import { readList } from "./list.ts";
@@ -52,12 +52,12 @@ function itemsAt(space: ReadableKeyspace, key: Buffer): Buffer[] {
   if (type === "zset") return boundedList(readSortedSet(space, key)).map((item) => scoredIn(item).name);
   if (type !== "set") throw WRONG_TYPE;
   const members = readMembers(space, key, "set");
-  checkWork(members.size);
+  checkMemberCount(members.size);
   return [...members.all()].map(([name]) => name);
 }
 
 function boundedList(items: { readonly size: number; from(index: number): Iterable<Buffer> }): Buffer[] {
-  checkWork(items.size);
+  checkMemberCount(items.size);
   return [...items.from(0)];
 }
 
@@ -119,7 +119,7 @@ function runSort(space: ReadableKeyspace, key: Buffer, options: Options): (Buffe
   const from = Math.max(0, options.offset);
   const page = list.slice(from, options.limit < 0 ? undefined : from + options.limit);
   if (options.gets.length === 0) return collectBounded(page);
-  checkWork(page.length * options.gets.length);
+  checkMemberCount(page.length * options.gets.length);
   return collectBounded(
     page.flatMap((member) => options.gets.map((pattern) => lookUpByPattern(space, pattern, member) ?? null)),
   );

@@ -4,7 +4,7 @@ import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { meteredCompare } from "../meter.ts";
 import { type Args, decimal, integer, integerFrom, keyword, readOptions, refusal } from "./arguments.ts";
-import { checkWork } from "./bounds.ts";
+import { checkMemberCount } from "./bounds.ts";
 import { typeOf } from "./head.ts";
 import { type ReadableMembers, readMembers } from "./members.ts";
 import { scoreIn } from "./scores.ts";
@@ -85,7 +85,7 @@ const COMBINATIONS: Readonly<
 > = { union, inter: intersection, diff: difference };
 
 function union(sources: readonly Source[], aggregate: Aggregate): Iterable<ScoredMember> {
-  checkWork(sources.reduce((size, { members }) => size + members.size, 0));
+  checkMemberCount(sources.reduce((size, { members }) => size + members.size, 0));
   const found = new Map<string, ScoredMember>();
   for (const source of bySize(sources))
     for (const [name, value] of source.members.all()) {
@@ -98,7 +98,7 @@ function union(sources: readonly Source[], aggregate: Aggregate): Iterable<Score
 
 function* intersection(sources: readonly Source[], aggregate: Aggregate): Generator<ScoredMember> {
   const [smallest, ...others] = bySize(sources) as [Source, ...Source[]];
-  checkWork(smallest.members.size * sources.length);
+  checkMemberCount(smallest.members.size * sources.length);
   next: for (const [name, value] of smallest.members.all()) {
     let score = orZero(scoreOf(smallest, value));
     for (const other of others) {
@@ -112,7 +112,7 @@ function* intersection(sources: readonly Source[], aggregate: Aggregate): Genera
 
 function* difference([first, ...others]: readonly Source[]): Generator<ScoredMember> {
   if (!first) return;
-  checkWork(first.members.size * (1 + others.length));
+  checkMemberCount(first.members.size * (1 + others.length));
   for (const [name, value] of first.members.all())
     if (!others.some(({ members }) => members.get(name))) yield { name, score: scoreOf(first, value) };
 }

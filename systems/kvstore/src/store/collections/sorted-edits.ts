@@ -3,7 +3,7 @@ import { NULL_ARRAY, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from ".
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
-import { checkWork, collectBounded, upTo } from "./bounds.ts";
+import { checkMemberCount, collectBounded, upTo } from "./bounds.ts";
 import { type RangeKind, rangeOf, selectionOf } from "./ranges.ts";
 import { formatScore } from "./scores.ts";
 import { readSortedSet, type ScoredMember, SortedSet, scoredIn } from "./sorted.ts";
@@ -76,7 +76,7 @@ const removeRange =
     const range = rangeOf(kind, args[1], args[2]);
     const set = new SortedSet(space, at(args, 0));
     const [from, to] = range(set.items);
-    checkWork(to - from);
+    checkMemberCount(to - from);
     if (from === to) return 0;
     set.take(from, to);
     set.save();
@@ -88,7 +88,7 @@ type End = "MIN" | "MAX";
 /** Removes up to `maxCount` members from one end, the outermost first. */
 function popMembers(set: SortedSet, end: End, maxCount: number): readonly ScoredMember[] {
   const number = Math.min(maxCount, set.size);
-  checkWork(number);
+  checkMemberCount(number);
   // Check that all of them fit into a reply before any is removed.
   if (number > 1) collectBounded(upTo(number, set.items.from(end === "MIN" ? 0 : set.size - number)));
   const taken = end === "MIN" ? set.take(0, number) : [...set.take(set.size - number, set.size)].reverse();
@@ -141,7 +141,7 @@ const storeRange: Edit = (space, [target, source, ...words]) => {
   const found: ScoredMember[] = [];
   for (const item of select(readSortedSet(space, source as Buffer))) {
     found.push(scoredIn(item));
-    checkWork(found.length);
+    checkMemberCount(found.length);
   }
   return storeSorted(space, target as Buffer, found);
 };

@@ -23,9 +23,9 @@ export const ITEMS = {
   removePart: 6,
   piece: 7,
   /** Removes all metadata (metadata.ts) of the kind that the key names: users, libraries or scripts. */
-  removeNotes: 8,
+  removeMetadata: 8,
   /** One user, library or script. The key is the kind, a space, and the name. */
-  note: 9,
+  metadata: 9,
   /** Like `key`, for one that this move has not sent before. A target begins without foreign keys, so it need not look. */
   newKey: 10,
 } as const;

@@ -224,9 +224,9 @@ export class SlotCopy implements RowSource {
       const version = versionOf(parts, kind)?.toString("hex");
       if (!this.#sentVersions || (this.#sentVersions.has(kind) && this.#sentVersions.get(kind) === version)) continue;
       this.#sentVersions.set(kind, version);
-      this.#writer.add(ITEMS.removeNotes, fromLatin1(kind));
+      this.#writer.add(ITEMS.removeMetadata, fromLatin1(kind));
       for (const [name, text] of walkMetadata(parts, kind))
-        this.#writer.add(ITEMS.note, fromLatin1(`${kind} ${name}`), text);
+        this.#writer.add(ITEMS.metadata, fromLatin1(`${kind} ${name}`), text);
     }
   }
 }

@@ -52,8 +52,8 @@ export class SlotImport {
     else if (kind === ITEMS.part) this.#replacePart(key, value);
     else if (kind === ITEMS.removePart) this.#replacePart(key, undefined);
     else if (kind === ITEMS.piece) this.#addPiece(value);
-    else if (kind === ITEMS.removeNotes) this.#removeMetadata(key.toString() as MetadataKind);
-    else if (kind === ITEMS.note) this.#addMetadata(key.toString("latin1"), value);
+    else if (kind === ITEMS.removeMetadata) this.#removeMetadata(key.toString() as MetadataKind);
+    else if (kind === ITEMS.metadata) this.#addMetadata(key.toString("latin1"), value);
     else throw newerVersion(`a moved row of kind ${kind}`);
   }
 

@@ -208,7 +208,7 @@ export class Primary {
         for (const to of world.shards.keys()) if (to !== shard) world.send(shard, to, message, undefined);
       },
       wanted: () => world.wanted,
-      witnesses: () => (world.flaw === "shard 0 asks nobody" ? [] : [...world.shards.keys()].slice(1)),
+      shardsToConsult: () => (world.flaw === "shard 0 asks nobody" ? [] : [...world.shards.keys()].slice(1)),
       blockers: () => ({ obstacle: this.obstacle }),
       isBacklogged: () => world.random.chance(0.05),
       countKeys: () => this.state.rows.size,

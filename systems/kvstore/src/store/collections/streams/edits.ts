@@ -2,11 +2,11 @@
 import { OK, type Reply, ReplyError, wrongArity } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
 import { integer, readOptions, refusal } from "../arguments.ts";
-import { type Id, idOf, LAST_ID, msOf, numberOf, textOfId } from "./ids.ts";
+import { type Id, idOf, LAST_ID, msOf, sequenceOf, textOfId } from "./ids.ts";
 import { idIn, trimmingIn, type WantedId } from "./options.ts";
 import { EMPTY_META, Stream, type StreamMeta } from "./stream.ts";
 
-const MAX_NUMBER = 2n ** 64n - 1n;
+const MAX_SEQUENCE = 2n ** 64n - 1n;
 const EXHAUSTED = "The stream has exhausted the last possible ID, unable to add more items";
 
 function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number): Id {
@@ -14,7 +14,7 @@ function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number
   const ms = BigInt(now);
   if (id === undefined) return ms > msOf(lastId) ? idOf(ms, 0n) : lastId + 1n;
   const continues = isPartial && msOf(id) === msOf(lastId);
-  if (continues && numberOf(lastId) < MAX_NUMBER) return lastId + 1n;
+  if (continues && sequenceOf(lastId) < MAX_SEQUENCE) return lastId + 1n;
   if (continues || id <= lastId)
     throw refusal("The ID specified in XADD is equal or smaller than the target stream top item");
   return id;

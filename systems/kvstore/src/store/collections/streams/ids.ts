@@ -10,10 +10,10 @@ export const FIRST_ID: Id = 0n;
 export const LAST_ID: Id = 2n ** 128n - 1n;
 export const ID_BYTES = 16;
 
-export const idOf = (ms: bigint, number: bigint): Id => (ms << HALF) | number;
+export const idOf = (ms: bigint, sequence: bigint): Id => (ms << HALF) | sequence;
 export const msOf = (id: Id): bigint => id >> HALF;
-export const numberOf = (id: Id): bigint => id & MAX_HALF;
-export const textOfId = (id: Id): string => `${msOf(id)}-${numberOf(id)}`;
+export const sequenceOf = (id: Id): bigint => id & MAX_HALF;
+export const textOfId = (id: Id): string => `${msOf(id)}-${sequenceOf(id)}`;
 
 /** Longer texts are not ids. */
 const MAX_TEXT = 127;
@@ -22,9 +22,9 @@ const ID = /^[\t-\r ]*\+?(\d+)(?:-[\t-\r ]*\+?(\d+))?$/;
 
 /** Parses `ms-sequence`, or `ms` alone. Undefined for an invalid id. */
 export function parseId(text: string, defaultSequence: bigint): Id | undefined {
-  const [, ms, number] = (text.length <= MAX_TEXT && ID.exec(text)) || [];
+  const [, ms, sequence] = (text.length <= MAX_TEXT && ID.exec(text)) || [];
   if (ms === undefined) return undefined;
-  const [high, low] = [BigInt(ms), number === undefined ? defaultSequence : BigInt(number)];
+  const [high, low] = [BigInt(ms), sequence === undefined ? defaultSequence : BigInt(sequence)];
   return high > MAX_HALF || low > MAX_HALF ? undefined : idOf(high, low);
 }
 
