@@ -20,7 +20,7 @@ interface FoundMember {
 export const findReplica = async (target: Target): Promise<Target> =>
   replicaAmong(await targetsBehind(target), `behind ${target.host}`);
 
-/** The same among these members. `where` describes them in the error. */
+/** Like `findReplica`, among these members. `where` describes them in the error. */
 export async function replicaAmong(targets: readonly Target[], where: string): Promise<Target> {
   const found = await reachableAmong(targets);
   const replicas = found

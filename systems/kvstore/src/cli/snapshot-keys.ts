@@ -1,4 +1,8 @@
-/** Reads the keys of each database from a snapshot, skipping flushed or deleted data that awaits cleanup. */
+/**
+ * Reads the keys of each database from a snapshot, skipping flushed or deleted data that awaits cleanup. A snapshot's
+ * `rows` are the keys of physical database 0. Its `parts` hold the keys of the others, the elements of large
+ * collections, and metadata. The header maps Redis' database numbers to physical ones (store/databases/directory.ts).
+ */
 
 import type { SnapshotRows } from "../rdb/content.ts";
 import { collectionIdIn } from "../store/collections/head.ts";

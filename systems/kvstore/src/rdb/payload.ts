@@ -17,7 +17,7 @@ const PAYLOAD_VERSION = 10;
 /** The checksum is slow: this many bytes cost one step of the work limit (store/meter.ts). */
 const STEP_BYTES = 128;
 
-/** It has the lowest version that knows its encoding, so that older servers take it too. */
+/** The payload gets the lowest RDB version that has the value's encoding, so that older servers accept it too. */
 export function payloadOf(value: RdbValue): Buffer {
   const { code, version, parts } = encoded(value, PAYLOAD_VERSION);
   const all: Uint8Array[] = [Buffer.of(code)];

@@ -1,4 +1,7 @@
-/** The worker thread that runs slow reads, such as KEYS (see reads/long-reads.ts). */
+/**
+ * The worker thread that runs slow reads, such as KEYS, on a snapshot of LMDB (see reads/long-reads.ts). With the
+ * encoded replies it returns the memory that they took (`heldBytes`), so that it can be ended after a large job.
+ */
 
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";

@@ -1,4 +1,8 @@
-/** The worker thread that precomputes the effects of slow writes (see writes/long-writes.ts). */
+/**
+ * The worker thread that precomputes slow writes (see writes/long-writes.ts). It runs a log entry on a throwaway
+ * overlay of the data, and returns the changed rows, the notifications and the replies. It also estimates the memory
+ * that this took (`heldBytes`), so that the thread can be ended after a large job.
+ */
 import { parentPort, workerData } from "node:worker_threads";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { EncodedReply, type Reply, replyBytes } from "../reply.ts";

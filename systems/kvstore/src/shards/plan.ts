@@ -1,4 +1,7 @@
-/** Plans the rebalancing of hash slots: which shard gives how many slots to which. */
+/**
+ * Plans the rebalancing of hash slots: which shard gives how many slots to which. `wanted` is the number of shards that
+ * should own slots. A shard's "record" (record.ts) has the slots that it owns, and its migration ("move"), if any.
+ */
 import { hasAccepted, isBusy, ownSlots, type ShardRecord } from "./record.ts";
 import { countSlots, SLOTS } from "./slot.ts";
 import type { MoveOrder, ShardStatus, StatusTable } from "./status.ts";

@@ -1,4 +1,8 @@
-/** Decides for each hash slot whether this member serves a command, makes it wait, or redirects it to another shard. */
+/**
+ * Decides for each hash slot whether this member serves a command, makes it wait, or redirects it to another shard. It
+ * goes by each shard's "record" of the slots that it owns and migrates (record.ts). At the end of a migration, the
+ * source blocks writes ("frozen"), and the target, once it has all rows ("sealed"), waits for the source's release.
+ */
 import { latestClaims } from "./map.ts";
 import { ownSlots, type ShardRecord } from "./record.ts";
 import { SLOTS, type SlotRanges } from "./slot.ts";

@@ -1,4 +1,8 @@
-/** Reads a consistent snapshot from LMDB, while writes go on. */
+/**
+ * Reads a consistent snapshot from LMDB, while writes go on. LMDB has two sets of tables: the live one, and one that a
+ * restore may be filling ("staged"). Each has a table of keys, and one of "parts": the rows of large collections and
+ * the store's own bookkeeping, from which the header is made.
+ */
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";

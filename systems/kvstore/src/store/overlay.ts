@@ -19,7 +19,7 @@ const CHANGE_BYTES = 120;
 const RESORT_RATIO = 8;
 /** The cost (meter.ts) of finding out whether a changed key is new. */
 const PEEK_STEPS = 3;
-/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`, or in a queue. */
+/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`, or if `isQueued`. */
 const SORT_STEPS = 0.5;
 const MAX_FREE_SORT_ROWS = 100_000;
 

@@ -83,7 +83,7 @@ export class RowCache {
     if (position < 0 && !read) return undefined;
     const row = position < 0 ? read?.(key) : this.#old.storedAt(position);
     if (position < 0 && row && skipped === 0 && !this.#admits(row)) return copyOf(row);
-    // Parts are read without their tag. One that is missing is mostly about to be written.
+    // Only rows of large collections are read with `skipped`. A miss there is not cached: a write usually follows.
     if (row || skipped === 0) this.#add(key, row, hash);
     if (!row) return undefined;
     const cachedAt = this.#young.positionOf(key, hash);

@@ -237,7 +237,7 @@ export class RowLog {
     const last = this.#chunks[this.#activeChunk];
     if (last && last.usedBytes + length <= last.bytes.length) return last;
     const chunkBytes = last ? Math.min(CHUNK_BYTES, 4 * last.bytes.length) : FIRST_CHUNK_BYTES;
-    // Under load, chunks are replaced all the time. Other threads may end before they can undo the setting.
+    // Under load, chunks soon become garbage. Only the main thread tunes the GC: a worker may exit before undoing it.
     if (chunkBytes === CHUNK_BYTES && isMainThread) expectGarbage();
     const chunk = { bytes: Buffer.allocUnsafeSlow(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
     this.#activeChunk = this.#freeChunks.pop() ?? this.#chunks.length;

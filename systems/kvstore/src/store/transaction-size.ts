@@ -9,9 +9,9 @@ import type { FileUse } from "./pages.ts";
 const PAGE_BYTES = 4096;
 /** The share of the memory limit that the pages of a transaction may take. */
 const MEMORY_SHARE = 1 / 4;
-/** As in the manifest. */
+/** The memory limit in kvstore's Kubernetes manifest. */
 const DEFAULT_LIMIT_BYTES = 2 ** 30;
-/** Reads search every generation that waits for its transaction, so there must not be many. */
+/** Each pending transaction is a memtable that reads must search, so there must not be many. */
 const MIN_CHANGES = 16_384;
 
 export function maxTransactionChanges(

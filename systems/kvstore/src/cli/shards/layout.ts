@@ -24,7 +24,7 @@ export const targetAt = (target: Target, { client: { host, port } }: ShardMember
   port,
 });
 
-/** Throws `connection` while the shard has none. */
+/** Throws `connection` while the shard has no primary. */
 export function primaryTarget(target: Target, { shard, primary, members }: ShardLayout): Target {
   const member = members.find(({ id }) => id === primary);
   if (member) return targetAt(target, member);

@@ -82,7 +82,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
         awaitedType: undefined,
         wakesOnDelete: false,
         ...request,
-        // As in Redis, also for BLMOVE, which gives a null string where it may not wait.
+        // As in Redis, even BLMOVE times out with a null array. Only in MULTI or a script does it give a null string.
         timeoutReply: NULL_ARRAY,
         session,
         tryServe,

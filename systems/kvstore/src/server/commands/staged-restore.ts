@@ -135,7 +135,7 @@ const committing =
     return planned instanceof ReplyError ? planned : session.commit(planned);
   };
 
-/** By server and not by client, since FINISH may come on any connection. Only the last restore can still finish. */
+/** Each server's last restore, the only one that can finish. Not kept per client: FINISH may come from any. */
 const lastRestores = new WeakMap<ServerContext, { readonly id: string; readonly sent: Set<MetadataKind> }>();
 
 /** The kinds of metadata, such as users or function libraries, that were sent for a restore. */

@@ -162,7 +162,7 @@ function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, cons
   return known !== undefined && space.now - known.seenAt < SEEN_EVERY_MS;
 }
 
-/** The log's operation would wrap around after the highest id. It stays so, since all versions must apply it alike. */
+/** A logged read would wrap around after the highest id. All versions must apply it alike, so check before logging. */
 const isAtHighestId = (space: ReadableKeyspace, key: Buffer, group: Buffer): boolean =>
   new GroupsReader((readStream(space, key) as StreamReader).parts).get(group)?.lastId === LAST_ID;
 

@@ -74,7 +74,7 @@ export class Eviction {
     return keysOf(command, args).some((key) => ownership.isForeign(key)) ? undefined : OUT_OF_MEMORY;
   }
 
-  /** The same for a function, or a script that declares flags. */
+  /** Like `refusal`, for a function, or a script that declares flags. */
   refusalByFlags(flags: readonly string[]): ReplyError | undefined {
     return this.#evictor?.isFull && !flags.includes("allow-oom") && !flags.includes("no-writes")
       ? OUT_OF_MEMORY

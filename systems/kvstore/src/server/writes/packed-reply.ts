@@ -25,6 +25,7 @@ const CLASSES = [
   field: never,
 ) => Reply)[];
 
+/** `true` stands for `OK`, and `undefined` for `NULL_ARRAY`. `kind` is an index into `CLASSES`. */
 export type PackedReply =
   | number
   | bigint

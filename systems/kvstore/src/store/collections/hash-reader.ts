@@ -10,7 +10,7 @@ import { itemOffset } from "./runs.ts";
 
 /** The maximum number of expired fields that `length` subtracts. */
 const MAX_EXPIRED_SCAN = 1000;
-/** The page size with which `any` scans for a field that has not expired. */
+/** The page size with which `randomMember` scans for a field that has not expired. */
 const PAGE_FIELDS = 16;
 const CURSORS = 2 ** 32;
 

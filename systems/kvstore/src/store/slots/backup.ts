@@ -33,6 +33,7 @@ export function ownContent(record: ShardRecord, { rows, parts }: SnapshotContent
   };
 }
 
+/** Yields `PAUSE` after each slice of skipped rows, so that other work can run meanwhile. */
 function* filterWithPauses(rows: Iterable<Row>, isWanted: (row: Row) => boolean): Generator<Row> {
   let skipped = 0;
   for (const row of rows) {
