@@ -97,7 +97,7 @@ describe("the shard layout follows the settings", () => {
       log,
       minInSync: 1,
       isReplicated: true,
-      whyDataIsUnshardable: () => undefined,
+      whyUnshardable: () => undefined,
       ready: new Set(),
       ...inputs,
     });
@@ -120,7 +120,7 @@ describe("the shard layout follows the settings", () => {
       { log: { ...log, replicas: [{ id: "kv-1", commandsVersion: SHARDS_VERSION - 1 }] } },
     ],
     ["async", { log: { ...log, mode: "async" } }],
-    ["database 3", { whyDataIsUnshardable: () => "database 3 has keys" }],
+    ["database 3", { whyUnshardable: () => "database 3 has keys" }],
     ["MIN_IN_SYNC is 4", { minInSync: 4 }],
     ["REPLICATION_ENABLED", { isReplicated: false }],
   ])("but stays unchanged while sharding is blocked, and reports the reason: %s", (reason, inputs) => {

@@ -62,14 +62,14 @@ export const checkShardsFormat = (backend: Backend): ReplyError | undefined =>
  * Once a new format is used, no downgrade is possible. So before its first use, it is not enough that no older member
  * is connected: every member must have reported its version.
  */
-function checkNewFormat(backend: Backend, version: number, wasUsed: boolean, feature: string): ReplyError | undefined {
+function checkNewFormat(backend: Backend, version: number, wasUsed: boolean, usage: string): ReplyError | undefined {
   const older = checkVersions(backend, version);
   if (older || wasUsed) return older;
   const outdated = backend.log.status().replicas.filter(({ commandsVersion }) => commandsVersion < version);
   if (outdated.length === 0) return undefined;
   const names = outdated.map(({ id }) => id).join(", ");
   return new ReplyError(
-    `TRYAGAIN ${names} must be running before ${feature} is first used, to show that it is upgraded. Nothing was changed`,
+    `TRYAGAIN ${names} must be running before ${usage} is first used, to show that it is upgraded. Nothing was changed`,
   );
 }
 

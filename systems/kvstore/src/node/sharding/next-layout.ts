@@ -18,7 +18,7 @@ export interface LayoutInputs {
   readonly minInSync: number;
   readonly isReplicated: boolean;
   /** Why the data can't be that of a shard, such as keys in other databases than 0. */
-  readonly whyDataIsUnshardable: () => string | undefined;
+  readonly whyUnshardable: () => string | undefined;
   /** The pods that are ready as members of their shards. */
   readonly ready: ReadonlySet<string>;
 }
@@ -58,9 +58,7 @@ function blockerOf(inputs: LayoutInputs, shards: number, members: number): strin
   const older = log.replicas
     .filter(({ id, commandsVersion }) => commandsVersion < SHARDS_VERSION && log.inSync.includes(id))
     .map(({ id }) => id);
-  return older.length > 0
-    ? `${older.join(", ")} must run this version first.`
-    : inputs.whyDataIsUnshardable()?.concat(".");
+  return older.length > 0 ? `${older.join(", ")} must run this version first.` : inputs.whyUnshardable()?.concat(".");
 }
 
 /**

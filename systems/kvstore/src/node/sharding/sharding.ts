@@ -110,14 +110,7 @@ export class Sharding {
     const { topology } = this;
     const label = (labels: object) =>
       kube.patch(resources.pods, id, { metadata: { labels } }, { namespace, timeoutMs: LABEL_TIMEOUT_MS });
-    const member = {
-      id,
-      set: this.#set,
-      settings,
-      log,
-      shards,
-      whyDataIsUnshardable: () => store.ownership.whyNotJoin(0),
-    };
+    const member = { id, set: this.#set, settings, log, shards, whyUnshardable: () => store.ownership.whyNotJoin(0) };
     const supervisor = new ShardSupervisor({ ...member, topology, election, label, logger });
     const stopping = new AbortController();
     health.serveJson("/shards", () => supervisor.report());

@@ -26,7 +26,7 @@ export interface SupervisorOptions {
   readonly election: Pick<Election, "observed" | "term" | "annotate">;
   readonly log: Pick<ReplicatedLog, "status">;
   readonly shards: Pick<Shards, "progress"> | undefined;
-  readonly whyDataIsUnshardable: () => string | undefined;
+  readonly whyUnshardable: () => string | undefined;
   readonly label: (labels: Readonly<Record<string, string>>) => Promise<unknown>;
   readonly logger: Logger;
 }
@@ -132,21 +132,12 @@ export class ShardSupervisor {
   }
 
   #nextLayout(settings: ShardSettings): NextLayout {
-    const { set, topology, log, whyDataIsUnshardable } = this.#options;
+    const { set, topology, log, whyUnshardable } = this.#options;
     const { minInSync, replicationEnabled: isReplicated } = this.#options.settings;
     const members = topology.groups().flatMap((group) => group.members);
     const ready = new Set(members.filter(({ isReady }) => isReady).map(({ id }) => id));
     const { layout } = topology;
-    return nextLayout({
-      set,
-      settings,
-      layout,
-      log: log.status(),
-      minInSync,
-      isReplicated,
-      whyDataIsUnshardable,
-      ready,
-    });
+    return nextLayout({ set, settings, layout, log: log.status(), minInSync, isReplicated, whyUnshardable, ready });
   }
 
   async #logFailure(task: Promise<void>): Promise<void> {

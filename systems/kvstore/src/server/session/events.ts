@@ -123,11 +123,8 @@ function eventsOf(
     if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
     const removalLetter = REMOVAL_EVENTS[name];
-    const deletion = {
-      letter: "g",
-      name: operation === "rename" || operation === "move" ? `${operation}_from` : "del",
-    };
-    return removalLetter ? [{ letter: removalLetter, name }, deletion] : [deletion];
+    const deleted = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
+    return removalLetter ? [{ letter: removalLetter, name }, deleted] : [deleted];
   }
   const events: KeyEvent[] = isNew ? [{ letter: "n", name: "new" }] : [];
   const letter = GENERIC.has(name) ? "g" : CLASS_OF[typeOf(stored)];
