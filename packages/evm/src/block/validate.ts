@@ -18,10 +18,10 @@ interface RuleInput {
   readonly rules: ChainRules;
 }
 /** A rule for headers, with the error text for headers that break it. */
-type Rule = readonly [objection: string, holds: (it: RuleInput) => boolean];
+type Rule = readonly [errorText: string, holds: (input: RuleInput) => boolean];
 
 /** Whether a field is present exactly if its fork is active. */
-const matchesFork = (value: unknown, since: boolean): boolean => (value !== undefined) === since;
+const matchesFork = (value: unknown, isForkActive: boolean): boolean => (value !== undefined) === isForkActive;
 
 const commonRules: readonly Rule[] = [
   ["does not follow its parent", ({ header, parent }) => header.number === parent.number + 1n],

@@ -95,7 +95,7 @@ type Reply =
 export function serveNode(service: NodeService, port: MessagePort): () => void {
   let openCalls = 0;
   const post = batchedPost<Reply>(port, () => openCalls > 0); // Urgent while a caller waits.
-  const reply = afterWrites(service, holdingUpdates(service, post));
+  const reply = afterWrites(service, deferringUpdates(service, post));
   const stopMirror = service.mirroredPool && feedMirror(service, service.mirroredPool, post, reply);
   const answer = async ([id, call, ...values]: Request) => {
     openCalls++;
@@ -143,50 +143,50 @@ function feedMirror(service: NodeService, pool: MirroredPool, atOnce: Post, afte
 }
 
 /** Bounds memory if the disk stays full. Beyond it, updates are released although their blocks are not stored. */
-const MAX_HELD_UPDATES = 20_000;
-const HELD_POLL_MS = 100;
+const MAX_DEFERRED_UPDATES = 20_000;
+const WRITE_POLL_MS = 100;
 
 /**
  * Wraps `post` to hold back the pool's updates while the disk refuses writes. Otherwise a mined transaction would be
  * neither in the mirror nor in the files. Other replies pass, so that calls are still answered.
  */
-function holdingUpdates({ hasFailedWrite, settled }: NodeService, post: Post): Post {
-  const held: PoolUpdate[] = [];
+function deferringUpdates({ hasFailedWrite, settled }: NodeService, post: Post): Post {
+  const deferred: PoolUpdate[] = [];
   let timer: NodeJS.Timeout | undefined;
   const release = () => {
     clearInterval(timer);
-    for (const update of held.splice(0)) post(update);
+    for (const update of deferred.splice(0)) post(update);
   };
-  const hold = (update: PoolUpdate) => {
-    if (held.push(update) > 1) return;
+  const defer = (update: PoolUpdate) => {
+    if (deferred.push(update) > 1) return;
     // On an idle node, no reply follows the write that succeeds.
     timer = setInterval(() => {
       if (!hasFailedWrite?.() && !settled?.()) release();
-    }, HELD_POLL_MS).unref();
+    }, WRITE_POLL_MS).unref();
   };
   return (reply) => {
-    const isHolding = hasFailedWrite?.() && held.length < MAX_HELD_UPDATES;
-    if (isHolding && isUpdate(reply)) return hold(reply);
-    if (!isHolding && held.length > 0) release();
+    const isDeferring = hasFailedWrite?.() && deferred.length < MAX_DEFERRED_UPDATES;
+    if (isDeferring && isUpdate(reply)) return defer(reply);
+    if (!isDeferring && deferred.length > 0) release();
     post(reply);
   };
 }
 
 /** Wraps `post` so that each item waits, in order, until the chain's earlier writes are on disk. */
 function afterWrites<T>({ settled }: NodeService, post: (item: T) => void): (item: T) => void {
-  const held: T[] = [];
+  const deferred: T[] = [];
   const release = async (first: Promise<void>) => {
-    for (let written: Promise<void> | undefined = first; held.length > 0; written = settled?.()) {
-      const count = held.length;
+    for (let written: Promise<void> | undefined = first; deferred.length > 0; written = settled?.()) {
+      const count = deferred.length;
       await written;
-      for (const item of held.splice(0, count)) post(item);
+      for (const item of deferred.splice(0, count)) post(item);
     }
   };
   return (item) => {
-    if (held.length > 0) return void held.push(item);
+    if (deferred.length > 0) return void deferred.push(item);
     const written = settled?.();
     if (!written) return post(item);
-    held.push(item);
+    deferred.push(item);
     void release(written);
   };
 }

@@ -12,7 +12,7 @@ interface PowerModule {
   resultAt(): number;
   powersAt(): number;
   exponentAt(): number;
-  begin(limbs: number, isOdd: boolean, highest: bigint): void;
+  begin(limbs: number, isOdd: boolean, topLimbMask: bigint): void;
   step(bytes: number): void;
   end(): void;
 }
@@ -50,7 +50,7 @@ export function smallModexp(base: bigint, exponent: Bytes, modulus: bigint): big
     base: BigInt.asUintN(factorsOfTwo, base),
     exponent,
   });
-  // Combine the results modulo the odd part and modulo 2^twos (Chinese remainder theorem).
+  // Combine the results modulo the odd part and modulo 2^factorsOfTwo (Chinese remainder theorem).
   return modOdd + odd * BigInt.asUintN(factorsOfTwo, (modPowerOfTwo - modOdd) * inverseOf(odd, factorsOfTwo));
 }
 

@@ -118,8 +118,8 @@ interface Head {
   readonly end: number;
 }
 
-const malformed = (what: string, at: number): EvmError => new EvmError("malformed", `RLP: ${what} (at byte ${at})`);
-const expected = (what: string): EvmError => new EvmError("malformed", `RLP: ${what} was expected`);
+const malformed = (reason: string, at: number) => new EvmError("malformed", `RLP: ${reason} (at byte ${at})`);
+const expected = (itemType: string): EvmError => new EvmError("malformed", `RLP: ${itemType} was expected`);
 const tooManyItems = (): EvmError => new EvmError("too-large", "RLP: there are more items than this place allows");
 
 /** Reads an item's RLP prefix (yellow paper, appendix B): its type, and the bounds of its payload, within `limit`. */

@@ -87,9 +87,8 @@ const defaultLimits: RpcLimits = {
 };
 
 /**
- * Worker's `resourceLimits` for a thread that answers clients. An answer exists up to three times while it is put
- * together, and V8 ends the whole process if a large string overshoots the limit. So this is far above the budgets; it
- * ends a thread that has found a way around them.
+ * Worker's `resourceLimits` for a thread that answers clients: a backstop, far above `maxAnswerBytes`. An answer is in
+ * memory up to three times while it is built, and V8 ends the whole process if a large string overshoots the limit.
  */
 export const threadLimits = ({ maxAnswerBytes }: Pick<RpcLimits, "maxAnswerBytes"> = defaultLimits) =>
   heapLimits(Math.max(Math.ceil((8 * maxAnswerBytes) / MIB), scaled(512), 256));

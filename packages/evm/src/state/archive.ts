@@ -1,8 +1,8 @@
 /**
  * The index of an archive node, which reads every historical state at the same cost. A version is the state after one
- * block (see versions.ts). Without an index, a historical read searches the undo data of each later version. The index
- * holds (row key, sequence number) for every change, so one seek finds the version whose undo data has the row. It also
- * finds versions by state root and by block hash.
+ * block, and its undo data has the old values of the rows that the block changed (see versions.ts). Without an index, a
+ * historical read searches the undo data of each later version. The index holds (row key, sequence number) for every
+ * change, so one seek finds the right version. It also finds versions by state root and by block hash.
  */
 import type { Bytes, Hash } from "../types.ts";
 import { hexOf, type RowKey, type RowReader } from "./rows.ts";

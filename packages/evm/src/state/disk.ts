@@ -1,7 +1,8 @@
 /**
- * Stores the state's key-value rows in an LMDB file. Each transaction is written completely or not at all, even if the
- * process is killed. `flush` waits until it is on the disk. Threads and processes that only read see complete blocks,
- * because each keeps one read transaction for a whole turn of the event loop.
+ * Stores the state in an LMDB file with three tables: the newest state's key-value rows, the undo data of earlier
+ * blocks (versions.ts), and an archive node's index of that data (archive.ts). Transactions are atomic even if the
+ * process is killed; `flush` waits until they are on the disk. Threads and processes that only read see complete
+ * blocks, because each keeps one read transaction for a whole turn of the event loop.
  */
 import { type Database, open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";

@@ -262,9 +262,9 @@ export class StateStore {
     throw this.#unknownStateError(`the parent of block ${block.number}, with root ${toHex(parentRoot)}`);
   }
 
-  #unknownStateError(what: string): EvmError {
+  #unknownStateError(blockOrRoot: string): EvmError {
     const { oldest, head } = this;
     const kept = head ? `Blocks ${oldest?.block.number} to ${head.block.number} have one.` : "There is no block yet.";
-    return new EvmError("unknown-state", `No state is kept for ${what}. ${kept}`);
+    return new EvmError("unknown-state", `No state is kept for ${blockOrRoot}. ${kept}`);
   }
 }

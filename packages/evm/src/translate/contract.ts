@@ -33,8 +33,7 @@ export const pushesNothing = (opcode: number): boolean => WITHOUT_RESULT.has(opc
 export const isDup = (opcode: number): boolean => opcode >= EVM.DUP1 && opcode <= EVM.DUP16;
 export const isSwap = (opcode: number): boolean => opcode >= EVM.SWAP1 && opcode <= EVM.SWAP16;
 
-/** Returns by how much the stack grows. */
-export function changeOf(opcode: number, { takes }: Rule): number {
+export function stackGrowthOf(opcode: number, { takes }: Rule): number {
   if (isDup(opcode)) return 1;
   return isSwap(opcode) ? 0 : (pushesNothing(opcode) ? 0 : 1) - takes;
 }

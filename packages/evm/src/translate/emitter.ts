@@ -6,9 +6,12 @@ export type Limb = bigint | number;
 /** A word's limbs, the least significant first. */
 export type Limbs = readonly [Limb, Limb, Limb, Limb];
 
-export const isKnown = (limb: Limb): limb is bigint => typeof limb === "bigint";
+export const isConstant = (limb: Limb): limb is bigint => typeof limb === "bigint";
 
-/** The parameters of a function, and the locals that every function has. */
+/**
+ * Every function's parameters (call frame, stack pointer, remaining gas) and fixed locals: `base` is the address to
+ * which the offsets of stack slots are added, and the last two are scratch space for a pointer and a vector.
+ */
 export const local = { frame: 0, sp: 1, gas: 2, base: 3, address: 4, bytes: 5 } as const;
 const FIRST_LIMB = 6;
 
@@ -57,21 +60,21 @@ export class Emitter {
 
   /** Pushes 64 bits. */
   push(limb: Limb): void {
-    if (isKnown(limb)) this.i64(limb);
+    if (isConstant(limb)) this.i64(limb);
     else this.#local(op.get, limb);
   }
 
   /** Pops 64 bits into a new local, and returns its index. */
-  keep(): number {
+  popToLocal(): number {
     const index = this.allocate();
     this.set(index);
     return index;
   }
 
   /** Pops a condition and stores it as 0 or 1 in a new local. */
-  keepFlag(): number {
+  popFlagToLocal(): number {
     this.code(op.toI64);
-    return this.keep();
+    return this.popToLocal();
   }
 
   allocate(): number {
@@ -125,7 +128,7 @@ export class Emitter {
 
   /** Pushes two limbs as one 16-byte vector in big-endian order, as the EVM's memory has them. */
   pushBytes(high: Limb, low: Limb): void {
-    if (isKnown(high) && isKnown(low)) this.#pushKnownBytes(high, low);
+    if (isConstant(high) && isConstant(low)) this.#pushConstantBytes(high, low);
     else {
       this.push(low);
       this.#vector(vector.splat);
@@ -136,7 +139,7 @@ export class Emitter {
     }
   }
 
-  #pushKnownBytes(high: bigint, low: bigint): void {
+  #pushConstantBytes(high: bigint, low: bigint): void {
     const bytes = Buffer.alloc(16);
     bytes.writeBigUInt64BE(high);
     bytes.writeBigUInt64BE(low, 8);
@@ -161,7 +164,7 @@ export class Emitter {
   #extract(lane: number): number {
     this.#vector(vector.extract);
     this.code(lane);
-    return this.keep();
+    return this.popToLocal();
   }
 
   #reverse(): void {

@@ -4,14 +4,14 @@
  * Solidity spreads over many small functions becomes one sequence of WebAssembly, with the stack in locals.
  */
 
-import { type Contract, changeOf, type Rule, sizeOf } from "./contract.ts";
-import { Emitter, isKnown, type Limbs, local } from "./emitter.ts";
+import { type Contract, type Rule, sizeOf, stackGrowthOf } from "./contract.ts";
+import { Emitter, isConstant, type Limbs, local } from "./emitter.ts";
 import { InstructionWriter } from "./instructions.ts";
 import { type CoreLayout, indexOf, jumpAnywhere } from "./layout.ts";
 import { EVM } from "./opcodes.ts";
 import { MAX_GROWTH, Stack } from "./stack.ts";
 import { op, type } from "./wasm.ts";
-import { isEqual, knownValue, limbsOf } from "./words.ts";
+import { constantValue, isEqual, limbsOf } from "./words.ts";
 
 export interface FunctionOptions {
   readonly layout: CoreLayout;
@@ -87,7 +87,11 @@ export class FunctionWriter {
     return this.#emit.body([...loop, op.block, type.void], [op.end, ...halt, ...end]);
   }
 
-  /** Writes the prologue: it calls `bailOut` if the stack could underflow or overflow, or it is time to yield. */
+  /**
+   * Writes the prologue. It returns to the interpreter if the stack could underflow or overflow, or it is time to
+   * yield. One unsigned comparison checks both bounds, `stack size - needed > max`; `write` patches in the two
+   * constants.
+   */
   #writePrologue() {
     const emit = this.#emit;
     // Offsets of two fields of a frame: the bottom of its stack, and the gas below which translated code yields.
@@ -103,7 +107,7 @@ export class FunctionWriter {
     const needed = reserve();
     emit.code(op.i32Sub);
     const max = reserve();
-    emit.code(op.i32More);
+    emit.code(op.i32Greater);
     emit.get(local.gas);
     emit.get(local.frame);
     emit.loadI64(frameYieldAtGas);
@@ -135,7 +139,7 @@ export class FunctionWriter {
     this.size++;
     if (opcode === EVM.JUMPDEST) this.#visited.add(at);
     this.#chargeGas(rule);
-    stack.prepare(rule.takes, changeOf(opcode, rule));
+    stack.prepare(rule.takes, stackGrowthOf(opcode, rule));
     if (gasBoundaries.has(opcode)) this.#patchGasCharge();
     const next = at + sizeOf(opcode);
     if (opcode === EVM.JUMP) return this.#writeJump();
@@ -165,13 +169,13 @@ export class FunctionWriter {
 
   #writeJump(): number | undefined {
     const target = this.#stack.pop();
-    const known = knownValue(target);
-    if (known === undefined || !this.#isJumpable(known)) {
+    const constantTarget = constantValue(target);
+    if (constantTarget === undefined || !this.#isJumpable(constantTarget)) {
       this.#stack.loadUnspilled();
       this.#jumpDynamic(target);
       return undefined;
     }
-    const to = Number(known);
+    const to = Number(constantTarget);
     return this.#visited.has(to) ? this.#endFunctionAt(to) : to;
   }
 
@@ -184,8 +188,8 @@ export class FunctionWriter {
     const emit = this.#emit;
     const target = this.#stack.pop();
     const condition = this.#stack.pop();
-    const known = knownValue(target);
-    const to = known !== undefined && this.#isJumpable(known) ? Number(known) : undefined;
+    const constantTarget = constantValue(target);
+    const to = constantTarget !== undefined && this.#isJumpable(constantTarget) ? Number(constantTarget) : undefined;
     this.#stack.loadUnspilled();
     const isZero = isEqual(emit, condition, limbsOf(0n));
     if (isZero === true) return next; // `true` and `false` are constants; "pushed" is known only at run time.
@@ -262,7 +266,7 @@ export class FunctionWriter {
     this.#stack.emitSpills();
     this.#pushState();
     const nonZeroUpperLimbs = upper.filter((limb) => limb !== 0n);
-    const isOutOfRange = nonZeroUpperLimbs.some(isKnown) || (isKnown(low) && low >= 1n << 31n);
+    const isOutOfRange = nonZeroUpperLimbs.some(isConstant) || (isConstant(low) && low >= 1n << 31n);
     // Push the target, or -1 if it does not fit into 32 bits.
     if (isOutOfRange) emit.i32(-1);
     else {

@@ -4,7 +4,7 @@
  */
 
 import { isDup, isSwap, pushedAt, pushesNothing } from "./contract.ts";
-import { type Emitter, isKnown, type Limb, type Limbs, local } from "./emitter.ts";
+import { type Emitter, isConstant, type Limb, type Limbs, local } from "./emitter.ts";
 import { type CoreLayout, indexOf } from "./layout.ts";
 import { EVM } from "./opcodes.ts";
 import { type Stack, Word } from "./stack.ts";
@@ -71,7 +71,7 @@ export class InstructionWriter {
   #tryConstantShift(opcode: number): boolean {
     const { emit, stack } = this;
     const known = stack.at(0).limbs;
-    const shiftBits = known && words.knownValue(known);
+    const shiftBits = known && words.constantValue(known);
     if (shiftBits === undefined) return false;
     stack.drop(1);
     const value = stack.pop();
@@ -86,9 +86,9 @@ export class InstructionWriter {
     const [a, b] = [stack.load(stack.at(0)), stack.load(stack.at(1))];
     const upper = [...a.slice(1), ...b.slice(1)].filter((limb) => limb !== 0n);
     const divisor = opcode === EVM.MUL ? 1n : b[0];
-    const alwaysFits = upper.length === 0 && isKnown(divisor) && divisor !== 0n;
+    const alwaysFits = upper.length === 0 && isConstant(divisor) && divisor !== 0n;
     // `upper` has no constant zeros, so a constant in it means that an operand certainly exceeds 64 bits.
-    if (alwaysFits || !upper.some(isKnown)) {
+    if (alwaysFits || !upper.some(isConstant)) {
       const result = alwaysFits
         ? compute64Bit(emit, opcode, a[0], b[0])
         : this.#branchOnOperandSize(opcode, a, b, { upper, divisor });
@@ -128,7 +128,7 @@ export class InstructionWriter {
       if (index > 0) emit.code(op.i64Or);
     }
     if (upper.length > 0) emit.code(op.i64Eqz);
-    if (isKnown(divisor) && divisor !== 0n) return;
+    if (isConstant(divisor) && divisor !== 0n) return;
     emit.push(divisor);
     emit.i64(0n);
     emit.code(op.i64Ne);
@@ -147,7 +147,7 @@ export class InstructionWriter {
     if (size !== undefined) {
       this.emit.get(local.frame);
       this.emit.loadI32AsI64(size);
-      this.#push([this.emit.keep(), 0n, 0n, 0n]);
+      this.#push([this.emit.popToLocal(), 0n, 0n, 0n]);
     } else if (opcode === EVM.ADDRESS) this.#readWord(layout.addressIn, layout.frameAccount);
     else if (opcode === EVM.SELFBALANCE) this.#readWord(layout.balanceIn, layout.frameAccount);
     else if (opcode === EVM.CALLER) this.#readWord(layout.frameCallerAt);
@@ -175,7 +175,7 @@ export class InstructionWriter {
     const limb = (index: number) => {
       emit.get(local.address);
       emit.loadI64(offset + index * 8);
-      return emit.keep();
+      return emit.popToLocal();
     };
     this.#push([limb(0), limb(1), limb(2), limb(3)]);
   }
@@ -194,7 +194,6 @@ export class InstructionWriter {
     const { emit, stack } = this;
     const target = stack.pop();
     const value = stack.pop();
-    /** Expands the EVM's memory to hold a word at `target`. It is then at `local.address` plus the returned offset. */
     const offset = this.#ensureMemory(target);
     emit.get(local.address);
     emit.pushBytes(value[3], value[2]);
@@ -204,14 +203,11 @@ export class InstructionWriter {
     emit.storeBytes(offset + 16);
   }
 
-  /**
-   * Makes sure that 32 bytes of the contract's memory are available. They are then at `local.address` plus the returned
-   * offset.
-   */
+  /** Expands the EVM's memory to hold a word at `target`. It is then at `local.address` plus the returned offset. */
   #ensureMemory(target: Limbs): number {
     const { emit } = this;
     const { frameMemory, frameMemorySize } = this.#layout;
-    const known = words.knownValue(target);
+    const known = words.constantValue(target);
     if (known !== undefined && known < 1n << 30n) {
       const end = Number(known) + 32;
       if (end > this.#memorySize) {
@@ -246,7 +242,7 @@ export class InstructionWriter {
     emit.code(op.i64Add);
     emit.get(local.frame);
     emit.loadI32AsI64(frameMemorySize);
-    emit.code(op.i64More, op.i32Or);
+    emit.code(op.i64Greater, op.i32Or);
     this.#extendIf(() => {
       // Like the interpreter, use 2^40 for all offsets that no amount of gas could pay for.
       emit.push(low);
@@ -302,7 +298,7 @@ export class InstructionWriter {
 
   pushGas(): void {
     this.emit.get(local.gas);
-    this.#push([this.emit.keep(), 0n, 0n, 0n]);
+    this.#push([this.emit.popToLocal(), 0n, 0n, 0n]);
   }
 }
 
@@ -347,5 +343,5 @@ function compute64Bit(emit: Emitter, opcode: number, a: Limb, b: Limb): Limbs {
   emit.push(a);
   emit.push(b);
   emit.code(opcode === EVM.DIV ? op.i64Div : op.i64Rem);
-  return [emit.keep(), 0n, 0n, 0n];
+  return [emit.popToLocal(), 0n, 0n, 0n];
 }

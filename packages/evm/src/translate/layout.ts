@@ -3,8 +3,10 @@
  * the offsets of its data (assembly/layout.ts), and its functions in the order of their imports.
  */
 export interface CoreLayout {
+  /** The addresses of the opcode table, and of the values that ORIGIN, TIMESTAMP and the like push. */
   readonly rowsAt: number;
   readonly environmentAt: number;
+  /** Field offsets in a call frame. Its floor is the bottom of its stack. */
   readonly frameFloor: number;
   readonly frameYieldAtGas: number;
   readonly frameMemory: number;
@@ -15,12 +17,14 @@ export interface CoreLayout {
   readonly frameReturnedSize: number;
   readonly frameCallerAt: number;
   readonly frameValueAt: number;
+  /** Field offsets in the cache entry of a contract's code. */
   readonly codeHash: number;
   readonly codeBytes: number;
   readonly codeHotAfter: number;
   readonly codeSize: number;
   readonly codeJumpTable: number;
   readonly codeFunctions: number;
+  /** Field offsets in an account. */
   readonly addressIn: number;
   readonly balanceIn: number;
 }

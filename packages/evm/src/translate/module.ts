@@ -118,7 +118,7 @@ function jumpAnywhere({ frameCode, codeSize, codeJumpTable, codeFunctions }: Cor
   load(frameCode);
   add(op.tee, code);
   load(codeSize);
-  add(op.get, to, op.i32More, op.if, type.void, op.get, code);
+  add(op.get, to, op.i32Greater, op.if, type.void, op.get, code);
   load(codeJumpTable);
   add(op.get, to, op.i32Const, 1, op.i32Shl, op.i32Add);
   load(0, op.i32Load16);
@@ -128,7 +128,7 @@ function jumpAnywhere({ frameCode, codeSize, codeJumpTable, codeFunctions }: Cor
     target,
     op.i32Const,
     3,
-    op.i32More,
+    op.i32Greater,
     op.get,
     target,
     op.i32Const,

@@ -88,7 +88,7 @@ export class Stack {
     const slot = this.#slotOf(word);
     const limb = (index: number): number => {
       this.pushLimb(slot, index);
-      return this.#emit.keep();
+      return this.#emit.popToLocal();
     };
     word.limbs = [limb(0), limb(1), limb(2), limb(3)];
     return word.limbs;

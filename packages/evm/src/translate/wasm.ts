@@ -2,15 +2,15 @@
 
 export const type = { i32: 0x7f, i64: 0x7e, v128: 0x7b, void: 0x40 } as const;
 
-/** Opcodes. Comparisons, divisions and right shifts are unsigned unless named `Signed`: `i64More` is i64.gt_u. */
+/** Opcodes. Comparisons, divisions and right shifts are unsigned unless named `Signed`: `i64Greater` is i64.gt_u. */
 export const op = {
   ...{ unreachable: 0x00, block: 0x02, loop: 0x03, if: 0x04, else: 0x05, end: 0x0b, branch: 0x0c, branchIf: 0x0d },
   ...{ return: 0x0f, call: 0x10, returnCall: 0x12, returnCallIndirect: 0x13, drop: 0x1a, select: 0x1b },
   ...{ get: 0x20, set: 0x21, tee: 0x22, i32Const: 0x41, i64Const: 0x42 },
   ...{ i32Load: 0x28, i64Load: 0x29, i32Load16: 0x2f, i64Load32: 0x35, i64Store: 0x37 },
-  ...{ i32Eqz: 0x45, i32Less: 0x49, i32More: 0x4b, i32Add: 0x6a, i32Sub: 0x6b, i32And: 0x71 },
+  ...{ i32Eqz: 0x45, i32Less: 0x49, i32Greater: 0x4b, i32Add: 0x6a, i32Sub: 0x6b, i32And: 0x71 },
   ...{ i32Or: 0x72, i32Shl: 0x74, i32Shr: 0x76 },
-  ...{ i64Eqz: 0x50, i64Eq: 0x51, i64Ne: 0x52, i64LessSigned: 0x53, i64Less: 0x54, i64More: 0x56 },
+  ...{ i64Eqz: 0x50, i64Eq: 0x51, i64Ne: 0x52, i64LessSigned: 0x53, i64Less: 0x54, i64Greater: 0x56 },
   ...{ i64Add: 0x7c, i64Sub: 0x7d, i64Mul: 0x7e, i64Div: 0x80, i64Rem: 0x82 },
   ...{ i64And: 0x83, i64Or: 0x84, i64Xor: 0x85, i64Shl: 0x86, i64Shr: 0x88 },
   ...{ toI32: 0xa7, toI64: 0xad },

@@ -1,5 +1,5 @@
 /** The JIT's 256-bit arithmetic on four 64-bit limbs. Limbs that are constants are folded, and emit no code. */
-import { type Emitter, isKnown, type Limb, type Limbs } from "./emitter.ts";
+import { type Emitter, isConstant, type Limb, type Limbs } from "./emitter.ts";
 import { op } from "./wasm.ts";
 
 const ALL_ONES = (1n << 64n) - 1n;
@@ -13,11 +13,11 @@ export const limbsOf = (value: bigint): Limbs => [
 ];
 
 /** Returns the word's value if all limbs are constants. */
-export function knownValue(limbs: Limbs): bigint | undefined {
+export function constantValue(limbs: Limbs): bigint | undefined {
   let value = 0n;
   for (let i = 3; i >= 0; i--) {
     const limb = limbs[i] as Limb;
-    if (!isKnown(limb)) return undefined;
+    if (!isConstant(limb)) return undefined;
     value = (value << 64n) | limb;
   }
   return value;
@@ -33,12 +33,12 @@ function binary(emit: Emitter, code: number, x: Limb, y: Limb): number {
   emit.push(x);
   emit.push(y);
   emit.code(code);
-  return emit.keep();
+  return emit.popToLocal();
 }
 
 export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   zipLimbs(a, b, (x, y) => {
-    if (isKnown(x) && isKnown(y)) return x & y;
+    if (isConstant(x) && isConstant(y)) return x & y;
     if (x === 0n || y === 0n) return 0n;
     if (x === ALL_ONES) return y;
     return y === ALL_ONES ? x : binary(emit, op.i64And, x, y);
@@ -46,7 +46,7 @@ export const and = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
 
 export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   zipLimbs(a, b, (x, y) => {
-    if (isKnown(x) && isKnown(y)) return x | y;
+    if (isConstant(x) && isConstant(y)) return x | y;
     if (x === ALL_ONES || y === ALL_ONES) return ALL_ONES;
     if (x === 0n) return y;
     return y === 0n ? x : binary(emit, op.i64Or, x, y);
@@ -54,7 +54,7 @@ export const or = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
 
 export const xor = (emit: Emitter, a: Limbs, b: Limbs): Limbs =>
   zipLimbs(a, b, (x, y) => {
-    if (isKnown(x) && isKnown(y)) return x ^ y;
+    if (isConstant(x) && isConstant(y)) return x ^ y;
     if (x === 0n) return y;
     return y === 0n ? x : binary(emit, op.i64Xor, x, y);
   });
@@ -73,7 +73,7 @@ export function add(emit: Emitter, a: Limbs, b: Limbs): Limbs {
 
 /** Returns the sum and the carry. The highest limb needs no carry. */
 function addLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Limb, Limb] {
-  if (isKnown(x) && isKnown(y)) return [wrap(x + y), (x + y) >> 64n];
+  if (isConstant(x) && isConstant(y)) return [wrap(x + y), (x + y) >> 64n];
   if (y === 0n) return [x, 0n];
   if (x === 0n) return [y, 0n];
   const sum = binary(emit, op.i64Add, x, y);
@@ -91,7 +91,7 @@ export function subtract(emit: Emitter, a: Limbs, b: Limbs): Limbs {
 }
 
 function subtractLimbs(emit: Emitter, x: Limb, y: Limb, index: number): readonly [Limb, Limb] {
-  if (isKnown(x) && isKnown(y)) return [wrap(x - y), x < y ? 1n : 0n];
+  if (isConstant(x) && isConstant(y)) return [wrap(x - y), x < y ? 1n : 0n];
   if (y === 0n) return [x, 0n];
   return [binary(emit, op.i64Sub, x, y), index === 3 ? 0n : compareToFlag(emit, op.i64Less, x, y)];
 }
@@ -100,7 +100,7 @@ function compareToFlag(emit: Emitter, code: number, x: Limb, y: Limb): number {
   emit.push(x);
   emit.push(y);
   emit.code(code);
-  return emit.keepFlag();
+  return emit.popFlagToLocal();
 }
 
 function orLimbs(emit: Emitter, x: Limb, y: Limb): Limb {
@@ -113,7 +113,7 @@ export type Condition = boolean | "pushed";
 
 export function isEqual(emit: Emitter, a: Limbs, b: Limbs): Condition {
   const pairs = a.map((x, i) => [x, b[i] as Limb] as const).filter(([x, y]) => x !== y);
-  if (pairs.some(([x, y]) => isKnown(x) && isKnown(y))) return false;
+  if (pairs.some(([x, y]) => isConstant(x) && isConstant(y))) return false;
   if (pairs.length === 0) return true;
   for (const [index, [x, y]] of pairs.entries()) {
     if (x === 0n) emit.push(y);
@@ -137,7 +137,7 @@ export function isLess(emit: Emitter, a: Limbs, b: Limbs, isSigned = false): Con
     const [x, y] = [a[i] as Limb, b[i] as Limb];
     if (x === y) continue;
     const isTop = isSigned && i === 3;
-    if (isKnown(x) && isKnown(y)) {
+    if (isConstant(x) && isConstant(y)) {
       if (result === "pushed") emit.code(op.drop);
       result = isTop ? BigInt.asIntN(64, x) < BigInt.asIntN(64, y) : x < y;
       continue;
@@ -168,7 +168,7 @@ function compare(emit: Emitter, code: number, x: Limb, y: Limb): void {
 
 /** Returns the condition as a word, 0 or 1. */
 export function wordOf(emit: Emitter, condition: Condition): Limbs {
-  return [condition === "pushed" ? emit.keepFlag() : condition ? 1n : 0n, 0n, 0n, 0n];
+  return [condition === "pushed" ? emit.popFlagToLocal() : condition ? 1n : 0n, 0n, 0n, 0n];
 }
 
 export function shiftLeft(emit: Emitter, a: Limbs, by: number): Limbs {
@@ -189,27 +189,27 @@ export function shiftRight(emit: Emitter, a: Limbs, by: number): Limbs {
 /** Returns `high` shifted left by `bits`, filled with the highest bits of `low`. */
 function funnelShift(emit: Emitter, high: Limb, low: Limb, bits: number): Limb {
   if (bits === 0) return high;
-  const upper = shifted(emit, op.i64Shl, high, bits, isKnown(high) ? wrap(high << BigInt(bits)) : 0n);
-  const lower = shifted(emit, op.i64Shr, low, 64 - bits, isKnown(low) ? low >> BigInt(64 - bits) : 0n);
-  if (isKnown(upper) && isKnown(lower)) return upper | lower;
+  const upper = shifted(emit, op.i64Shl, high, bits, isConstant(high) ? wrap(high << BigInt(bits)) : 0n);
+  const lower = shifted(emit, op.i64Shr, low, 64 - bits, isConstant(low) ? low >> BigInt(64 - bits) : 0n);
+  if (isConstant(upper) && isConstant(lower)) return upper | lower;
   return orLimbs(emit, upper, lower);
 }
 
 const shifted = (emit: Emitter, code: number, limb: Limb, by: number, known: bigint): Limb =>
-  isKnown(limb) ? known : binary(emit, code, limb, BigInt(by));
+  isConstant(limb) ? known : binary(emit, code, limb, BigInt(by));
 
 const LOW_HALF = 0xffffffffn;
 
 /** Returns the 128 bits of a product, the low limb first. */
 export function multiply(emit: Emitter, x: Limb, y: Limb): readonly [Limb, Limb] {
-  if (isKnown(x) && isKnown(y)) return [wrap(x * y), (x * y) >> 64n];
-  if (isKnown(x)) return multiply(emit, y, x);
+  if (isConstant(x) && isConstant(y)) return [wrap(x * y), (x * y) >> 64n];
+  if (isConstant(x)) return multiply(emit, y, x);
   if (y === 0n) return [0n, 0n];
   if (y === 1n) return [x, 0n];
   const low = binary(emit, op.i64Mul, x, y);
   // WebAssembly has no high half of a product, so build it from products of 32-bit halves.
   const [xLow, xHigh] = halves(emit, x);
-  const [yLow, yHigh] = isKnown(y) ? [y & LOW_HALF, y >> 32n] : halves(emit, y);
+  const [yLow, yHigh] = isConstant(y) ? [y & LOW_HALF, y >> 32n] : halves(emit, y);
   const lowest = binary(emit, op.i64Mul, xLow, yLow);
   const firstCross = binary(
     emit,

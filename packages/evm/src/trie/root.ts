@@ -10,7 +10,7 @@ interface Lists {
   root(length: number): number;
 }
 
-/** The module writes what comes before an item's value in its leaf. */
+/** Space before each item, where the module writes its leaf's RLP prefixes and path. */
 const PREFIX_BYTES = 24;
 /** An item's address and size. */
 const ENTRY_BYTES = 8;

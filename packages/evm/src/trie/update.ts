@@ -1,6 +1,7 @@
 /**
  * Applies all changes of a block to a Merkle-Patricia trie at once. The first pass changes the structure without
- * hashing. The second one hashes each changed node once, from the leaves up.
+ * hashing. The second one hashes each changed node once, from the leaves up. Keys and paths are strings of hex digits.
+ * A database row holds one branch, together with the extension (`Branch.path`) that leads to it; see subtree.ts.
  */
 import type { Bytes, Hash } from "../types.ts";
 import { firstReference, hashBranch, hashLeaf, REFERENCE_BYTES } from "./hash-node.ts";

@@ -14,7 +14,7 @@ export interface CoreExports {
   setSeed(a: bigint, b: bigint): void;
   begin(fork: number): void;
   clearPrecompiles(): void;
-  setPrecompile(how: number): void;
+  setPrecompile(flags: number): void;
   inputBuffer(size: number): number;
   beginTransaction(keepsJournal: number): void;
   endTransaction(): void;
@@ -22,7 +22,7 @@ export interface CoreExports {
   payGas(used: bigint, left: bigint): void;
   useBlobs(at: number, count: number): void;
   setTraced(isTraced: number): void;
-  watch(what: 0 | 1 | 2): void;
+  watch(level: 0 | 1 | 2): void;
   wasAborted(): number;
   readAccount(): number;
   readBurnt(): void;

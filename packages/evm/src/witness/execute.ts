@@ -51,8 +51,8 @@ function* decodeLazily(blocks: readonly Bytes[]) {
   for (const block of blocks) yield decodeBlock(block);
 }
 
-function requireFound<T>(found: T | undefined, what: string): T {
-  if (found === undefined) throw missingFromWitness(what);
+function requireFound<T>(found: T | undefined, description: string): T {
+  if (found === undefined) throw missingFromWitness(description);
   return found;
 }
 

@@ -113,6 +113,6 @@ function parse(node: Bytes): ParsedLeaf | Extension | ParsedBranch {
     : { kind: "extension", path, child: second };
 }
 
-export const missingFromWitness = (what: string): EvmError =>
-  new EvmError("malformed", `The witness lacks ${what}. Create it again.`);
-const malformed = (what: string): EvmError => new EvmError("malformed", `The witness holds ${what}.`);
+export const missingFromWitness = (description: string): EvmError =>
+  new EvmError("malformed", `The witness lacks ${description}. Create it again.`);
+const malformed = (description: string): EvmError => new EvmError("malformed", `The witness holds ${description}.`);

@@ -1,7 +1,7 @@
 /** Point addition, multiplication and pairing checks for the precompiles, with the pairing library mcl. */
 import type { Bytes } from "../../types.ts";
 import { type GroupShape, MclGroup, readScalar } from "./group.ts";
-import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
+import { FIELD_SIZE, GT_SIZE, type MclModule, SCALAR_SIZE } from "./module.ts";
 
 /** Operations on the precompiles' input format. They return undefined for invalid input. */
 interface PairingCurve {
@@ -36,7 +36,7 @@ export class MclCurve implements PairingCurve {
     const [g1, g2] = [this.#g1, this.#g2];
     const pairSize = g1.encodedSize + g2.encodedSize;
     const count = input.length / pairSize;
-    const addresses = this.#copyIn(input, (g1.size + g2.size) * count + TARGET_SIZE);
+    const addresses = this.#copyIn(input, (g1.size + g2.size) * count + GT_SIZE);
     const [pointsG1, pointsG2] = [addresses.free, addresses.free + g1.size * count];
     const target = pointsG2 + g2.size * count;
     let finiteCount = 0;
@@ -50,7 +50,7 @@ export class MclCurve implements PairingCurve {
         addresses.input + start + g1.encodedSize,
         input.subarray(start + g1.encodedSize),
       );
-      if (readG1 === "none" || readG2 === "none") return undefined;
+      if (readG1 === "invalid" || readG2 === "invalid") return undefined;
       // A pairing with infinity is 1 and does not change the product.
       if (readG1 === "point" && readG2 === "point") finiteCount++;
     }
@@ -64,8 +64,8 @@ export class MclCurve implements PairingCurve {
     const addresses = this.#copyIn(input, 2 * group.size);
     const [a, b] = [addresses.free, addresses.free + group.size];
     const secondOffset = group.encodedSize;
-    if (group.read(a, addresses.input, input) === "none") return undefined;
-    if (group.read(b, addresses.input + secondOffset, input.subarray(secondOffset)) === "none") return undefined;
+    if (group.read(a, addresses.input, input) === "invalid") return undefined;
+    if (group.read(b, addresses.input + secondOffset, input.subarray(secondOffset)) === "invalid") return undefined;
     group.add(a, a, b);
     return group.write(a, addresses.input);
   }
@@ -85,7 +85,7 @@ export class MclCurve implements PairingCurve {
         addresses.input + start,
         input.subarray(start),
       );
-      if (read === "none") return undefined;
+      if (read === "invalid") return undefined;
       if (read === "infinity") continue;
       readScalar(this.#module, scalars + finiteCount * SCALAR_SIZE, addresses.input + start + group.encodedSize);
       finiteCount++;
@@ -96,13 +96,13 @@ export class MclCurve implements PairingCurve {
 
   #readInSubgroup(group: MclGroup, to: number, from: number, encoded: Bytes) {
     const read = group.read(to, from, encoded);
-    return read === "point" && !group.isInSubgroup(to) ? "none" : read;
+    return read === "point" && !group.isInSubgroup(to) ? "invalid" : read;
   }
 
   /** Copies the input into mcl's memory, followed by `size` free bytes. Once parsed, the copy may serve as scratch. */
   #copyIn(input: Bytes, size: number): { readonly input: number; readonly free: number } {
     const length = Math.max(Math.ceil(input.length / 16) * 16, FIELD_SIZE);
-    const at = this.#module.room(length + size);
+    const at = this.#module.scratch(length + size);
     this.#module.bytes.set(input, at);
     return { input: at, free: at + length };
   }

@@ -9,7 +9,7 @@ export interface GroupShape {
   readonly modulus: bigint;
   /** The number of bytes of a field element in the precompile's input. */
   readonly numberSize: number;
-  /** For each part of a coordinate in the input, its position in mcl's format. */
+  /** A coordinate has one field element in G1, and two in G2. For each in the input, its index in mcl's format. */
   readonly parts: readonly number[];
   /** False if every point of the curve is in the group. */
   readonly hasCofactor: boolean;
@@ -17,8 +17,7 @@ export interface GroupShape {
 
 const functions = ["add", "clear", "isValid", "isValidOrder", "isZero", "mul", "mulVec", "normalize"] as const;
 
-/** The result of reading a point: it is not on the curve, it is infinity, or it is another point. */
-export type PointReadResult = "none" | "infinity" | "point";
+export type PointReadResult = "invalid" | "infinity" | "point";
 
 export class MclGroup {
   /** The size of a point in mcl's memory. */
@@ -41,12 +40,12 @@ export class MclGroup {
     this.#zero = new Uint8Array(shape.numberSize);
     this.size = 3 * shape.parts.length * FIELD_SIZE;
     this.encodedSize = 2 * shape.parts.length * shape.numberSize;
-    this.#setNumber = module.named("Fp_setBigEndianMod");
-    this.#getNumber = module.named("Fp_getLittleEndian");
+    this.#setNumber = module.functionNamed("Fp_setBigEndianMod");
+    this.#getNumber = module.functionNamed("Fp_getLittleEndian");
     this.#functions = Object.fromEntries(
-      functions.map((name) => [name, module.named(`${shape.name}_${name}`)]),
+      functions.map((name) => [name, module.functionNamed(`${shape.name}_${name}`)]),
     ) as Record<(typeof functions)[number], Call>;
-    const at = module.room(FIELD_SIZE);
+    const at = module.scratch(FIELD_SIZE);
     module.call("Fp_setInt32", at, 1);
     this.#one = module.bytes.slice(at, at + FIELD_SIZE);
   }
@@ -58,7 +57,7 @@ export class MclGroup {
     let isInfinity = true;
     for (let i = 0; i < 2 * parts.length; i++) {
       const value = encoded.subarray(i * numberSize, (i + 1) * numberSize);
-      if (Buffer.compare(value, this.#modulus) >= 0) return "none";
+      if (Buffer.compare(value, this.#modulus) >= 0) return "invalid";
       if (isInfinity) isInfinity = Buffer.compare(value, this.#zero) === 0;
       const offset = Math.floor(i / parts.length) * coordinateSize + (parts[i % parts.length] as number) * FIELD_SIZE;
       this.#setNumber(to + offset, from + i * numberSize, numberSize);
@@ -70,7 +69,7 @@ export class MclGroup {
     const { bytes } = this.#module;
     bytes.fill(0, to + 2 * coordinateSize, to + this.size);
     bytes.set(this.#one, to + 2 * coordinateSize); // mcl's points are projective: set z to 1.
-    return this.#functions.isValid(to) === 1 ? "point" : "none";
+    return this.#functions.isValid(to) === 1 ? "point" : "invalid";
   }
 
   isInSubgroup(at: number): boolean {

@@ -5,7 +5,7 @@ import { EvmError } from "../../errors.ts";
 import type { Bytes } from "../../types.ts";
 import { power64G2 } from "../kzg-setup.ts";
 import { readScalar } from "./group.ts";
-import { FIELD_SIZE, type MclModule, SCALAR_SIZE, TARGET_SIZE } from "./module.ts";
+import { FIELD_SIZE, GT_SIZE, type MclModule, SCALAR_SIZE } from "./module.ts";
 
 const [g1Size, g2Size] = [3 * FIELD_SIZE, 6 * FIELD_SIZE]; // Projective points: three coordinates each.
 const ENCODED_SIZE = 48;
@@ -20,7 +20,7 @@ export class MclKzg {
   constructor(module: MclModule, secret: Bytes) {
     this.#module = module;
     const { G1, G2 } = bls12_381;
-    const scratch = module.room(g1Size + 2 * g2Size + 2 * ENCODED_SIZE);
+    const scratch = module.scratch(g1Size + 2 * g2Size + 2 * ENCODED_SIZE);
     const input = scratch + g1Size + 2 * g2Size;
     const encoded = [G1.Point.BASE.toBytes(), G2.Point.BASE.negate().toBytes(), secret];
     for (const [i, bytes] of encoded.entries()) {
@@ -38,7 +38,7 @@ export class MclKzg {
   /** Checks e(C - y + z proof, 1) = e(proof, secret). `z` and `y` are 32-byte numbers below the group's order. */
   isProven(commitment: Bytes, z: Bytes, y: Bytes, proof: Bytes): boolean {
     const module = this.#module;
-    const scratch = module.room(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + TARGET_SIZE);
+    const scratch = module.scratch(64 + 5 * g1Size + 2 * g2Size + 2 * SCALAR_SIZE + GT_SIZE);
     // All these are addresses in mcl's memory. The first 64 bytes take encoded input.
     const committed = scratch + 64;
     const [pairingG1, points] = [committed + g1Size, committed + 3 * g1Size];
@@ -72,7 +72,7 @@ export class MclKzg {
   areCellsProven(points: readonly Bytes[], left: Bytes, right: Bytes): boolean {
     const module = this.#module;
     const count = points.length;
-    const scratch = module.room(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + TARGET_SIZE);
+    const scratch = module.scratch(96 + (count + 2) * g1Size + 2 * g2Size + count * SCALAR_SIZE + GT_SIZE);
     const [pairingG1, pairingG2] = [scratch + 96, scratch + 96 + 2 * g1Size];
     const parsedPoints = pairingG2 + 2 * g2Size;
     const scalars = parsedPoints + count * g1Size;

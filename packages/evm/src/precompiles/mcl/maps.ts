@@ -20,7 +20,7 @@ export class MclMaps {
 
   #map(group: MclGroup, input: Bytes, name: string): Bytes {
     const module = this.#module;
-    const inputAddress = module.room(input.length + 2 * FIELD_SIZE + group.size);
+    const inputAddress = module.scratch(input.length + 2 * FIELD_SIZE + group.size);
     module.bytes.set(input, inputAddress);
     const fieldElement = inputAddress + input.length;
     for (let i = 0; i < input.length / 64; i++)

@@ -20,9 +20,10 @@ const INITIAL_PAGES = 32;
 /** Selects the maps of RFC 9380, and the point format of Ethereum's consensus layer. */
 const STANDARD_MAP = 5;
 
+/** Bytes in mcl's memory: of a field element, of a scalar, and of a pairing's result (an element of GT). */
 export const FIELD_SIZE = 48;
 export const SCALAR_SIZE = 32;
-export const TARGET_SIZE = 12 * FIELD_SIZE;
+export const GT_SIZE = 12 * FIELD_SIZE;
 
 export class MclModule {
   readonly #calls: Calls;
@@ -52,16 +53,16 @@ export class MclModule {
 
   /** Calls a function by its short name: `G1_add` is `mclBnG1_add`. Values are numbers or addresses in memory. */
   call(name: string, ...values: readonly number[]): number {
-    return this.named(name)(...values);
+    return this.functionNamed(name)(...values);
   }
 
   /** Returns a function, for callers that use it so often that looking it up each time would be slow. */
-  named(name: string): Call {
+  functionNamed(name: string): Call {
     return this.#calls[`mclBn${name}`] as Call;
   }
 
   /** Returns the address of a scratch buffer of `size` bytes, which is valid until the next call. */
-  room(size: number): number {
+  scratch(size: number): number {
     if (size > this.#scratchSize) {
       if (this.#scratch !== 0) (this.#calls.free as Call)(this.#scratch);
       this.#scratch = (this.#calls.malloc as Call)(size);

@@ -28,7 +28,7 @@ export class MclP256 {
   isSigned(input: Bytes): boolean {
     if (!isScalar(input.subarray(32, 64)) || !isScalar(input.subarray(64, 96))) return false;
     const [module, group] = [this.#module, this.#group];
-    const inputAddress = module.room(input.length + 3 * group.size + 5 * SCALAR_SIZE + FIELD_SIZE);
+    const inputAddress = module.scratch(input.length + 3 * group.size + 5 * SCALAR_SIZE + FIELD_SIZE);
     module.bytes.set(input, inputAddress);
     const points = inputAddress + input.length;
     const result = points + 2 * group.size;

@@ -98,7 +98,7 @@ export function feesOf(given: CallArguments, baseFee: bigint | undefined): Fees 
 }
 
 /** Throws if the call is meant for another chain. */
-export function requireChain({ chainId }: CallArguments, own: bigint): void {
-  if (chainId !== undefined && chainId !== own)
-    throw failed(`chainId does not match node's (have=${chainId}, want=${own})`);
+export function requireChain({ chainId }: CallArguments, nodeChainId: bigint): void {
+  if (chainId !== undefined && chainId !== nodeChainId)
+    throw failed(`chainId does not match node's (have=${chainId}, want=${nodeChainId})`);
 }

@@ -8,7 +8,7 @@ import { findTransaction } from "../find-transaction.ts";
 import { formatTransaction } from "../format/transaction.ts";
 import type { RpcLimits } from "../limits.ts";
 import { HashLog, type HashLogEntry } from "./hash-log.ts";
-import { boundsOf, countValues, type LogQuery, type LogTest, logTest, MAX_WATCHED_VALUES } from "./log-filter.ts";
+import { boundsOf, countValues, type LogMatcher, type LogQuery, logMatcher, MAX_WATCHED_VALUES } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** A filter is deleted if its owner has not polled it for this long, as in geth. */
@@ -28,7 +28,7 @@ export type FilterKind =
 interface Filter {
   readonly kind: FilterKind;
   /** Only for log filters. */
-  readonly test: LogTest | undefined;
+  readonly matcher: LogMatcher | undefined;
   /** The client's position in the `HashLog`. Event logs are read from their blocks only when the client polls. */
   position: number;
   usedAt: number;
@@ -61,8 +61,8 @@ export class Filters {
     if (kinds.reduce((sum, each) => sum + (each.type === "logs" ? countValues(each.query) : 0), 0) > MAX_WATCHED_VALUES)
       throw busy(`all filters together may name ${MAX_WATCHED_VALUES} addresses and topics`);
     const id = newId();
-    const test = kind.type === "logs" ? logTest(kind.query) : undefined;
-    this.#filters.set(id, { kind, test, position: this.#hashLogFor(kind).end, usedAt: this.#now() });
+    const matcher = kind.type === "logs" ? logMatcher(kind.query) : undefined;
+    this.#filters.set(id, { kind, matcher, position: this.#hashLogFor(kind).end, usedAt: this.#now() });
     return id;
   }
 
@@ -73,15 +73,15 @@ export class Filters {
   /** Returns the changes since the last poll. Logs of reorged blocks are returned again, marked as removed. */
   changes(id: string): readonly unknown[] | Promise<readonly unknown[]> {
     const filter = this.#get(id);
-    const { kind, test } = filter;
+    const { kind, matcher } = filter;
     const items = this.#unread(id, filter);
-    if (test) return this.#logs(id, filter, test, items);
+    if (matcher) return this.#logs(id, filter, matcher, items);
     if (kind.type === "pendingInFull") return this.#transactions(filter, items);
     filter.position = this.#hashLogFor(kind).end;
     return items.filter(({ isRemoved }) => !isRemoved).map(({ hash }) => toHex(hash));
   }
 
-  #logs(id: string, filter: Filter, test: LogTest, items: readonly HashLogEntry[]): readonly unknown[] {
+  #logs(id: string, filter: Filter, matcher: LogMatcher, items: readonly HashLogEntry[]): readonly unknown[] {
     const { chain, limits } = this.#options;
     const budget = new ResponseBudget(limits, "the filter has ended; make one that names addresses and topics");
     const end = this.#now() + MAX_POLL_MS;
@@ -89,7 +89,7 @@ export class Filters {
     // What does not fit into this answer is returned by the next call.
     for (const { hash, isRemoved } of items) {
       try {
-        for (const log of [...logsOfBlock(chain, hash, test, { isRemoved, budget })]) logs.push(log);
+        for (const log of [...logsOfBlock(chain, hash, matcher, { isRemoved, budget })]) logs.push(log);
       } catch (error) {
         if (error instanceof OverLimitError && logs.length > 0) break;
         this.#filters.delete(id);

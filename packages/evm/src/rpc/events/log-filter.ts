@@ -79,10 +79,10 @@ function alternatives(value: unknown, item: Parameter<Bytes>, problem: string): 
   return value.map((entry) => item.read(entry));
 }
 
-export interface LogTest {
-  isWanted(log: Log): boolean;
-  /** Whether a block or transaction with this bloom filter may have matching logs. False is certain. */
-  mayHave(bloom: Bytes): boolean;
+export interface LogMatcher {
+  matches(log: Log): boolean;
+  /** Whether a block or transaction with this bloom filter may have matching logs. No false negatives. */
+  mayMatch(bloom: Bytes): boolean;
   isInRange(number: bigint): boolean;
 }
 
@@ -90,13 +90,13 @@ export interface LogTest {
 export const boundsOf = ({ fromBlock, toBlock }: LogQuery) =>
   [fromBlock, toBlock].map((id) => (id && "number" in id ? id.number : undefined));
 
-export function logTest(query: LogQuery): LogTest {
+export function logMatcher(query: LogQuery): LogMatcher {
   const [first = 0n, last = Number.POSITIVE_INFINITY] = boundsOf(query);
   const isInRange = (number: bigint) => first <= number && number <= last;
-  return { isWanted: exactTest(query), mayHave: bloomTest(query), isInRange };
+  return { matches: exactMatcher(query), mayMatch: bloomMatcher(query), isInRange };
 }
 
-function exactTest({ addresses, topics }: LogFilter): LogTest["isWanted"] {
+function exactMatcher({ addresses, topics }: LogFilter): LogMatcher["matches"] {
   const wantedAddresses = new Set(addresses.map(toHex));
   const wantedTopics = topics.map((entry) => new Set(entry.map(toHex)));
   return (log) =>
@@ -105,7 +105,7 @@ function exactTest({ addresses, topics }: LogFilter): LogTest["isWanted"] {
     wantedTopics.every((wanted, i) => wanted.size === 0 || wanted.has(toHex(log.topics[i]!)));
 }
 
-function bloomTest({ addresses, topics }: LogFilter): LogTest["mayHave"] {
+function bloomMatcher({ addresses, topics }: LogFilter): LogMatcher["mayMatch"] {
   const groups = [addresses, ...topics].filter((entry) => entry.length > 0).map((entry) => entry.map(bloomBits));
   return (bloom) =>
     groups.every((group) => group.some((bits) => bits.every(([byte, bit]) => (bloom[byte]! & bit) !== 0)));

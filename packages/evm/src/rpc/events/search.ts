@@ -9,7 +9,7 @@ import { codes, failed, invalidParameters, OverLimitError, pruned } from "../err
 import type { Json } from "../format/header.ts";
 import { formatLog } from "../format/receipt.ts";
 import type { RpcLimits } from "../limits.ts";
-import { type LogQuery, type LogTest, logTest } from "./log-filter.ts";
+import { type LogMatcher, type LogQuery, logMatcher } from "./log-filter.ts";
 
 type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "maxAnswerBytes">;
 
@@ -24,13 +24,13 @@ const TURN_MS = 20;
 export function* logsOfBlock(
   chain: ChainReader,
   hash: Hash,
-  test: LogTest,
+  matcher: LogMatcher,
   { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: ResponseBudget } = {},
 ): Generator<Json> {
   const bloom = chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom;
-  if (bloom && !(test.mayHave(bloom) && bloom.some((byte) => byte !== 0))) return;
+  if (bloom && !(matcher.mayMatch(bloom) && bloom.some((byte) => byte !== 0))) return;
   const header = chain.header(hash);
-  if (header && !test.isInRange(header.number)) return;
+  if (header && !matcher.isInRange(header.number)) return;
   const block = chain.block(hash);
   const receipts = chain.receipts(hash);
   if (!header || !block || !receipts) throw pruned();
@@ -38,10 +38,10 @@ export function* logsOfBlock(
   for (const [transactionIndex, { logs, logsBloom }] of receipts.entries()) {
     const first = logIndex;
     logIndex += logs.length;
-    if (logs.length === 0 || !test.mayHave(logsBloom)) continue;
+    if (logs.length === 0 || !matcher.mayMatch(logsBloom)) continue;
     const transactionHash = block.transactions[transactionIndex]!.hash;
     for (const [index, log] of logs.entries()) {
-      if (!test.isWanted(log)) continue;
+      if (!matcher.matches(log)) continue;
       budget?.spend(logBytes(log));
       yield formatLog(log, { header, hash, transactionHash, transactionIndex, logIndex: first + index }, isRemoved);
     }
@@ -64,13 +64,13 @@ async function searchOnce(
   limits: Limits,
   end: number,
 ): Promise<readonly Json[] | undefined> {
-  const test = logTest(query);
+  const matcher = logMatcher(query);
   const budget = new ResponseBudget(limits, "search fewer blocks, or name addresses and topics");
   if (query.blockHash) {
     const number = chain.header(query.blockHash)?.number;
     if (number === undefined) throw failed("unknown block");
     if (number > 0n && number < oldestNumber(chain)) throw pruned();
-    return [...logsOfBlock(chain, query.blockHash, test, { budget })];
+    return [...logsOfBlock(chain, query.blockHash, matcher, { budget })];
   }
   const { first, last } = rangeOf(chain, query, limits.blockRangeCap);
   const found: Json[] = [];
@@ -79,7 +79,7 @@ async function searchOnce(
     const hash = chain.hashAt(number);
     if (!hash && number < oldestNumber(chain)) throw pruned();
     if (!hash) break;
-    for (const log of logsOfBlock(chain, hash, test, { budget })) {
+    for (const log of logsOfBlock(chain, hash, matcher, { budget })) {
       if (found.length === limits.logsCap)
         throw invalidParameters(`query returned more than ${limits.logsCap} results`);
       found.push(log);

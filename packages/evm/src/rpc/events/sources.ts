@@ -3,7 +3,7 @@ import { toHex } from "../../bytes/hex.ts";
 import { findTransaction } from "../find-transaction.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatTransaction } from "../format/transaction.ts";
-import { boundsOf, countValues, type LogQuery, logTest } from "./log-filter.ts";
+import { boundsOf, countValues, type LogQuery, logMatcher } from "./log-filter.ts";
 import { logsOfBlock } from "./search.ts";
 
 /** Converts events into the results that a subscription sends. */
@@ -17,14 +17,14 @@ export interface SubscriptionSource {
 
 function logsSource(chain: ChainReader, query: LogQuery): SubscriptionSource {
   const { addresses, topics } = query;
-  const test = logTest(query);
+  const matcher = logMatcher(query);
   return {
     key: `logs ${boundsOf(query)} ${JSON.stringify([addresses.map(toHex), topics.map((entry) => entry.map(toHex))])}`,
     values: countValues(query),
     *read(event) {
       if (event.type !== "head") return;
-      for (const hash of event.disconnected) yield* logsOfBlock(chain, hash, test, { isRemoved: true });
-      for (const hash of event.connected) yield* logsOfBlock(chain, hash, test);
+      for (const hash of event.disconnected) yield* logsOfBlock(chain, hash, matcher, { isRemoved: true });
+      for (const hash of event.connected) yield* logsOfBlock(chain, hash, matcher);
     },
   };
 }

@@ -18,11 +18,11 @@ function bySender(transactions: readonly Transaction[], format: Format) {
   const senders = new Map<string, Transaction[]>();
   for (const transaction of transactions) {
     const sender = toChecksumAddress(transaction.sender);
-    const own = senders.get(sender);
-    if (own) own.push(transaction);
+    const ofSender = senders.get(sender);
+    if (ofSender) ofSender.push(transaction);
     else senders.set(sender, [transaction]);
   }
-  return Object.fromEntries([...senders].map(([sender, own]) => [sender, byNonce(own, format)]));
+  return Object.fromEntries([...senders].map(([sender, ofSender]) => [sender, byNonce(ofSender, format)]));
 }
 
 const summary: Format = ({ to, value, gasLimit, maxFeePerGas }) =>
