@@ -79,7 +79,7 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     isOld && `what came after Ethereum's block ${number}, of ${new Date(time * 1000).toISOString()}`,
     ethereumSide.sequence < totals.lastDeposit &&
       "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
-  ].filter((what) => what !== false);
+  ].filter((note) => note !== false);
   return { ...report, isClean: report.isClean && differences.length === 0, differences, unchecked };
 }
 

@@ -20,7 +20,7 @@ export interface Totals {
   readonly withdrawn: bigint;
   readonly supply: bigint;
   readonly ethereum: EthereumIdentity | undefined;
-  /** The withdrawals that the node's operator says it has paid by hand, by `settledName`. */
+  /** The withdrawals that the node's operator says it has paid by hand, as `sequence:recipient:amount`. */
   readonly settled: ReadonlySet<string>;
 }
 

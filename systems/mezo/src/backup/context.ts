@@ -6,7 +6,7 @@ import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 
 export const CONTAINER = "mezo-node";
 export const HOME = "/mnt/.mezod";
-/** A ConfigMap, and the file in it that has the chain id. The same goes for `SETTINGS`. */
+/** The chain's two ConfigMaps, each with the name of its file that contains the chain id. */
 export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
 export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
 export const FILES = { chain: "chain", objects: "objects.json" };

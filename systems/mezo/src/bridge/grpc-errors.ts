@@ -11,9 +11,9 @@ const TIMES = / \(\d{4}-[\d-]+T[\d:.]+Z\)$|(?<=^Deadline exceeded) after .*$/;
 export function callError(cause: ServiceError | null, address: string): MezoError {
   // A broken connection and a sidecar that can't reach Ethereum have the same code, but only an answer has headers.
   const hasAnswered = cause?.code !== status.DEADLINE_EXCEEDED && cause?.metadata.get("content-type").length;
-  const what = hasAnswered ? "reports" : "gave no answer";
+  const verb = hasAnswered ? "reports" : "gave no answer";
   const reason = cause?.details.replace(WRAPPING, "").replace(TIMES, "");
-  return new MezoError("unreachable", `The Ethereum sidecar at ${address} ${what}: ${reason}`, { cause });
+  return new MezoError("unreachable", `The Ethereum sidecar at ${address} ${verb}: ${reason}`, { cause });
 }
 
 /** Reports failures of requests to Ethereum to the validator, which tries again. */

@@ -19,7 +19,8 @@ export class SignerHandovers {
   #dueSince = 0;
 
   /**
-   * Current and proposed signers sign in any order. Anybody can propose itself, so half the slots are for current ones.
+   * Adds a signature of a current or proposed signer. Anybody can propose itself as a signer, so half of
+   * `MAX_PROPOSALS` is reserved for proposals that a current signer starts.
    */
   add(
     { accounts, asOf, signature }: SignerHandover & { signature: Bytes },

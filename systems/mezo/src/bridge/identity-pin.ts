@@ -12,8 +12,7 @@ export interface IdentityRecord {
 export interface IdentityPinOptions {
   /** Default: in memory. */
   readonly record?: IdentityRecord | undefined;
-  /** Returns the parts of the identity that the genesis specifies. */
-  readonly named: () => Partial<EthereumIdentity>;
+  readonly fromGenesis: () => Partial<EthereumIdentity>;
   /** Whether a coin has crossed the bridge. Until then, a wrong address can still be corrected. */
   readonly isUsed: () => boolean;
 }
@@ -42,7 +41,7 @@ export class IdentityPin {
    * is the sequence number of the contract's newest final deposit, and `lastMinted` that of the last minted one.
    */
   async check(found: EthereumIdentity, sequence: bigint, lastMinted: bigint): Promise<void> {
-    const { record, named, isUsed } = this.#options;
+    const { record, fromGenesis, isUsed } = this.#options;
     await this.load();
     const recorded = this.#recorded;
     const recordedDifference = recorded && differenceOf(recorded, found);
@@ -52,7 +51,7 @@ export class IdentityPin {
         `The sidecar's Ethereum is not the one that this chain has used: ${recordedDifference}. ${ADVICE}.`,
       );
     const isKnown = recorded !== undefined && !recordedDifference;
-    const genesisDifference = isKnown ? undefined : differenceOf(named(), found);
+    const genesisDifference = isKnown ? undefined : differenceOf(fromGenesis(), found);
     if (genesisDifference)
       throw new MezoError(
         "config",

@@ -1,7 +1,9 @@
 /**
- * Reads the bridge's locks (deposits) from Ethereum's logs. Validators are told only of those in finalized blocks,
- * which Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all of them
- * are found.
+ * Reads the bridge's locks (deposits) from Ethereum's logs. Validators get only those in finalized blocks, which
+ * Ethereum can't undo. The contract's `sequence()` says which locks exist, and logs are read until all are found.
+ *
+ * Each `step` advances three searches: for locks that became final after this process started (newer), for those from
+ * before (older: 30 days back, further on request), and for those that are not final yet (confirming).
  */
 import { pause } from "@coracle/base/async";
 import type { Logger } from "@coracle/pod";
@@ -51,7 +53,7 @@ export class LockFollower {
   #identity: EthereumIdentity | undefined;
   #identityMismatch: string | undefined;
   #final: FinalState | undefined;
-  /** The first finalized state that was read. Locks up to it are "older", and later ones "newer". */
+  /** The first finalized state that was read. It divides the older locks from the newer ones. */
   #firstFinal: FinalState | undefined;
   #newerSearch: { readonly search: LockSearch; readonly found: LockedEvent[] } | undefined;
   #olderSearch: LockSearch | undefined;

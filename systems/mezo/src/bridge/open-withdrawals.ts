@@ -78,7 +78,7 @@ export class OpenWithdrawals {
   }
 
   /** How many withdrawals have a paid number whose recipient has not been verified yet. */
-  get uncompared(): number {
+  get unverifiedRecipients(): number {
     return this.#deferred.size + [...this.#entries.values()].filter(isSpent).length;
   }
 

@@ -62,7 +62,8 @@ export class BridgeOverview {
       // `bridged` is what the contract should hold for coins on this chain and deposits not minted yet.
       const bridged = pending.reduce((sum, { amount }) => sum + BigInt(amount), minted - withdrawn);
       const isComplete = withdrawals.isChecked && lastMinted + BigInt(pending.length) === BigInt(report.sequence);
-      this.#shortfall.observe({ held: BigInt(report.held), bridged, owed: withdrawals.owed, isComplete }, now());
+      const tbtcBalance = BigInt(report.held);
+      this.#shortfall.observe({ tbtcBalance, bridged, owed: withdrawals.owed, isComplete }, now());
     }
   }
 

@@ -60,7 +60,7 @@ export interface PayoutChain {
     sequenceNumbers: readonly bigint[],
     candidateSigners: readonly string[],
   ): Promise<ContractState | undefined>;
-  /** Returns fingerprints by sequence number, from `to` back towards `lowestBlock`, as far as one request goes. */
+  /** Makes one request for logs, from block `to` backwards. Maps sequence numbers to hashes of recipient and amount. */
   logs(
     lowestBlock: number,
     to: number,

@@ -24,18 +24,21 @@ interface Search extends PayoutQuery {
 
 /** Limits of one `step`: its requests, and the time after which it starts no more. Payouts go on between steps. */
 const MAX_REQUESTS = 20;
-const MAX_ROUND_MS = 3_000;
+const MAX_STEP_MS = 3_000;
 /** About 100 MB. */
 const MAX_FINGERPRINTS = 1_000_000;
 const FIRST_PAUSE_MS = 10_000;
 const MAX_PAUSE_MS = 3_600_000;
-/** The delay after a request timed out. A timeout blocks its round for 30 s, so most rounds must skip the search. */
+/** The delay after a request timed out. Each timeout delays payouts by 30 s, so the search must not retry at once. */
 const RETRY_MS = 60_000;
 
 export class PayoutSearch {
   readonly #chain: Pick<PayoutChain, "logs">;
   readonly #now: () => number;
-  /** By sequence number, even if not requested yet: after a restart, validators ask page by page. */
+  /**
+   * The hash of each payout's recipient and amount, by sequence number. Includes payouts that nobody has asked about
+   * yet: after a restart, validators ask page by page.
+   */
   readonly #fingerprints = new Map<bigint, bigint>();
   #searches = new Map<bigint, Search>();
 
@@ -57,7 +60,7 @@ export class PayoutSearch {
     const searchOf = (query: PayoutQuery): Search =>
       this.#searches.get(query.sequence) ?? { ...query, pauseMs: FIRST_PAUSE_MS, resumeAt: this.#now() };
     this.#searches = new Map(queries.map((query) => [query.sequence, searchOf(query)]));
-    const end = this.#now() + MAX_ROUND_MS;
+    const end = this.#now() + MAX_STEP_MS;
     for (let request = 0; request < MAX_REQUESTS && this.#now() < end; request++) {
       const now = this.#now();
       const due = [...this.#searches.values()].filter(

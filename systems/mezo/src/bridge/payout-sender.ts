@@ -11,7 +11,7 @@ import type { Block, FeeAccount, PayoutChain, PayoutJob } from "./payout-chain.t
 interface Attempt extends Fees {
   readonly nonce: number;
   /** From this block on, it may be replaced. */
-  readonly dueAt: number;
+  readonly replaceableAt: number;
 }
 
 /** The error messages of geth, which most other nodes share, and those of Nethermind and Besu. */
@@ -48,7 +48,7 @@ export class PayoutSender {
     const account = await this.#chain.account(block.number);
     // A new nonce means that the last attempt was mined.
     if (account?.nonce !== this.#attempt?.nonce) [this.#attempt, this.#sent] = [undefined, undefined];
-    if (this.#attempt && block.number < this.#attempt.dueAt) return;
+    if (this.#attempt && block.number < this.#attempt.replaceableAt) return;
     if (!account) {
       this.#problem =
         "The sidecar has no account to pay Ethereum's fees from. Put the recovery phrase of one with ether into the key mnemonic of the Secret ethereum-sidecar-config, or name a file with --ethereum-sidecar.server.mnemonic-file.";
@@ -74,10 +74,10 @@ export class PayoutSender {
     const terms = { nonce: account.nonce, gas, maxFee, tip: cappedTip };
     try {
       const { nonce, hash } = await this.#chain.send(job, terms);
-      this.#attempt = { ...terms, nonce, dueAt: number + MAX_MISSED_BLOCKS };
+      this.#attempt = { ...terms, nonce, replaceableAt: number + MAX_MISSED_BLOCKS };
       this.#sent = { job, hash };
-      const what = "handover" in job ? { signers: job.handover.accounts } : { withdrawals: job.payouts.length };
-      this.#logger.info("sent to Ethereum", { ...what, hash, nonce, maxFee: gwei(maxFee) });
+      const jobFields = "handover" in job ? { signers: job.handover.accounts } : { withdrawals: job.payouts.length };
+      this.#logger.info("sent to Ethereum", { ...jobFields, hash, nonce, maxFee: gwei(maxFee) });
     } catch (error) {
       if (NONCE_TOO_LOW.test(messageOf(error))) return undefined;
       if (!NONCE_IN_USE.test(messageOf(error))) {
@@ -86,7 +86,7 @@ export class PayoutSender {
         throw error;
       }
       // A transaction from before a restart is pending, with unknown fees. Outbid it step by step.
-      this.#attempt = { ...terms, dueAt: number + 1 };
+      this.#attempt = { ...terms, replaceableAt: number + 1 };
     }
     if (raisedFees) return undefined;
     return ceiling < this.#ceiling ? lacksEther(account) : this.#tooExpensive(baseFee);

@@ -10,7 +10,7 @@ import { max, min } from "./fees.ts";
 /** All amounts are in 1e-18 BTC. */
 export interface Balance {
   /** The contract's tBTC balance in a finalized block. */
-  readonly held: bigint;
+  readonly tbtcBalance: bigint;
   /** The deposits up to that block, less all withdrawals. */
   readonly bridged: bigint;
   /** The withdrawals that are not known to be paid. */
@@ -20,7 +20,7 @@ export interface Balance {
 }
 
 /** Several times as long as the sidecar needs to see a payout. */
-const LASTING_MS = 60_000;
+const PERIOD_MS = 60_000;
 
 export class Shortfall {
   #amount: bigint | undefined;
@@ -33,16 +33,16 @@ export class Shortfall {
     return this.#amount;
   }
 
-  observe({ held, bridged, owed, isComplete }: Balance, nowMs: number): void {
-    const possibleDeficit = max(0n, bridged + owed - held);
+  observe({ tbtcBalance, bridged, owed, isComplete }: Balance, nowMs: number): void {
+    const possibleDeficit = max(0n, bridged + owed - tbtcBalance);
     this.#period ??= { since: nowMs, lowest: possibleDeficit };
     this.#period.lowest = min(this.#period.lowest, possibleDeficit);
     this.#lastingDeficit = min(this.#lastingDeficit, possibleDeficit);
-    if (nowMs - this.#period.since >= LASTING_MS) {
+    if (nowMs - this.#period.since >= PERIOD_MS) {
       this.#lastingDeficit = this.#period.lowest;
       this.#period = { since: nowMs, lowest: possibleDeficit };
     }
-    const amount = max(this.#lastingDeficit, bridged - held);
+    const amount = max(this.#lastingDeficit, bridged - tbtcBalance);
     this.#amount = isComplete || amount > 0n ? amount : undefined;
   }
 

@@ -59,7 +59,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
 
   const stopping = new AbortController();
   const { account, maxFee } = options;
-  // Half a block time: validators poll every second, so with a whole one, rounds would often be two blocks apart.
+  // Payouts are checked at a validator's first poll after this interval. A whole block time would often skip a block.
   const intervalMs = NETWORKS[network].pollMs / 2;
   const payouts = new Payouts({
     node,

@@ -24,7 +24,7 @@ export interface WithdrawalWatchOptions {
   readonly accounts?: readonly string[];
   /** Returns the private key of one of them, or without an account the node's first. */
   readonly privateKey: (account?: string) => Bytes | undefined;
-  /** What the operator has paid by hand, by `settledName`. */
+  /** The withdrawals that the operator has paid by hand, as `sequence:recipient:amount`. */
   readonly settled?: ReadonlySet<string> | undefined;
   /** Returns this chain's Ethereum, if it is known. No other contract gets a signature. */
   readonly ethereum?: () => EthereumIdentity | undefined;
@@ -95,7 +95,7 @@ export class WithdrawalWatch {
   get problems(): readonly string[] {
     const stuck = this.#open.unpaid().filter(({ status }) => status.state === "stuck");
     const [first] = stuck;
-    const { unchecked, uncompared } = this.#open;
+    const { unchecked, unverifiedRecipients } = this.#open;
     return [
       ...this.#failures,
       ...(first
@@ -106,9 +106,9 @@ export class WithdrawalWatch {
       ...(unchecked > 0
         ? [`Withdrawals from before this node's start that are still to be checked: ${unchecked}.`]
         : []),
-      ...(uncompared > 0
+      ...(unverifiedRecipients > 0
         ? [
-            `Withdrawals whose numbers are paid, but whose recipients could not be compared yet: ${uncompared}. If this lasts, give the sidecar an Ethereum node that keeps old logs.`,
+            `Withdrawals whose numbers are paid, but whose recipients could not be compared yet: ${unverifiedRecipients}. If this lasts, give the sidecar an Ethereum node that keeps old logs.`,
           ]
         : []),
     ];
@@ -116,7 +116,7 @@ export class WithdrawalWatch {
 
   /** Whether all withdrawals were compared with Ethereum. Until then, more may be unpaid. */
   get isChecked(): boolean {
-    return this.#open.unchecked === 0 && this.#open.uncompared === 0;
+    return this.#open.unchecked === 0 && this.#open.unverifiedRecipients === 0;
   }
 
   /** The number of withdrawals whose payout is not final. */
@@ -199,10 +199,10 @@ export class WithdrawalWatch {
     // The sidecar was upgraded and now checks recipients, so recheck what the older one reported as paid.
     if (this.#hasUnverifiedRecipients) this.#open.reset();
     this.#hasUnverifiedRecipients = false;
-    const isMoving = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
-    this.#isBusy = proposed !== undefined || (isMoving && problems.length === 0);
-    const tooFew = validatorSet && this.signers.problem(validatorSet);
-    return tooFew ? [...problems, tooFew] : problems;
+    const canProgress = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
+    this.#isBusy = proposed !== undefined || (canProgress && problems.length === 0);
+    const quorumProblem = validatorSet && this.signers.problem(validatorSet);
+    return quorumProblem ? [...problems, quorumProblem] : problems;
   }
 
   /** Returns the keys to sign with. At least one entry, because a node without a key polls the sidecar too. */

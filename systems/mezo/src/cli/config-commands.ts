@@ -10,7 +10,7 @@ import { FILE_NAMES, type FileName } from "../toml/keys.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { fileText, tomlOf } from "../toml/write.ts";
 import type { CommandContext } from "./shared.ts";
-import { assignment, valueAt } from "./toml-values.ts";
+import { parseSetting, valueAt } from "./toml-values.ts";
 
 export function addConfigCommands(program: Command, { print, home }: CommandContext): void {
   const config = program.command("config").description("read and change the node's own files: app, client and config");
@@ -26,7 +26,7 @@ export function addConfigCommands(program: Command, { print, home }: CommandCont
     .description("change a value, as in: config set client chain-id mezo_31611-1; creates a missing file")
     .action(async (file: string, key: string, text: string) => {
       const name = nameOf(file);
-      const value = assignment(key, text, name);
+      const value = parseSetting(key, text, name);
       const path = home().config(name);
       if (!existsSync(path)) await createFile(path, fileText(name));
       await replaceFile(path, withValue(await readText(path), key, value, name));

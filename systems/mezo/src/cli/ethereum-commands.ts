@@ -71,10 +71,10 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
       "lock test tBTC in the bridge's contract, for which an address gets as much BTC on the validators' chain",
     )
     .requiredOption("--to <address>", "address on the validators' chain that receives the BTC: 0x... or mezo1...")
-    .action(async (text: string, { to, ...where }: EthereumTarget & { readonly to: string }) => {
+    .action(async (text: string, { to, ...target }: EthereumTarget & { readonly to: string }) => {
       const [{ amountOf, lock }, recipient] = await Promise.all([import("../ethereum/coins.ts"), checksummed(to)]);
       const amount = amountOf(text);
-      const number = await withContracts(where, (node, contracts, signal) =>
+      const number = await withContracts(target, (node, contracts, signal) =>
         lock(node, contracts, amount, recipient, signal),
       );
       print(`Lock ${number}: ${text} tBTC for ${recipient}`);
@@ -83,13 +83,13 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
   withLocationOptions(testnet.command("faucet <address>"))
     .description("give an address ether and test tBTC on the test Ethereum")
     .option("--amount <number>", "amount of ether and of tBTC", "1")
-    .action(async (address: string, { amount: text, ...where }: EthereumTarget & { readonly amount: string }) => {
+    .action(async (address: string, { amount: text, ...target }: EthereumTarget & { readonly amount: string }) => {
       const [{ amountOf, fundAddress }, recipient] = await Promise.all([
         import("../ethereum/coins.ts"),
         checksummed(address),
       ]);
       const amount = amountOf(text);
-      const { bridge, token } = await withContracts(where, async (node, contracts, signal) => {
+      const { bridge, token } = await withContracts(target, async (node, contracts, signal) => {
         await fundAddress(node, contracts, amount, recipient, signal);
         return contracts;
       });

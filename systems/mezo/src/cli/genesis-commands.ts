@@ -37,11 +37,11 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
   genesis
     .command("add-account <address-or-key> <coins>")
     .description("give an account coins in the genesis, such as 1000000000000000000abtc (1 BTC)")
-    .action(async (who: string, coins: string) => {
+    .action(async (nameOrAddress: string, coins: string) => {
       const coin = coinOf(coins);
       const { genesis: file } = await configuredHome(home());
       const before = await readGenesis(file);
-      const address = await addressFor(who);
+      const address = await addressFor(nameOrAddress);
       await writeGenesis(file, withAccount(before, address, coin));
       print(`${accountBech32(address)} begins with ${coins}`);
     });

@@ -10,7 +10,7 @@ import { flatKeys } from "../toml/parse.ts";
 import { readSettings } from "../toml/read.ts";
 import { tomlOf } from "../toml/write.ts";
 import { type CommandContext, collectRepeated } from "./shared.ts";
-import { assignment, valueAt } from "./toml-values.ts";
+import { parseSetting, valueAt } from "./toml-values.ts";
 
 interface GetOptions {
   readonly value?: readonly string[];
@@ -45,8 +45,8 @@ export function addTomlCommands(program: Command, { print, home }: CommandContex
     .action(async (file: string, { value: pairs = [], stdout = false }: SetOptions) => {
       let text = await readText(file);
       for (const pair of required(pairs)) {
-        const [key, value] = parts(pair);
-        text = withValue(text, key, assignment(key, value, basename(file)), basename(file));
+        const [key, value] = splitKeyValue(pair);
+        text = withValue(text, key, parseSetting(key, value, basename(file)), basename(file));
       }
       if (stdout) print(text.trimEnd());
       else await replaceFile(file, text);
@@ -70,7 +70,7 @@ function required(values: readonly string[]): readonly string[] {
   throw new MezoError("usage", "Which key? Name it with -v, such as -v json-rpc.gas-cap");
 }
 
-function parts(pair: string): readonly [string, string] {
+function splitKeyValue(pair: string): readonly [string, string] {
   const at = pair.indexOf("=");
   if (at < 1) throw new MezoError("usage", "A value is given as -v section.key=value");
   return [pair.slice(0, at).trim(), pair.slice(at + 1)];

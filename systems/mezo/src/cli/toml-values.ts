@@ -17,7 +17,7 @@ export function valueAt(found: ReadonlyMap<string, TomlValue>, key: string, file
  * Converts `text` to the type of this key. Throws MezoError `config` if a node would refuse the value or the key in
  * `file`.
  */
-export function assignment(key: string, text: string, file: string): TomlValue {
+export function parseSetting(key: string, text: string, file: string): TomlValue {
   const spec = knownSpec(key);
   const expectedFile = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
   // Other file names are allowed, because people edit copies.

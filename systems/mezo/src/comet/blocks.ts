@@ -1,4 +1,7 @@
-/** Returns blocks by height, from consensus and from the EVM's stores. Both are final. */
+/**
+ * Reads final blocks by height for CometBFT's RPC. Each has two parts: the decided block (header and votes), which is
+ * requested from the consensus thread, and the executed one (transactions and receipts), from the EVM's stores.
+ */
 import { LastKnown } from "@coracle/base/threads";
 import type { ChainReader, Transaction } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
@@ -47,7 +50,7 @@ export class Blocks {
   async #readStatus(): Promise<NodeStatus> {
     const status = await this.query(({ status }) => status());
     await this.decided(status.height);
-    // The oldest may be deleted at this moment. That must not stop the feed.
+    // The oldest may be pruned at this moment. That must not stop the indexing of new blocks.
     await this.decided(status.firstHeight).catch(() => undefined);
     return this.#newest(status);
   }

@@ -4,7 +4,7 @@ import { exceededLimit } from "@coracle/base/json-limits";
 import { RawJson, RequestMemory } from "@coracle/evm";
 import { messageOf } from "../errors.ts";
 import type { Environment, EventClient } from "./environment.ts";
-import { type Kinds, type Values, valuesFromJson, valuesFromUrl } from "./parameters.ts";
+import { type Parsers, type Values, valuesFromJson, valuesFromUrl } from "./parameters.ts";
 import { ROUTES, type Route } from "./routes.ts";
 
 export interface Reply {
@@ -56,7 +56,7 @@ export type CallerFor = (id: Id) => EventClient;
 export class Dispatch {
   readonly #environment: Environment;
   readonly #maxBatchSize: number;
-  readonly #workload = new RequestMemory(ALL_BATCHES_BYTES);
+  readonly #requestMemory = new RequestMemory(ALL_BATCHES_BYTES);
 
   /** `maxBatchSize` is the maximum number of requests in a batch. 0 means no limit. */
   constructor(environment: Environment, maxBatchSize: number) {
@@ -88,8 +88,8 @@ export class Dispatch {
           invalidRequest(`batch request exceeds maximum (${this.#maxBatchSize}) allowed number of requests`),
         ),
       };
-    const share = this.#workload.open();
-    return this.#answerBatch(value, share.add, callerFor).finally(share.close);
+    const reservation = this.#requestMemory.open();
+    return this.#answerBatch(value, reservation.add, callerFor).finally(reservation.close);
   }
 
   async #answerBatch(
@@ -122,23 +122,23 @@ export class Dispatch {
     return this.#answer(id, route, () => valuesFromJson(route.parameters, params), callerFor?.(id));
   }
 
-  async #answer(id: Id, route: Route, read: () => Values<Kinds>, caller?: EventClient) {
+  async #answer(id: Id, route: Route, read: () => Values<Parsers>, caller?: EventClient) {
     const refusal = (code: number, message: string, error: unknown) => ({
       text: errorText({ code, message, data: messageOf(error) }, id),
       isRefused: true,
     });
-    let values: Values<Kinds>;
+    let values: Values<Parsers>;
     try {
       values = read();
     } catch (error) {
       return refusal(-32602, "Invalid params", error);
     }
     // Back-pressure: let the event loop send earlier answers first.
-    while (this.#workload.isCongested) await turn();
+    while (this.#requestMemory.isCongested) await turn();
     try {
       const result = await route.answer(this.#environment, values, caller);
       const text = result instanceof RawJson ? result.text : JSON.stringify(result ?? null);
-      this.#workload.answered(text.length);
+      this.#requestMemory.answered(text.length);
       return { text: resultText(id, text), isFinal: route.isFinal?.(values) ?? false, isRefused: false };
     } catch (error) {
       return refusal(-32603, "Internal error", error);

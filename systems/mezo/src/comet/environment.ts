@@ -31,7 +31,7 @@ export interface NodeInfo {
 }
 
 export interface Environment {
-  readonly facts: NodeInfo;
+  readonly nodeInfo: NodeInfo;
   readonly blocks: Blocks;
   readonly chain: ChainReader;
   readonly pool: PoolAccess;

@@ -5,21 +5,20 @@ import * as node from "./answers/node.ts";
 import { searchBlocks, searchTransactions } from "./answers/search.ts";
 import * as transactions from "./answers/transactions.ts";
 import type { Environment, EventClient } from "./environment.ts";
-import { bytes, flag, hexadecimal, integer, type Kinds, text, type Values } from "./parameters.ts";
+import { bytes, flag, hexadecimal, integer, type Parsers, text, type Values } from "./parameters.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 
 export interface Route {
-  /** The type of each parameter, by its name. */
-  readonly parameters: Kinds;
+  readonly parameters: Parsers;
   /** `caller` is set only for WebSocket clients. */
-  readonly answer: (environment: Environment, values: Values<Kinds>, caller?: EventClient) => unknown;
+  readonly answer: (environment: Environment, values: Values<Parsers>, caller?: EventClient) => unknown;
   /** Whether the route needs a connection over which events can be sent. */
   readonly isForSockets?: boolean;
   /** Whether the answer to these values never changes, so that proxies may cache it. */
-  readonly isFinal?: (values: Values<Kinds>) => boolean;
+  readonly isFinal?: (values: Values<Parsers>) => boolean;
 }
 
-const route = <K extends Kinds>(
+const route = <K extends Parsers>(
   parameters: K,
   answer: (environment: Environment, values: Values<K>, caller?: EventClient) => unknown,
   more: Pick<Route, "isForSockets" | "isFinal"> = {},
@@ -31,10 +30,10 @@ const tx = { tx: bytes };
 const paging = { page: integer, per_page: integer };
 const search = { ...paging, order_by: text };
 const final = { isFinal: () => true };
-const finalByHeight = { isFinal: (values: Values<Kinds>) => values.height !== undefined };
+const finalByHeight = { isFinal: (values: Values<Parsers>) => values.height !== undefined };
 
 /** The dispatcher takes these routes only from WebSockets, so they always have a caller. */
-const socketRoute = <K extends Kinds>(
+const socketRoute = <K extends Parsers>(
   parameters: K,
   change: (subscriptions: Subscriptions, caller: EventClient, values: Values<K>) => void,
 ): Route => {

@@ -13,7 +13,7 @@ import { type SubscriptionLimits, Subscriptions } from "./subscriptions.ts";
 
 export interface CometOptions {
   readonly dir: string;
-  readonly facts: NodeInfo;
+  readonly nodeInfo: NodeInfo;
   readonly server: ServerOptions;
   readonly subscriptions: SubscriptionLimits;
   /** The maximum number of requests in a batch. 0 means no limit. */
@@ -23,18 +23,18 @@ export interface CometOptions {
 /** `failed` is called if the index can't be updated, because later answers would be wrong. */
 export async function serveOnThisThread(
   backend: Pick<Backend, "chain" | "pool" | "subscribe" | "extension">,
-  { dir, facts, server, subscriptions: limits, maxBatch }: CometOptions,
+  { dir, nodeInfo, server, subscriptions: limits, maxBatch }: CometOptions,
   failed: (error: unknown) => void,
 ): Promise<CometServer> {
   const { chain, pool, extension } = backend;
   const blocks = new Blocks(consensusClient(extension as NonNullable<typeof extension>), chain);
   const index = new BlockIndex(dir);
-  const feed = new BlockFeed(blocks, index, facts.hasIndex);
-  const subscriptions = new Subscriptions(blocks, facts.chainId, limits);
+  const feed = new BlockFeed(blocks, index, nodeInfo.hasIndex);
+  const subscriptions = new Subscriptions(blocks, nodeInfo.chainId, limits);
   feed.subscribe((blockEvent) => subscriptions.publish(blockEvent));
-  const genesis = new GenesisDocument(facts.genesisFile);
+  const genesis = new GenesisDocument(nodeInfo.genesisFile);
   const environment: Environment = {
-    facts,
+    nodeInfo,
     blocks,
     chain,
     pool,

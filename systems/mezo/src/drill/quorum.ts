@@ -5,7 +5,7 @@
 import { cutOff, onlyEachOtherPolicy, type ScenarioContext } from "@coracle/drill";
 import { resources } from "@coracle/kube";
 import type { FaultStep, StepInput } from "./scenario.ts";
-import { setOf, type Validator } from "./validators.ts";
+import { statefulSetOf, type Validator } from "./validators.ts";
 
 /** A block that already had two thirds of the votes may still be finished in this time. */
 const SETTLE_MS = 3000;
@@ -61,7 +61,7 @@ export const splitInHalves: FaultStep = async (input) => {
 };
 
 const resize = ({ kube, namespace }: ScenarioContext, validator: Validator, replicas: number): Promise<unknown> =>
-  kube.patch(resources.statefulSets, setOf(validator), { spec: { replicas } }, { namespace });
+  kube.patch(resources.statefulSets, statefulSetOf(validator), { spec: { replicas } }, { namespace });
 
 /** Stops so many validators that the others have no two thirds. Once one is back, the chain must continue. */
 export const stopQuorum: FaultStep = async (input) => {

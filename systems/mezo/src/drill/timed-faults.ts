@@ -12,7 +12,7 @@ import {
   stopWorkload,
 } from "@coracle/drill";
 import type { FaultStep, StepInput } from "./scenario.ts";
-import { setOf } from "./validators.ts";
+import { statefulSetOf } from "./validators.ts";
 
 const timedFault =
   (begin: (input: StepInput) => Promise<Heal>): FaultStep =>
@@ -46,4 +46,4 @@ export const apiUnavailable = timedFault(({ context }) =>
 /** Votes then report no deposits. */
 export const sidecarUnavailable = timedFault(({ context }) => stopWorkload(context, "ethereum-sidecar"));
 
-export const restart: FaultStep = ({ context, validators }) => restartWorkloads(context, validators.map(setOf));
+export const restart: FaultStep = ({ context, validators }) => restartWorkloads(context, validators.map(statefulSetOf));

@@ -48,6 +48,6 @@ export class Validators {
   }
 }
 
-export const setOf = ({ pod }: Validator): string => pod.metadata?.ownerReferences?.[0]?.name ?? "";
+export const statefulSetOf = ({ pod }: Validator): string => pod.metadata?.ownerReferences?.[0]?.name ?? "";
 
 const isValidator = ({ spec }: Pod): boolean => spec?.containers.some(({ name }) => name === CONTAINER) ?? false;

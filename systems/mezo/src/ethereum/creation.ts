@@ -7,6 +7,7 @@ const word = (value: bigint | number | string): string => BigInt(value).toString
  * withdrawals. `mezoChainId` is the EVM chain id of their chain; the default is that of new chains.
  */
 export function bridgeCreation(token: string, validators: readonly string[], mezoChainId = 31_611n): string {
-  const parameters = [token, 96, mezoChainId, validators.length, ...validators];
+  const validatorsOffset = 3 * 32; // The ABI puts the array after the constructor's three head words.
+  const parameters = [token, validatorsOffset, mezoChainId, validators.length, ...validators];
   return BitcoinBridge.bytecode + parameters.map(word).join("");
 }

@@ -51,7 +51,7 @@ export async function deployFor(options: DeploymentOptions): Promise<string> {
   const { encoded, hash } = signTransaction(fields, account.privateKey);
   await node.request("eth_sendRawTransaction", [toHex(encoded)], signal);
   onSent(toHex(hash));
-  return createdBy(node, toHex(hash), signal);
+  return waitForContract(node, toHex(hash), signal);
 }
 
 function refuse(reason: string): never {
@@ -59,13 +59,13 @@ function refuse(reason: string): never {
 }
 
 async function checkedToken(node: EthereumNode, { app_state }: Genesis, chainId: number): Promise<string> {
-  const { source_btc_token: token, source_chain_id: named } = app_state.bridge;
-  if (!token || !named)
+  const { source_btc_token: token, source_chain_id: genesisChainId } = app_state.bridge;
+  if (!token || !genesisChainId)
     refuse(
       "The genesis names no real token. Make one with: mezod testnet init-files --token ADDRESS --ethereum-chain-id ID",
     );
-  if (Number(named) !== chainId)
-    refuse(`The genesis names chain ${named}, and the Ethereum node is on chain ${chainId}`);
+  if (Number(genesisChainId) !== chainId)
+    refuse(`The genesis names chain ${genesisChainId}, and the Ethereum node is on chain ${chainId}`);
   if (app_state.bank.balances.some(({ coins }) => coins.some(({ amount }) => BigInt(amount) > 0n)))
     refuse("The genesis gives coins to accounts, which could withdraw them and take the tBTC of depositors");
   const [decimals] = await new ContractClient(node)
@@ -75,7 +75,7 @@ async function checkedToken(node: EthereumNode, { app_state }: Genesis, chainId:
   return token;
 }
 
-async function createdBy(node: EthereumNode, hash: string, signal: AbortSignal): Promise<string> {
+async function waitForContract(node: EthereumNode, hash: string, signal: AbortSignal): Promise<string> {
   try {
     for (; ; await delay(POLL_MS, undefined, { signal })) {
       const receipt = (await node.request("eth_getTransactionReceipt", [hash], signal)) as Receipt | null;

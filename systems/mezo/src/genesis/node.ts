@@ -53,9 +53,9 @@ export async function initNode(home: Home, options: InitOptions): Promise<{ read
     );
   const node = await loadOrCreateNodeKey(home.nodeKey);
   await ignoreExisting(createFile(home.signState, jsonText({ height: "0", round: 0, step: 0 })));
-  const own = { "app.toml": {}, "client.toml": { "chain-id": chainId }, "config.toml": { moniker } };
+  const nodeSettings = { "app.toml": {}, "client.toml": { "chain-id": chainId }, "config.toml": { moniker } };
   for (const file of FILE_NAMES) {
-    await ignoreExisting(createFile(home.config(file), fileText(file, { ...own[file], ...settings[file] })));
+    await ignoreExisting(createFile(home.config(file), fileText(file, { ...nodeSettings[file], ...settings[file] })));
   }
   await replaceFile(home.genesis, jsonText(withHardfork(defaultGenesis(chainId, now), options.hardfork)));
   return { nodeId: node.id };

@@ -155,7 +155,7 @@ function problemsThrownBy(action: () => unknown): readonly string[] {
   }
 }
 
-function duplicates(names: readonly string[], what: string): readonly string[] {
+function duplicates(names: readonly string[], noun: string): readonly string[] {
   const seen = new Set<string>();
-  return names.filter((name) => seen.has(name) || !seen.add(name)).map((name) => `The ${what} ${name} is there twice`);
+  return names.filter((name) => seen.has(name) || !seen.add(name)).map((name) => `The ${noun} ${name} is there twice`);
 }

@@ -153,7 +153,7 @@ export class Bridge {
 const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): IdentityPin =>
   new IdentityPin({
     record,
-    named() {
+    fromGenesis() {
       const { sourceToken } = bridgeStateAt(chain.state);
       return {
         ...(ethereumChainId !== undefined && { chainId: ethereumChainId }),

@@ -180,13 +180,13 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
 }
 
 /** In a genesis that was edited by hand, validators that the state lacks would vote, and could never be removed. */
-function requireSameValidators(named: readonly Validator[], voters: readonly Validator[]): void {
+function requireSameValidators(inGenesis: readonly Validator[], inState: readonly Validator[]): void {
   const keysOf = (validators: readonly Validator[]) =>
     validators
       .map(({ publicKey }) => publicKey)
       .sort()
       .join();
-  if (keysOf(named) !== keysOf(voters))
+  if (keysOf(inGenesis) !== keysOf(inState))
     throw new MezoError(
       "invalid",
       "The genesis file names different validators than the state in it. Nothing was started.",

@@ -29,8 +29,7 @@ export class Rebroadcaster {
     if (oldest !== undefined && this.#waiting.size > MAX_TRANSACTIONS) this.#waiting.delete(oldest);
   }
 
-  /** Call this after each block. */
-  follow(height: bigint): void {
+  onBlock(height: bigint): void {
     for (const [name, { hash, raw, since }] of this.#waiting)
       if (!this.#options.isWaiting(hash)) this.#waiting.delete(name);
       else if (height > since && (height - since) % BLOCKS_BETWEEN === 0n) this.#options.broadcast(raw);

@@ -211,7 +211,7 @@ class RunningNode {
     this.#comet = await serveComet({
       ...cometRpc(settings, home),
       dir: `${filesOf(home, settings).data}/comet`,
-      facts: this.#nodeInfo,
+      nodeInfo: this.#nodeInfo,
       consensus: consensusOf(this.#mezo),
       service: this.#mezo.service,
       chain: this.#chainOptions,

@@ -123,7 +123,7 @@ export const ethereumRpc = (settings: Settings): Omit<ThreadOptions, "backend"> 
 /** The HTTP timeout is this plus the time that `broadcast_tx_commit` may wait for its block. */
 const HTTP_BASE_TIMEOUT_MS = 10_000;
 
-export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<CometOptions, "dir" | "facts"> {
+export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<CometOptions, "dir" | "nodeInfo"> {
   const inConfig = (file: string): string => (file === "" ? "" : resolve(join(dir, "config"), file));
   return {
     server: {

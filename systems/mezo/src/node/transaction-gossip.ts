@@ -34,7 +34,7 @@ export class TransactionGossip {
   /** Call this once there are peers. */
   begin(bft: Pick<Bft, "broadcast">): void {
     this.#bft = bft;
-    this.#node.chain.subscribe(() => this.#rebroadcaster.follow(this.#node.chain.head.number));
+    this.#node.chain.subscribe(() => this.#rebroadcaster.onBlock(this.#node.chain.head.number));
   }
 
   /** Adds a client's transaction to the pool, and repeats it to the peers until it is in a block. */

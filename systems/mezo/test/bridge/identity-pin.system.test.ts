@@ -9,8 +9,8 @@ const dir = tempDir(beforeAll, afterAll);
 const digits = (digit: string, length = 40) => `0x${digit.repeat(length)}`;
 const own = { chainId: 31337, genesisHash: digits("a", 64), bridge: digits("b"), token: digits("c") };
 /** Each call is a new start of the node. */
-const start = (file: string, isUsed: boolean, named = {}) =>
-  new IdentityPin({ record: identityFile(join(dir, file)), named: () => named, isUsed: () => isUsed });
+const start = (file: string, isUsed: boolean, fromGenesis = {}) =>
+  new IdentityPin({ record: identityFile(join(dir, file)), fromGenesis: () => fromGenesis, isUsed: () => isUsed });
 
 it.each([
   [{ chainId: 1 }, "its chain id is 1, not 31337"],
@@ -31,8 +31,8 @@ it("a wrong address of the bridge contract can be corrected only until a coin ha
 });
 
 it("a node without a recorded Ethereum identity checks it against the genesis and the minted deposits", async () => {
-  const named = { chainId: own.chainId, token: own.token };
-  const identityPin = start("wiped", true, named);
+  const fromGenesis = { chainId: own.chainId, token: own.token };
+  const identityPin = start("wiped", true, fromGenesis);
   await expect(identityPin.check({ ...own, token: digits("3") }, 9n, 3n)).rejects.toThrow("that the genesis names");
   await expect(identityPin.check({ ...own, chainId: 1 }, 9n, 3n)).rejects.toThrow("that the genesis names");
   await expect(identityPin.check({ ...own, bridge: digits("2") }, 2n, 3n)).rejects.toThrow("has minted 3 deposits");

@@ -44,7 +44,7 @@ export async function startChain(options = {}) {
     extension: extensionOf(consensusOf(mezo)),
   };
   const failures = [];
-  const facts = {
+  const nodeInfo = {
     chainId: CHAIN_ID,
     nodeId: nodeKey.id,
     moniker: "alone",
@@ -56,11 +56,11 @@ export async function startChain(options = {}) {
     hasIndex: true,
     genesisFile,
     commitMs: 10_000,
-    ...options.facts,
+    ...options.nodeInfo,
   };
   const rpcOptions = {
     dir: join(dir, "index"),
-    facts,
+    nodeInfo,
     server: {
       host: "127.0.0.1",
       port: 0,

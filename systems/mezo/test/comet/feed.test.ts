@@ -53,7 +53,7 @@ it("status answers with the last block while consensus is executing a slow one",
   await feed.catchUp();
   consensus.status = consensus.block = () => new Promise<never>(() => {});
   await vi.advanceTimersByTimeAsync(1000);
-  const answer = status({ blocks, facts: { publicKey: "00".repeat(32) } } as never);
+  const answer = status({ blocks, nodeInfo: { publicKey: "00".repeat(32) } } as never);
   await vi.advanceTimersByTimeAsync(50);
   expect((await answer).sync_info).toMatchObject({ latest_block_height: "1", earliest_block_height: "1" });
 });
@@ -66,7 +66,7 @@ async function duringSlowBlock() {
   const { block } = consensus;
   await feed.catchUp();
   consensus.status = consensus.block = () => new Promise<never>(() => {});
-  return { environment: { blocks, facts: { chainId: "test" } } as never, consensus, chain, block };
+  return { environment: { blocks, nodeInfo: { chainId: "test" } } as never, consensus, chain, block };
 }
 
 it.each([

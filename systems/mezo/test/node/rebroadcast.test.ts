@@ -9,9 +9,9 @@ it("a transaction is rebroadcast every few blocks while it is pending", () => {
     isWaiting: ([first]) => waiting.has(first!),
   });
   for (const id of waiting) transactions.add(Uint8Array.of(id), Uint8Array.of(id), 10n);
-  for (let height = 10n; height <= 15n; height++) transactions.follow(height);
+  for (let height = 10n; height <= 15n; height++) transactions.onBlock(height);
   expect(told).toEqual([1, 2]);
   waiting.delete(1);
-  for (let height = 16n; height <= 20n; height++) transactions.follow(height);
+  for (let height = 16n; height <= 20n; height++) transactions.onBlock(height);
   expect(told).toEqual([1, 2, 2]);
 });

@@ -16,11 +16,14 @@ const MAX_METAS = 20;
 const NO_BLOCK = { block_id: blockIdJson(undefined), block: null };
 
 /** Returns undefined if this node does not have the block. */
-export async function wholeBlock({ blocks, facts }: Environment, height: number) {
+export async function wholeBlock({ blocks, nodeInfo }: Environment, height: number) {
   const decided = await blocks.decided(height);
   if (!decided) return undefined;
   const transactions = blocks.executed(height).block.transactions.map(({ encoded }) => base64(encoded));
-  const item = { block_id: blockIdJson(decided.commit.hash), block: blockJson(decided, transactions, facts.chainId) };
+  const item = {
+    block_id: blockIdJson(decided.commit.hash),
+    block: blockJson(decided, transactions, nodeInfo.chainId),
+  };
   return { item, bytes: decided.payloadBytes };
 }
 
@@ -51,12 +54,12 @@ export async function headerByHash(environment: Environment, { hash = new Uint8A
 
 export async function header(environment: Environment, { height }: AtHeight) {
   const decided = await environment.blocks.decided(await heightFrom(environment, height));
-  return { header: decided ? headerJson(decided.header, environment.facts.chainId) : null };
+  return { header: decided ? headerJson(decided.header, environment.nodeInfo.chainId) : null };
 }
 
 /** The next block contains the final list of signatures. Until it exists, return those that this node has. */
 export async function commit(environment: Environment, { height }: AtHeight) {
-  const { blocks, facts } = environment;
+  const { blocks, nodeInfo } = environment;
   const blockHeight = await heightFrom(environment, height);
   const decided = await blocks.decided(blockHeight);
   if (!decided) return null;
@@ -64,7 +67,7 @@ export async function commit(environment: Environment, { height }: AtHeight) {
   const next = blockHeight < blocks.executedHeight ? await blocks.decided(blockHeight + 1) : undefined;
   return {
     signed_header: {
-      header: headerJson(decided.header, facts.chainId),
+      header: headerJson(decided.header, nodeInfo.chainId),
       commit: commitJson(next?.lastCommit ?? decided.commit, decided.validators),
     },
     canonical: next !== undefined,
@@ -72,7 +75,7 @@ export async function commit(environment: Environment, { height }: AtHeight) {
 }
 
 export async function blockchain(
-  { blocks, facts }: Environment,
+  { blocks, nodeInfo }: Environment,
   { minHeight = 0, maxHeight = 0 }: { readonly minHeight?: number; readonly maxHeight?: number },
 ) {
   const { height, firstHeight } = await blocks.status();
@@ -83,7 +86,8 @@ export async function blockchain(
   const metas: object[] = [];
   for (let blockHeight = last; blockHeight >= first; blockHeight--) {
     const decided = await blocks.decided(blockHeight);
-    if (decided) metas.push(metaJson(decided, blocks.executed(blockHeight).block.transactions.length, facts.chainId));
+    if (decided)
+      metas.push(metaJson(decided, blocks.executed(blockHeight).block.transactions.length, nodeInfo.chainId));
   }
   return { last_height: String(height), block_metas: metas };
 }

@@ -10,16 +10,15 @@ const STEPS: Readonly<Record<string, number>> = { pause: 1, propose: 3, prevote:
 
 const KINDS = { prevote: "SIGNED_MSG_TYPE_PREVOTE(Prevote)", precommit: "SIGNED_MSG_TYPE_PRECOMMIT(Precommit)" };
 
-/** Returns the first six bytes. */
-const fingerprint = (hex = ""): string => hex.slice(0, 12).toUpperCase().padEnd(12, "0");
+const firstSixBytes = (hex = ""): string => hex.slice(0, 12).toUpperCase().padEnd(12, "0");
 
 function voteText(members: readonly Member[], votes: readonly Vote[], index: number): string {
   const vote = votes.find(({ validator }) => validator === members[index]?.publicKey);
   if (!vote) return "nil-Vote";
   const { type, height, round, hash, validator, signature } = vote;
   const heightRoundStep = `${height}/${String(round).padStart(2, "0")}/${KINDS[type]}`;
-  const signed = fingerprint(Buffer.from(signature, "base64").toString("hex"));
-  return `Vote{${index}:${fingerprint(validatorAddress(validator))} ${heightRoundStep} ${fingerprint(hash)} ${signed} ${fingerprint()} @ ${NO_TIME}}`;
+  const signed = firstSixBytes(Buffer.from(signature, "base64").toString("hex"));
+  return `Vote{${index}:${firstSixBytes(validatorAddress(validator))} ${heightRoundStep} ${firstSixBytes(hash)} ${signed} ${firstSixBytes()} @ ${NO_TIME}}`;
 }
 
 /** Formats who has voted and their power, such as `BA{5:xx_x_} 30/50 = 0.60`. */
@@ -67,7 +66,7 @@ export async function dumpConsensusState({ blocks }: Environment) {
   const { peers } = await blocks.status();
   const { height, round, step, validators, proposer, locked, valid, time } = state;
   const members = inOrder(validators);
-  const ownProposer = members.find(({ publicKey }) => publicKey === proposer);
+  const proposerMember = members.find(({ publicKey }) => publicKey === proposer);
   return {
     round_state: {
       height: String(height),
@@ -76,7 +75,7 @@ export async function dumpConsensusState({ blocks }: Environment) {
       commit_time: timeOf(time),
       validators: {
         validators: members.map(validatorJson),
-        ...(ownProposer && { proposer: validatorJson(ownProposer) }),
+        ...(proposerMember && { proposer: validatorJson(proposerMember) }),
       },
       proposal_block_id: blockIdJson(proposalOf(state)),
       locked_block_id: blockIdJson(locked),

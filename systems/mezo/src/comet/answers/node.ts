@@ -9,7 +9,7 @@ const CHUNK_BYTES = 16 << 20;
 /** All 0, because this chain uses none of CometBFT's protocols. */
 const PROTOCOLS = { p2p: "0", block: "0", app: "0" };
 
-const nodeInfo = ({ nodeId, listenAddress, chainId, moniker, hasIndex, rpcAddress }: NodeInfo) => ({
+const nodeInfoJson = ({ nodeId, listenAddress, chainId, moniker, hasIndex, rpcAddress }: NodeInfo) => ({
   protocol_version: PROTOCOLS,
   id: nodeId,
   listen_addr: listenAddress,
@@ -20,7 +20,7 @@ const nodeInfo = ({ nodeId, listenAddress, chainId, moniker, hasIndex, rpcAddres
   other: { tx_index: hasIndex ? "on" : "off", rpc_address: rpcAddress },
 });
 
-export async function status({ facts, blocks }: Environment) {
+export async function status({ nodeInfo, blocks }: Environment) {
   const { height, firstHeight, isCatchingUp, validators } = await blocks.status();
   const [latest, earliest] = await Promise.all([blocks.decided(height), blocks.decided(firstHeight)]);
   const describe = (name: string, decided: typeof latest) => ({
@@ -29,10 +29,10 @@ export async function status({ facts, blocks }: Environment) {
     [`${name}_block_height`]: String(decided?.header.height ?? 0),
     [`${name}_block_time`]: timeOf(decided?.header.time ?? 0),
   });
-  const { publicKey } = facts;
+  const { publicKey } = nodeInfo;
   const power = validators.members.find((member) => member.publicKey === publicKey)?.power ?? 0;
   return {
-    node_info: nodeInfo(facts),
+    node_info: nodeInfoJson(nodeInfo),
     sync_info: { ...describe("latest", latest), ...describe("earliest", earliest), catching_up: isCatchingUp },
     validator_info: {
       address: validatorAddress(publicKey),
@@ -43,17 +43,17 @@ export async function status({ facts, blocks }: Environment) {
 }
 
 /** Peers are known only by their ids and, if this node connects to them, their addresses. */
-export async function netInfo({ facts, blocks }: Environment) {
+export async function netInfo({ nodeInfo, blocks }: Environment) {
   const { peers } = await blocks.status();
-  const dialled = new Map(facts.peers.map((peer) => [peer.slice(0, peer.indexOf("@")), peer]));
+  const dialled = new Map(nodeInfo.peers.map((peer) => [peer.slice(0, peer.indexOf("@")), peer]));
   return {
     listening: true,
-    listeners: [`Listener(@${facts.listenAddress.replace(/^tcp:\/\//, "")})`],
+    listeners: [`Listener(@${nodeInfo.listenAddress.replace(/^tcp:\/\//, "")})`],
     n_peers: String(peers.length),
     peers: peers.map(({ id }) => {
       const address = dialled.get(id)?.slice(id.length + 1);
       return {
-        node_info: { id, network: facts.chainId, ...(address && { listen_addr: `tcp://${address}` }) },
+        node_info: { id, network: nodeInfo.chainId, ...(address && { listen_addr: `tcp://${address}` }) },
         is_outbound: address !== undefined,
         ...(address && { remote_ip: address.slice(0, address.lastIndexOf(":")) }),
       };
@@ -84,13 +84,13 @@ export async function consensusParams(environment: Environment, { height }: { re
   };
 }
 
-export async function abciInfo({ facts, blocks, chain }: Environment) {
+export async function abciInfo({ nodeInfo, blocks, chain }: Environment) {
   const { height } = await blocks.status();
   const hash = chain.hashAt(BigInt(height));
   return {
     response: {
       data: "mezod",
-      version: facts.version,
+      version: nodeInfo.version,
       app_version: "0",
       last_block_height: String(height),
       ...(hash && { last_block_app_hash: base64(hash) }),
@@ -102,12 +102,12 @@ export async function abciInfo({ facts, blocks, chain }: Environment) {
 const UNKNOWN = { code: 6, codespace: "sdk" };
 
 /** Answers only the version. Clients read the state over Ethereum's JSON-RPC. */
-export async function abciQuery({ facts, blocks }: Environment, { path = "" }: { readonly path?: string }) {
+export async function abciQuery({ nodeInfo, blocks }: Environment, { path = "" }: { readonly path?: string }) {
   const { height } = await blocks.status();
   const common = { info: "", index: "0", key: null, proofOps: null, height: String(height) };
   if (path === "/app/version" || path === "app/version")
     return {
-      response: { code: 0, log: "", ...common, value: base64(Buffer.from(facts.version)), codespace: "" },
+      response: { code: 0, log: "", ...common, value: base64(Buffer.from(nodeInfo.version)), codespace: "" },
     };
   const log = `unknown query ${path.slice(0, 100)}: only /app/version is supported; use Ethereum's JSON-RPC for state`;
   return { response: { ...UNKNOWN, log, ...common, value: null } };

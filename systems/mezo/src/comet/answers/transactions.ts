@@ -10,12 +10,12 @@ interface BroadcastParams {
   readonly tx?: Uint8Array;
 }
 
-const NOTHING = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 const NO_RESULT = { data: null, info: "", gas_wanted: "0", gas_used: "0", events: [] };
 const ACCEPTED = { code: 0, log: "", codespace: "", ...NO_RESULT };
 
-/** Adds the transaction to the pool. Returns whether the pool accepts it. Rejects if the pool could not be reached. */
-async function check({ pool }: Environment, raw: Uint8Array) {
+/** Returns the pool's answer as CometBFT's CheckTx result. Rejects if the pool could not be reached. */
+async function addToPool({ pool }: Environment, raw: Uint8Array) {
   try {
     await pool.add(raw);
     return ACCEPTED;
@@ -26,23 +26,23 @@ async function check({ pool }: Environment, raw: Uint8Array) {
   }
 }
 
-export async function broadcastSync(environment: Environment, { tx = NOTHING }: BroadcastParams) {
-  const { code, log, codespace } = await check(environment, tx);
+export async function broadcastSync(environment: Environment, { tx = NO_BYTES }: BroadcastParams) {
+  const { code, log, codespace } = await addToPool(environment, tx);
   return { code, data: "", log, codespace, hash: upperHex(sha256(tx)) };
 }
 
 /** Does not report whether the pool accepts the transaction. Callers that need to know use `broadcast_tx_sync`. */
-export async function broadcastAsync(environment: Environment, { tx = NOTHING }: BroadcastParams) {
-  await check(environment, tx);
+export async function broadcastAsync(environment: Environment, { tx = NO_BYTES }: BroadcastParams) {
+  await addToPool(environment, tx);
   return { code: 0, data: "", log: "", codespace: "", hash: upperHex(sha256(tx)) };
 }
 
-export async function broadcastCommit(environment: Environment, { tx = NOTHING }: BroadcastParams) {
+export async function broadcastCommit(environment: Environment, { tx = NO_BYTES }: BroadcastParams) {
   const hash = upperHex(sha256(tx));
   // Begin to watch before sending, because the next block may already contain the transaction.
   const included = watchForInclusion(environment, hash);
   try {
-    const checked = await check(environment, tx);
+    const checked = await addToPool(environment, tx);
     if (checked.code !== 0) return { check_tx: checked, tx_result: ACCEPTED, hash, height: "0" };
     const { height, index } = await included.position;
     const result = resultJson(environment.blocks.executed(height), index);
@@ -52,11 +52,11 @@ export async function broadcastCommit(environment: Environment, { tx = NOTHING }
   }
 }
 
-function watchForInclusion({ feed, facts }: Environment, hash: string) {
+function watchForInclusion({ feed, nodeInfo }: Environment, hash: string) {
   let cancel = (): void => {};
   const position = new Promise<TxPosition>((resolve, reject) => {
     const timeoutError = new MezoError("unreachable", "timed out waiting for tx to be included in a block");
-    const timer = setTimeout(() => reject(timeoutError), facts.commitMs);
+    const timer = setTimeout(() => reject(timeoutError), nodeInfo.commitMs);
     const unsubscribe = feed.subscribe(({ height, hashes }) => {
       const index = hashes.indexOf(hash);
       if (index !== -1) resolve({ height, index });
@@ -94,8 +94,8 @@ export function positionOf({ index, chain }: Environment, hash: Uint8Array): TxP
   return header && { height: Number(header.number), index: known.index };
 }
 
-export function requireIndex({ facts }: Environment): void {
-  if (!facts.hasIndex) throw new MezoError("usage", "transaction indexing is disabled");
+export function requireIndex({ nodeInfo }: Environment): void {
+  if (!nodeInfo.hasIndex) throw new MezoError("usage", "transaction indexing is disabled");
 }
 
 export function requireNoProof(prove: boolean | undefined): void {
@@ -104,7 +104,7 @@ export function requireNoProof(prove: boolean | undefined): void {
 
 export function transaction(
   environment: Environment,
-  { hash = NOTHING, prove }: { readonly hash?: Uint8Array; readonly prove?: boolean },
+  { hash = NO_BYTES, prove }: { readonly hash?: Uint8Array; readonly prove?: boolean },
 ) {
   requireIndex(environment);
   requireNoProof(prove);

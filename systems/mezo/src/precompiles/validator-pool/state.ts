@@ -35,8 +35,8 @@ export class ValidatorPoolState {
   }
 
   /**
-   * Deletes all applications by changing a single slot. Anybody may apply, so the owner's cost must not depend on their
-   * number.
+   * Deletes all applications in constant gas, since anybody may apply. The counter is part of their slots' keys, so
+   * raising it starts an empty list.
    */
   forgetApplications(): void {
     this.#cleanups.number += 1n;

@@ -82,7 +82,7 @@ export function startValidator(
     sidecar: { locksFrom: async () => [], report: (...range) => world.sidecar.deposits.report(...range) },
     identityPin: new IdentityPin({
       record,
-      named: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
+      fromGenesis: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
       isUsed: () => lastMinted() > 0n,
     }),
     lastMinted,
