@@ -24,7 +24,7 @@ it("the blocks after a snapshot survive its transfer, and are dropped once the n
   await new SnapshotSource(application, store, () => grow(10)).answer("peer", "snapshot", Buffer.alloc(0));
   await grow(5);
   expect(await store.read(10, 0)).toHaveLength(1);
-  store.joiningNodes.asked("peer", 24);
+  store.joiningNodes.onBlocksRequested("peer", 24);
   await grow(1);
   expect(store.firstHeight).toBeGreaterThan(20);
 });
@@ -32,12 +32,14 @@ it("the blocks after a snapshot survive its transfer, and are dropped once the n
 it("blocks are not retained for a joining node that is too far behind, idle, or whose snapshot failed", async () => {
   let nowMs = 0;
   const joiningNodes = new JoiningNodes(() => nowMs);
-  await joiningNodes.sending("peer", 5, async () => {});
+  await joiningNodes.whileSendingSnapshot("peer", 5, async () => {});
   expect(joiningNodes.firstKept(5 + MAX_HELD_BLOCKS)).toBe(5);
   expect(joiningNodes.firstKept(6 + MAX_HELD_BLOCKS)).toBe(6 + MAX_HELD_BLOCKS);
   nowMs += IDLE_MS + 1;
   expect(joiningNodes.firstKept(50)).toBe(50);
-  await expect(joiningNodes.sending("peer", 5, () => Promise.reject(new Error("cut off")))).rejects.toThrow("cut off");
-  joiningNodes.asked("peer", 6);
+  await expect(
+    joiningNodes.whileSendingSnapshot("peer", 5, () => Promise.reject(new Error("cut off"))),
+  ).rejects.toThrow("cut off");
+  joiningNodes.onBlocksRequested("peer", 6);
   expect(joiningNodes.firstKept(50)).toBe(50);
 });

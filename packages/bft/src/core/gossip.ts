@@ -267,11 +267,11 @@ function votesMissingFrom(votes: VoteSet, peerBits: string, validators: Validato
  */
 function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
   const { node } = step;
-  const what = JSON.stringify(message);
+  const json = JSON.stringify(message);
   const { lastRequest, ticks } = node;
   const timeoutTicks = lastRequest?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
-  if (lastRequest?.what === what && ticks - lastRequest.tick < timeoutTicks) return;
-  node.lastRequest = { what, to, tick: ticks };
+  if (lastRequest?.json === json && ticks - lastRequest.tick < timeoutTicks) return;
+  node.lastRequest = { json, to, tick: ticks };
   send(step, message, to);
 }
 

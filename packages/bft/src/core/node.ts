@@ -29,7 +29,7 @@ export interface CandidateBlock {
   verdict: "not asked" | "asked" | "accepted" | "refused";
 }
 
-/** `isTimely`: the proposal came when its time was close to this node's clock. */
+/** `isTimely`: the block's time was close to this node's clock when the proposal arrived. */
 export interface ReceivedProposal {
   readonly proposal: Proposal;
   readonly proof: readonly Vote[];
@@ -87,7 +87,7 @@ export interface Node {
   /** The tick at which this height began. */
   heightStartTick: number;
   /** The last request for a proposal or block, so that it is not repeated before it times out. */
-  lastRequest: { readonly what: string; readonly to: string; readonly tick: number } | undefined;
+  lastRequest: { readonly json: string; readonly to: string; readonly tick: number } | undefined;
 }
 
 export interface Step {

@@ -18,7 +18,7 @@ export function failedRound(state: HeightState, round: number, set: ValidatorSet
   const { prevotes, precommits, proposer, proposal } = past;
   const voters = new Set([...prevotes, ...precommits].map(({ validator }) => validator));
   const silent = set.members.map(({ publicKey }) => publicKey).filter((key) => !voters.has(key));
-  const powerFor = (votes: typeof prevotes) =>
+  const nonNilPower = (votes: typeof prevotes) =>
     votes.reduce((power, { hash, validator }) => power + (hash ? powerOf(set, validator) : 0), 0);
   const votingPower = [...voters].reduce((power, validator) => power + powerOf(set, validator), 0);
   const reasons: readonly (readonly [reason: string, applies: boolean])[] = [
@@ -27,7 +27,7 @@ export function failedRound(state: HeightState, round: number, set: ValidatorSet
       !hasTwoThirds(votingPower, set.total),
     ],
     ["no proposal came in time", proposal === undefined],
-    ["too few accepted the proposal in time", !hasTwoThirds(powerFor(prevotes), set.total)],
+    ["too few accepted the proposal in time", !hasTwoThirds(nonNilPower(prevotes), set.total)],
   ];
   const reason = reasons.find(([, applies]) => applies)?.[0] ?? "too few saw in time that the proposal was accepted";
   return { height: state.height, round, proposer, reason, silent };

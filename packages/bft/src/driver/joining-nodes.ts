@@ -22,7 +22,7 @@ export class JoiningNodes {
   }
 
   /** Keeps the blocks from `height` on while `send` runs, and afterwards if it has succeeded. */
-  async sending(peer: string, height: number, send: () => Promise<void>): Promise<void> {
+  async whileSendingSnapshot(peer: string, height: number, send: () => Promise<void>): Promise<void> {
     this.#dropIdle();
     const joiner = { height, untilMs: Number.POSITIVE_INFINITY };
     this.#byPeer.set(peer, joiner);
@@ -35,8 +35,8 @@ export class JoiningNodes {
     }
   }
 
-  /** Call this when a peer asks for the blocks from `height` on. */
-  asked(peer: string, height: number): void {
+  /** The peer no longer needs the blocks below `height`. */
+  onBlocksRequested(peer: string, height: number): void {
     const joiner = this.#byPeer.get(peer);
     if (joiner === undefined) return;
     joiner.height = Math.max(joiner.height, height);

@@ -318,7 +318,7 @@ export class BftNode implements Bft {
   }
 
   async #serve(to: string, from: number): Promise<void> {
-    this.#deps.store.joiningNodes.asked(to, from);
+    this.#deps.store.joiningNodes.onBlocksRequested(to, from);
     for (const { block, commit } of await this.#deps.store.read(from, MAX_SERVED_BYTES, MAX_FETCHED))
       if (!this.#peers.send(to, { type: "decided", block, commit })) return;
   }

@@ -147,7 +147,7 @@ export class SnapshotSource {
     const snapshot = await this.#application.snapshots?.latest();
     if (!snapshot) throw new BftError("invalid", "there is no snapshot here yet");
     const height = Number(snapshot.height);
-    await this.#store.joiningNodes.sending(to, height, async () =>
+    await this.#store.joiningNodes.whileSendingSnapshot(to, height, async () =>
       this.#stream(to, await this.#proof(height + 1), snapshot.chunks),
     );
   }

@@ -78,7 +78,7 @@ class StateSyncClient {
   readonly #genesis: ValidatorSet;
   readonly #markerPath: string;
   /** The peer that was asked for a snapshot, and the validators whose signatures count for it. */
-  #asked: { readonly peer: string; readonly trusted: ValidatorSet } | undefined;
+  #snapshotRequest: { readonly peer: string; readonly trusted: ValidatorSet } | undefined;
   #restored: SnapshotOffer | undefined;
 
   constructor(settings: Settings, rules: ValidationConfig, genesis: ValidatorSet, markerPath: string) {
@@ -101,7 +101,7 @@ class StateSyncClient {
   /** Restores a snapshot into the application. Returns the block that follows it. */
   snapshot(): Promise<SnapshotOffer | undefined> {
     return this.#askEachPeer(async (endpoint, peer) => {
-      this.#asked = { peer, trusted: await this.#trustedValidators(endpoint, peer) };
+      this.#snapshotRequest = { peer, trusted: await this.#trustedValidators(endpoint, peer) };
       await endpoint.request(peer, "snapshot", EMPTY, { timeoutMs: TRANSFER_TIMEOUT_MS });
       return this.#restored;
     });
@@ -158,10 +158,10 @@ class StateSyncClient {
 
   async #restore(from: string, header: Buffer, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { application, logger } = this.#settings;
-    if (from !== this.#asked?.peer || this.#restored || !application.snapshots)
+    if (from !== this.#snapshotRequest?.peer || this.#restored || !application.snapshots)
       throw new BftError("invalid", "this snapshot was not asked for");
-    const { trusted } = this.#asked;
-    this.#asked = undefined;
+    const { trusted } = this.#snapshotRequest;
+    this.#snapshotRequest = undefined;
     const offer = readOffer(this.#rules, trusted, header);
     await replaceFile(this.#markerPath, []);
     const { height, appHash } = offer.before;

@@ -30,13 +30,13 @@ const BUSY_RETRY_MS = 500;
 const REPORT_WAIT_MS = 800;
 const RECENT_MS = 1500;
 
-/** Also stores the Lease as just read, and when this node agreed to take it (`consent`) or why it abstains. */
+/** Also stores the Lease as just read, and when this node agreed to take it or why it abstains. */
 export function decideCandidacy(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
   observeLease(node, observed, now);
   const answer = answerFor(node, observed, now);
   const abstains = "abstain" in answer;
   if (!abstains) {
-    node.consent = { epoch: observed?.epoch ?? 0, at: now };
+    node.acquireAttempt = { epoch: observed?.epoch ?? 0, at: now };
     // Expire this node's promise not to take the Lease (promises.ts), so that it doesn't delay the new term either.
     node.promise = { ...node.promise, until: Math.min(node.promise.until, now) };
   }

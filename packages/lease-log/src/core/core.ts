@@ -63,7 +63,7 @@ export class Core {
       silence: { ms: 0, at: now },
       isWaitingToLead: false,
       endedEpoch: 0,
-      consent: undefined,
+      acquireAttempt: undefined,
     };
   }
 

@@ -171,7 +171,7 @@ export interface NodeState {
    */
   endedEpoch: number;
   /** When this node last agreed to take the Lease. A PUT may still be on its way. */
-  consent: { readonly epoch: number; readonly at: number } | undefined;
+  acquireAttempt: { readonly epoch: number; readonly at: number } | undefined;
 }
 
 export class EffectCollector implements EffectBatch {

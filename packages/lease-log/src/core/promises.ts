@@ -68,9 +68,9 @@ export function promiseRequest(node: NodeState, { termMs }: LeaderState, now: nu
  */
 export function grantPromise({ node, at }: Step, { confirm, epoch }: Heartbeat): number {
   if (confirm.until === 0) return 0;
-  const { consent, config } = node;
+  const { acquireAttempt, config } = node;
   const timeoutMs = config.fastFailover ? confirm.forMs / 2 : ACQUIRE_TIMEOUT_MS;
-  const mayBeTaking = consent && consent.epoch >= epoch && at.now - consent.at < timeoutMs;
+  const mayBeTaking = acquireAttempt && acquireAttempt.epoch >= epoch && at.now - acquireAttempt.at < timeoutMs;
   if (mayBeTaking || node.termEpoch !== undefined) return 0;
   // A newer epoch began only after its primary's own promise had ended, so nobody relies on older promises now.
   const isOldPromiseVoid = config.fastFailover && epoch > node.promise.epoch;

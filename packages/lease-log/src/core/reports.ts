@@ -27,9 +27,9 @@ export function reportOf({ node, at }: Step): Message {
   };
 }
 
-export function requestReports({ node, out, at }: Step, quietMs: number): void {
-  if (at.now - node.askedAt < quietMs) return;
-  if (at.now - node.askedAt > quietMs * 2) node.askingSince = at.now;
+export function requestReports({ node, out, at }: Step, intervalMs: number): void {
+  if (at.now - node.askedAt < intervalMs) return;
+  if (at.now - node.askedAt > intervalMs * 2) node.askingSince = at.now;
   node.askedAt = at.now;
   for (const peer of node.peers) if (peer !== node.config.id) out.send(peer, { type: "ask" });
 }

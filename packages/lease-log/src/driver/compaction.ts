@@ -64,13 +64,12 @@ export class Compaction {
     if (this.#running) return false;
     if (this.#storage.bytesAfter(this.#flushedIndex) > FLUSH_BYTES) return true;
     const hasGrown = this.#storage.sizeBytes > this.#bytesAfterLastRun + LOW_SPACE_LOG_BYTES;
-    return this.#isTooLong && (hasGrown || this.#settings.clock.now() - this.#lastRunAt > LOW_SPACE_INTERVAL_MS);
+    return this.#mustFreeSpace && (hasGrown || this.#settings.clock.now() - this.#lastRunAt > LOW_SPACE_INTERVAL_MS);
   }
 
-  /** Whether disk space is low and the log exceeds its limit for that case. */
-  get #isTooLong(): boolean {
-    const { isShort, isFull } = this.#settings;
-    return isShort() && this.#storage.sizeBytes > (isFull() ? FULL_DISK_LOG_BYTES : LOW_SPACE_LOG_BYTES);
+  get #mustFreeSpace(): boolean {
+    const { isShort: isSpaceLow, isFull } = this.#settings;
+    return isSpaceLow() && this.#storage.sizeBytes > (isFull() ? FULL_DISK_LOG_BYTES : LOW_SPACE_LOG_BYTES);
   }
 
   /** Keeps the entries after the last applied one until the returned function is called. For sending a snapshot. */
@@ -107,12 +106,12 @@ export class Compaction {
   }
 
   async #flushAndDrop(): Promise<number | undefined> {
-    const { stateMachine, limits, isShort } = this.#settings;
-    if (this.#isTooLong) await this.#beginSegment();
+    const { stateMachine, limits, isShort: isSpaceLow } = this.#settings;
+    if (this.#mustFreeSpace) await this.#beginSegment();
     const applied = stateMachine.applied().index;
     await stateMachine.flush();
     this.#flushedIndex = applied;
-    const retainFrom = isShort()
+    const retainFrom = isSpaceLow()
       ? applied
       : Math.min(this.#storage.indexOfLast(limits.retainBytes), this.#core.neededAfter);
     const dropUpTo = Math.min(applied, retainFrom, ...Array.from(this.#pins, ({ index }) => index));

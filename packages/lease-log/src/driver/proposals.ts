@@ -109,8 +109,8 @@ export class Proposals {
     this.#answered = 0;
   }
 
-  /** Rejects all proposals. Those already appended may or may not survive; those only staged certainly don't. */
-  lose(reason: string, primary: string | undefined): void {
+  /** Proposals that were already appended may or may not survive; those only staged certainly don't. */
+  rejectAll(reason: string, primary: string | undefined): void {
     this.#dropAnswered();
     const appended = this.#appended;
     this.#appended = [];

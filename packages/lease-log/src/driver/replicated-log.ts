@@ -376,7 +376,7 @@ export class LogDriver implements OpenReplicatedLog {
   #rejectPending(reason: string): void {
     const { primary } = this.#core.role;
     const other = primary === this.#settings.id ? undefined : primary;
-    this.#proposals.lose(reason, other);
+    this.#proposals.rejectAll(reason, other);
     for (const barrier of this.#barriers.splice(0))
       barrier.reject(new LeaseLogError("not-primary", reason, { primary: other }));
     if (this.#roles.role !== "primary") return;

@@ -59,8 +59,8 @@ export class Ticker {
 }
 
 /**
- * Whether a tick may have something to do because of the input. Messages are dealt with as they come. The exception is
- * a report, by which a primary may say that it no longer leads: only a tick then looks at the Lease.
+ * Whether the input may leave work for a tick. Messages are handled at once, except a status report: it may announce
+ * that the primary has stepped down, and only a tick checks whether the Lease can be taken.
  */
 function needsTick(input: Input): boolean {
   return input.type === "message" ? input.message.type === "report" : input.type !== "lease";
