@@ -73,13 +73,13 @@ export async function auditBridge({
 
 interface CountedVault {
   readonly script: Bytes;
-  /** Where the next vault took over. Later payments back nothing: holders of the old keys could take them. */
+  /** The height at which the next address took over. Later payments don't count: the old keys could spend them. */
   lastHeight: number;
 }
 
 /**
- * Oldest first. Coins move to the next vault in several transactions, and the records learn of each only once it is
- * confirmed. So former and planned vaults count too.
+ * The bridge's addresses (vaults), oldest first. Coins move to the next vault in several transactions, and the records
+ * learn of each only once it is confirmed. So former and planned vaults count too.
  */
 function countedVaults(records: Records, first: Bytes, planned: readonly { readonly script: Bytes }[]): CountedVault[] {
   let vaults = [{ script: first, lastHeight: Infinity }];

@@ -1,9 +1,16 @@
 /**
  * Reads the bridge's deposits and payments from Bitcoin's blocks, for the audit. This shares no code with the bridge's
- * reading of them, so that a fault there shows here.
+ * own indexer, so that a bug there shows here. A vault is an address of the bridge. A payout is a transaction that
+ * spends from it, and its tag names the withdrawals that it pays (`bridge/payout-tag.ts`).
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import { type BitcoinBlock, type BitcoinTransaction, mentionOf, mentions, transactionsOf } from "../bitcoin/block.ts";
+import {
+  type BitcoinBlock,
+  type BitcoinTransaction,
+  containsBytes,
+  transactionsOf,
+  wireTxid,
+} from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { DUST } from "../bridge/payout.ts";
 import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
@@ -62,7 +69,7 @@ export async function readBitcoin(
         "unreachable",
         `Bitcoin was reorganised at block ${height} during the audit. Run it again.`,
       );
-    scan.take(block);
+    scan.addBlock(block);
     previous = hash;
   }
   const { deposits, payments, consolidationFees, coins } = scan;
@@ -84,11 +91,11 @@ class BitcoinScan {
 
   /** A transaction without change lacks the bridge's script, so also search for the ids of the bridge's UTXOs. */
   #mayConcern(block: BitcoinBlock): boolean {
-    if (this.coins.size > MAX_SEARCHES || mentions(block, this.#vaultScript)) return true;
-    return [...this.coins.keys()].some((outpoint) => mentions(block, mentionOf(outpoint.slice(0, 64))));
+    if (this.coins.size > MAX_SEARCHES || containsBytes(block, this.#vaultScript)) return true;
+    return [...this.coins.keys()].some((outpoint) => containsBytes(block, wireTxid(outpoint.slice(0, 64))));
   }
 
-  take(block: BitcoinBlock): void {
+  addBlock(block: BitcoinBlock): void {
     if (!this.#mayConcern(block)) return;
     // The bridge ignores the coinbase, so its coins are no deposit and pay no withdrawal.
     for (const transaction of transactionsOf(block).slice(1)) {

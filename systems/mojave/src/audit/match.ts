@@ -70,15 +70,15 @@ function returnsOf({ mints, withdrawals, prunedWithdrawals }: RollupSide) {
   return { returns, prunedReturns: pruned.size };
 }
 
-/** Whether the payment's tag covers the withdrawal's number, and its amount plus its fee is the withdrawal's. */
+/** Whether the payment's range of numbers includes the withdrawal, and its amount plus its fee is the withdrawal's. */
 const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: Entry): boolean =>
   (!numbers || (numbers[0] <= Number(id) && Number(id) <= numbers[1])) &&
   (satoshis + minFee) * WEI_PER_SATOSHI <= amount &&
   amount <= (satoshis + maxFee) * WEI_PER_SATOSHI;
 
 /**
- * A payment belongs to a withdrawal of the same amount to the same script, among the numbers that its payout names.
- * Withdrawals below `pruned.end` can't be read any more. Up to one payment is left out for each that was not returned.
+ * Matches each payment to a withdrawal with the same amount and script. Withdrawals numbered below `pruned.end` are in
+ * pruned blocks and can't be matched. So for each of them that was not refunded, up to one payment is left out.
  */
 function payoutsOf(
   payments: readonly Payment[],

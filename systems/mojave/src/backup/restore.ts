@@ -69,7 +69,7 @@ export async function restore(
     lastBlock = await restoreVolume(context, statefulSet, join(folder, ROLLUP_FILE), disk);
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, lastBlock.vaults);
-    await leadAlone(context, sequencers);
+    await startFirstSequencer(context, sequencers);
   } catch (cause) {
     if (disk.mayBeReplaced) throw partialRestoreError(cause);
     await resumeAll();
@@ -96,7 +96,7 @@ const partialRestoreError = (cause: unknown): MojaveError =>
     { cause },
   );
 
-async function leadAlone(context: BackupContext, sequencers: Workload): Promise<void> {
+async function startFirstSequencer(context: BackupContext, sequencers: Workload): Promise<void> {
   const { kube, namespace } = context;
   await remove(context, resources.leases, LEASE);
   await resize(context, sequencers, 1);

@@ -56,11 +56,11 @@ export function readBlock(bytes: Buffer, height: number): BitcoinBlock {
   return { height, hash, previous: displayHex(bytes.subarray(4, 36)), bytes };
 }
 
-/** Whether the block contains these bytes anywhere. A cheap filter, so that most blocks need no parsing. */
-export const mentions = ({ bytes }: BitcoinBlock, part: Bytes): boolean => bytes.indexOf(part) >= 0;
+/** A cheap filter on the serialized block, so that most blocks need no parsing. */
+export const containsBytes = ({ bytes }: BitcoinBlock, part: Bytes): boolean => bytes.indexOf(part) >= 0;
 
 /** The txid in wire order: the bytes that any transaction spending one of its outputs contains. */
-export const mentionOf = (txid: string): Bytes => Buffer.from(txid, "hex").reverse();
+export const wireTxid = (txid: string): Bytes => Buffer.from(txid, "hex").reverse();
 
 /** When the block was mined, in seconds since 1970. */
 export const timeOf = ({ bytes }: BitcoinBlock): number => bytes.readUInt32LE(68);

@@ -1,4 +1,7 @@
-/** The leader's bridge loop: mints coins for deposits and pays withdrawals. One loop, so only it numbers mints. */
+/**
+ * The leader's bridge loop: mints coins for deposits and pays withdrawals. It is the only task that numbers mints. Each
+ * step collects its changes in a write batch (`Draft`), and commits that to the replicated records.
+ */
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
@@ -46,7 +49,7 @@ export class Bridge {
   readonly #confirmed: BlockSource;
   readonly #recentBlocks: RecentBlocks;
   readonly #payer: Payer;
-  /** The bridge's last read block when the node denied the rescan a block. It is retried after the next block. */
+  /** The last block read when the rescan failed on the Bitcoin node. It is retried once there is a newer block. */
   #rescanRefusedAt: string | undefined;
 
   constructor(context: BridgeContext) {
@@ -139,7 +142,7 @@ export class Bridge {
     return decodeLocator(records.get(recordNames.bridgeLocator) as Bytes);
   }
 
-  /** Not Bitcoin's tip: these records may be from a backup that was made before the address was first given out. */
+  /** Starting at Bitcoin's tip would miss deposits if these records are from a backup that predates the address. */
   async #startHeight(): Promise<number> {
     const { rollup, startHeight, vaults } = this.#context;
     // Otherwise the bridge would start reading before the signers, and might disagree on the oldest coin.
@@ -169,14 +172,14 @@ export class Bridge {
       if (draft.size >= MAX_CHANGES) break;
       if (height % BLOCKS_AT_ONCE === 0n) await yieldNow();
       for (const withdrawal of rollup.withdrawalsAt(height)) {
-        notePruned(draft, number, withdrawal.number);
+        reportPrunedWithdrawals(draft, number, withdrawal.number);
         addWithdrawal(draft, { ...withdrawal, script: wallet.scriptOf(withdrawal.to) ?? EMPTY });
         number = withdrawal.number + 1n;
         if (number % WITHDRAWALS_AT_ONCE === 0n) await yieldNow();
       }
     }
     const isDone = number === count || height > head;
-    if (isDone) notePruned(draft, number, count);
+    if (isDone) reportPrunedWithdrawals(draft, number, count);
     draft.set(
       recordNames.nextIndexed,
       encodeCursor(isDone ? { number: count, height: head + 1n } : { number, height }),
@@ -204,7 +207,7 @@ export class Bridge {
 }
 
 /** Reports a problem if a withdrawal in [`first`, `end`), whose blocks are pruned, was neither paid nor refunded. */
-function notePruned(draft: Draft, first: bigint, end: bigint): void {
+function reportPrunedWithdrawals(draft: Draft, first: bigint, end: bigint): void {
   for (let number = first; number < end; number++) {
     const problem = `number ${number} has not ended, and its block is pruned. It must be paid by hand`;
     if (!outcomeOf(draft, number)) draft.set(...problemChange(draft, "missing", problem));

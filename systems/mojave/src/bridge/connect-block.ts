@@ -1,4 +1,8 @@
-/** Applies a Bitcoin block to the bridge's stored state, and rolls that back after a reorganisation. */
+/**
+ * Applies a Bitcoin block to the bridge's stored state, and rolls that back after a reorganisation. Coins are the
+ * bridge's UTXOs, a vault is one of its addresses, and a move is a transaction that sends coins to the next vault. Each
+ * payout's change is marked (as "anchor", and as "head" for a multisig), because the next payout must spend it.
+ */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf, timeOf } from "../bitcoin/block.ts";
 import { recordNames } from "../records/names.ts";
@@ -9,7 +13,7 @@ import { applyLateDeposits, undoLateDeposits } from "./late-deposits.ts";
 import { applySpend, undoSpend } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { vaultMoveIn } from "./payout-tag.ts";
-import { extendsPayoutChain, headIn, isAt, rotatedScripts, undoVaults } from "./vaults.ts";
+import { extendsPayoutChain, isAt, lastChangeIn, rotatedScripts, undoVaults } from "./vaults.ts";
 import { reopenWithdrawal } from "./withdrawal-queue.ts";
 
 /** The number of inputs and outputs to process before yielding to the event loop. */
@@ -34,7 +38,7 @@ export async function visitBlock(
 
 /**
  * Applies the next confirmed block. The cost depends on the block's size, not on the number of the bridge's coins.
- * `firstScript` is the script of the bridge's first address (vault).
+ * `firstScript` is the script of the bridge's first vault.
  */
 export async function connectBlock(
   draft: Draft,
@@ -62,7 +66,7 @@ export async function connectBlock(
     const received = receivedIn(transaction, vaultScript);
     const changeOutpoint =
       spent.length > 0 && outpointOf({ txid: transaction.id, index: transaction.outputs.length - 1 });
-    if (changeOutpoint && (isHandover || extendsPayoutChain(headIn(draft), spent)))
+    if (changeOutpoint && (isHandover || extendsPayoutChain(lastChangeIn(draft), spent)))
       draft.set(recordNames.head(BigInt(height)), Buffer.from(changeOutpoint));
     for (const coin of received)
       putCoin(draft, {

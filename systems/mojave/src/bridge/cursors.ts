@@ -22,7 +22,10 @@ function decodeCursor(found: Bytes | undefined): WithdrawalCursor {
   return { number, height };
 }
 
-/** The cursor from which an earlier version would resume paying. It must stay past all that this version has signed. */
+/**
+ * The withdrawal at which a leader of an earlier version would resume paying. It must stay ahead of every withdrawal
+ * that this version has signed a payout for, or that one would be paid twice.
+ */
 export const legacyCursorIn = (records: Records): WithdrawalCursor =>
   decodeCursor(records.get(recordNames.nextWithdrawal));
 

@@ -1,4 +1,4 @@
-/** A deposit pays the bridge, and names the account for its mint as 20 bytes after OP_RETURN. */
+/** Parses and records deposits: Bitcoin payments to the bridge that name a rollup account in an OP_RETURN output. */
 import { areEqual, type Bytes, EMPTY, fromHex, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
@@ -38,13 +38,13 @@ export const accountScript = (account: Bytes): Bytes => Buffer.concat([ACCOUNT_P
 export const COVER_ACCOUNT = fromHex("0x00000000000000000000000000000000000b17c1");
 
 export const isCover = (outputs: BitcoinTransaction["outputs"]): boolean =>
-  areEqual(namedIn(outputs) ?? EMPTY, COVER_ACCOUNT);
+  areEqual(opReturnAccount(outputs) ?? EMPTY, COVER_ACCOUNT);
 
 /** The account that a payment is for. Undefined if it names none or several. */
 export const accountIn = (outputs: BitcoinTransaction["outputs"]): Bytes | undefined =>
-  isCover(outputs) ? WITHDRAWALS_ADDRESS : namedIn(outputs);
+  isCover(outputs) ? WITHDRAWALS_ADDRESS : opReturnAccount(outputs);
 
-function namedIn(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
+function opReturnAccount(outputs: BitcoinTransaction["outputs"]): Bytes | undefined {
   const scripts = outputs.map(({ script }) => script);
   const [account, ...others] = scripts.filter(
     (script) => script.length === ACCOUNT_SCRIPT_BYTES && areEqual(script.subarray(0, 2), ACCOUNT_PREFIX),
@@ -90,7 +90,7 @@ export function applyDeposit(draft: Draft, transaction: BitcoinTransaction, sato
   draft.set(recordNames.deposit(id), fromInteger(number));
 }
 
-/** Bitcoin has undone this transaction. If it has a mint, that stays, and the bridge lacks its amount. */
+/** Reverts a deposit after a reorganisation. A mint can't be reverted, so it leaves the bridge with a shortfall. */
 export function undoDeposit(draft: Draft, id: string): void {
   if (draft.get(recordNames.deposit(id))) draft.set(recordNames.uncredited("undone", id), PRESENT);
   draft.totals.owed -= BigInt(uncreditedDeposit(draft, "unnamed", id)?.satoshis ?? 0);

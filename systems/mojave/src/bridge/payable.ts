@@ -8,8 +8,8 @@ import { firstForSigners, rotatedScripts, type Vault } from "./vaults.ts";
 import { dueFrom, dueIn, type IndexedWithdrawal } from "./withdrawal-queue.ts";
 
 /**
- * The oldest settled withdrawals that are in no pending payout. Those that could not be paid last time don't count
- * towards `MAX_PAYMENTS`.
+ * The oldest withdrawals whose blocks are settled on Bitcoin, and that are in no pending payout. Those that could not
+ * be paid last time (`obstacle`) don't count towards `MAX_PAYMENTS`.
  */
 export function payableWithdrawals(context: BridgeContext, vault: Vault | undefined): readonly PendingWithdrawal[] {
   const { records } = context;
@@ -33,7 +33,7 @@ export function pendingWithdrawalOf(
   withdrawal: IndexedWithdrawal,
 ): PendingWithdrawal {
   const isToBridge = [wallet.script, ...rotatedScripts(records)].some((script) => areEqual(withdrawal.script, script));
-  // With a multisig, an already signed payment to it can't confirm: the move to that vault has spent its input.
+  // Don't refund while a signed payment may still confirm. None can after the move to a multisig has spent its input.
   const isCircular = isToBridge && (vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
   // After a restore from before the move to a multisig, a new withdrawal can get a number that signers never pay.
   const isBelowSignersRange = vault?.quorum && withdrawal.number < firstForSigners(records);

@@ -46,7 +46,7 @@ import { problemChange, problemIn, report } from "./problems.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 import { TransactionSigner } from "./transaction-signer.ts";
 import { VaultMover } from "./vault-mover.ts";
-import { activeScript, headIn, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "./vaults.ts";
+import { activeScript, lastChangeIn, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "./vaults.ts";
 import { advanceLegacyCursor, dueIn, endWithdrawal, type Obstacle, putDue, withdrawalIn } from "./withdrawal-queue.ts";
 
 /** The fee is estimated for confirmation within this many blocks, since payouts are not urgent. */
@@ -273,7 +273,7 @@ export class Payer {
     const { quorum, script: vaultScript } = this.#vault as Vault;
     if (quorum)
       return vaultCoinOrder(
-        { coins: await unspentCoins(records, yieldNow), vaultScript, head: headIn(records) },
+        { coins: await unspentCoins(records, yieldNow), vaultScript, head: lastChangeIn(records) },
         wallet.script,
       );
     const order = await anchorsFirst(records, yieldNow);

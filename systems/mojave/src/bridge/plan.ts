@@ -61,17 +61,21 @@ export const virtualSize = (inputs: number, outputs: readonly { readonly script:
 
 const netAmountOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
-/** A bucket of withdrawals whose payments look alike: same script, amount within `DUST`. `offset`: a neighbour. */
+/**
+ * A bucket key for withdrawals whose payments can't be told apart: same script, and amounts within `DUST`. An `offset`
+ * of -1 or 1 gives an adjacent bucket.
+ */
 const matchKeyOf = (withdrawal: PendingWithdrawal, offset = 0n): string =>
   `${toHex(withdrawal.script)}/${netAmountOf(withdrawal) / (DUST + 1n) + offset}`;
 
+/** Greedy: prices each withdrawal as if it were paid alone, and adds it to the batch if it can be paid and fits. */
 export function planPayout(request: PlanRequest): PayoutPlan {
   const selector = new CoinSelector(request);
   const obstacles = new Map<PendingWithdrawal, Obstacle>();
   let consolidation: PlannedTransaction | undefined;
   let batch: PayoutBatch | undefined;
   // A payment is credited to the first withdrawal that it matches. So none may overtake a skipped look-alike.
-  const passedOver = new Set<string>();
+  const skippedKeys = new Set<string>();
   for (const withdrawal of request.withdrawals) {
     const soloSelection = withdrawal.script.length > 0 ? selector.select([withdrawal]) : undefined;
     if (!soloSelection) obstacles.set(withdrawal, withdrawal.script.length > 0 ? "coins" : "address");
@@ -82,9 +86,9 @@ export function planPayout(request: PlanRequest): PayoutPlan {
       if (!planned) obstacles.set(withdrawal, "fee");
       consolidation ??= planned;
     } else if (soloSelection.feeShare > netAmountOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
-    else if (![-1n, 0n, 1n].some((offset) => passedOver.has(matchKeyOf(withdrawal, offset))))
+    else if (![-1n, 0n, 1n].some((offset) => skippedKeys.has(matchKeyOf(withdrawal, offset))))
       batch = addToBatch(batch, withdrawal, soloSelection, selector) ?? batch;
-    if (batch && batch.withdrawals.at(-1) !== withdrawal) passedOver.add(matchKeyOf(withdrawal));
+    if (batch && batch.withdrawals.at(-1) !== withdrawal) skippedKeys.add(matchKeyOf(withdrawal));
   }
   return { payout: batch && selector.payout(batch), consolidation, obstacles };
 }

@@ -20,7 +20,7 @@ export class TransactionSigner {
   #rounds = 0;
   #refusedAtHeight = 0;
 
-  /** Persistent refusals are reported as this kind of problem. */
+  /** `problem` is the key under which persistent refusals show in the bridge's status. */
   constructor(context: BridgeContext, problem: "signers" | "move" | "forward") {
     this.#context = context;
     this.#problemKind = problem;

@@ -69,7 +69,7 @@ export const activeScript = (records: Records, first: Bytes): Bytes => rotatedSc
 /** Signers treat all withdrawals below this number as completed. The move from the sequencers' key names it. */
 export const firstForSigners = (records: Records): bigint => BigInt(textIn(records, recordNames.firstForSigners) ?? 0);
 
-export function headIn(records: Records): string | undefined {
+export function lastChangeIn(records: Records): string | undefined {
   for (const [, head] of records.list("head/", { isReversed: true, limit: 1 })) return Buffer.from(head).toString();
   return undefined;
 }

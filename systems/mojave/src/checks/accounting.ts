@@ -38,7 +38,7 @@ export const names = {
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
   undo: (height: number) => `undo/${padded(height)}`,
   /** Marks a deposit key (stored as "kind") or a script whose mints and Bitcoin's sums must be compared again. */
-  recheck: (what: "kind" | "script", name: string) => `doubtful/${what}/${name}`,
+  recheck: (keyType: "kind" | "script", name: string) => `doubtful/${keyType}/${name}`,
 } as const;
 
 export interface Payment {
@@ -97,8 +97,8 @@ export function deficitOf(draft: Draft, numbers: WithdrawalRange): Deficit | und
   const unbacked = amountIn(draft, names.unbacked);
   const causes = [{ gwei: unbacked, example: `${satoshisOf(unbacked)} come from no deposit and no withdrawal` }];
   for (const [name] of [...draft.list("doubtful/")]) {
-    const [, what, key = "", rest] = name.split("/");
-    const cause = what === "kind" ? mintDeficit(draft, key, `${key}/${rest}`) : refundDeficit(draft, key, numbers);
+    const [, keyType, key = "", rest] = name.split("/");
+    const cause = keyType === "kind" ? mintDeficit(draft, key, `${key}/${rest}`) : refundDeficit(draft, key, numbers);
     if (cause) causes.push(cause);
     else draft.delete(name);
   }

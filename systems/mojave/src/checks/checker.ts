@@ -233,11 +233,11 @@ export class Checker {
     const fault = this.#forcedViolationOf(block);
     if (fault) return new BlockRejectedError("invalid", `${name} is refused: it ${fault}.`);
     const overdue = this.#overdueForced(options.minedAt);
-    const isExcused = (forced: ForcedTransaction) =>
+    const mayOmit = (forced: ForcedTransaction) =>
       this.#predatesForced(header, forced, options.highest) ||
       areEqual(bitcoinReferenceOf(header).forcedId ?? EMPTY, forced.forcedId) ||
       options.isHandledLater?.(forced.forcedId);
-    if (!overdue || isExcused(overdue)) return undefined;
+    if (!overdue || mayOmit(overdue)) return undefined;
     return new BlockRejectedError("invalid", `${name} is refused: ${overdueReason(overdue)}`, overdue.forcedId);
   }
 

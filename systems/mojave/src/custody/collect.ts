@@ -41,7 +41,7 @@ export async function collect(
   const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
   const unanswered = new Set(signers);
   // Retry a signer that refused, since it may only lag, for as long as another has not answered.
-  const ask = async (signer: RemoteSigner) => {
+  const requestFrom = async (signer: RemoteSigner) => {
     for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
       try {
         signatures.set(...(await verifyAnswer(await signer.sign(request, signal), inputs, { ...options, signal })));
@@ -56,7 +56,7 @@ export async function collect(
     }
   };
   const timer = setTimeout(() => done.abort(), timeoutMs);
-  if (!signal.aborted) await Promise.race([Promise.all(signers.map(ask)), ended]);
+  if (!signal.aborted) await Promise.race([Promise.all(signers.map(requestFrom)), ended]);
   clearTimeout(timer);
   done.abort();
   options.signal.throwIfAborted();

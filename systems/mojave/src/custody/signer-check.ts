@@ -1,4 +1,4 @@
-/** The leader's task that asks the signers whether they can sign, so that its health tells before a payout waits. */
+/** The leader's task that polls the bridge's multisig signers, so that a lost quorum shows before a payout needs it. */
 import { pause } from "@coracle/base/async";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";

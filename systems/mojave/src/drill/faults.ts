@@ -54,7 +54,7 @@ export const partitionNodes: FaultStep = timedFault(({ context, watch }) => {
 type InjectedFault = Parameters<typeof injectedSpec>[0];
 
 /** Faults that the embedded cluster injects, by their names in `packages/drill`. */
-export const ofLeader = (name: InjectedFault, isLong = false): FaultStep =>
+export const leaderFault = (name: InjectedFault, isLong = false): FaultStep =>
   timedFault(
     ({ context, leader }) =>
       injectFault(
@@ -67,7 +67,7 @@ export const ofLeader = (name: InjectedFault, isLong = false): FaultStep =>
   );
 
 /** Makes the API server fail for all sequencers, for longer than the Lease lasts. */
-export const ofApi = (name: InjectedFault): FaultStep =>
+export const apiFault = (name: InjectedFault): FaultStep =>
   timedFault(({ context }) => {
     const target = { namespace: context.namespace, selector: "app=mojave-sequencer" };
     return injectFault(context, name, { ...injectedSpec(name), ...target }, context.holdMs);

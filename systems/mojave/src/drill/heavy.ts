@@ -18,7 +18,7 @@ export const heavy: FaultStep = async ({ context, watch: { members }, leader }) 
     const { name = leader.name } = (await members.leader()) ?? {};
     if (name !== leader.name) otherLeaders.add(name);
   };
-  // Every wait looks at the Lease, so that a leader that lost it and got it back is noticed too.
+  // Every wait also polls the Lease, so that a leader that lost it and got it back is noticed too.
   const waitFor: typeof context.waitFor = (what, condition) => context.waitFor(what, () => poll().then(condition));
   const { facts, broken } = await heavyVerdict({ ...context, waitFor }, calls.requests);
   await poll();

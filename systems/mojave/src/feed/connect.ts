@@ -20,9 +20,9 @@ import {
   type FeedNetwork,
   methods,
   networkName,
+  PENDING_POLL_MS,
   PROTOCOL,
   SOURCE,
-  WAITING_MS,
 } from "./protocol.ts";
 import type { SubmitResult } from "./source.ts";
 import type { PendingResponse } from "./waiting.ts";
@@ -124,7 +124,7 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     },
     waiting: (from) =>
       paced(async () => {
-        const waiting = decodeWaiting(await call(methods.waiting, fromInteger(from), WAITING_MS + TIMEOUT_MS));
+        const waiting = decodeWaiting(await call(methods.waiting, fromInteger(from), PENDING_POLL_MS + TIMEOUT_MS));
         return [waiting, waiting.raw.length];
       }),
     seals: async (from) => decodeSeals(await call(methods.seals, fromInteger(from), TIMEOUT_MS)),

@@ -7,7 +7,7 @@ import type { SubmitResult } from "./source.ts";
 import type { PendingResponse } from "./waiting.ts";
 
 export const PROTOCOL = "mojave-feed/1";
-/** Every source uses this name. Blocks are trusted because of their seals, not because of who sends them. */
+/** The peer id of every server ("source"). Blocks are trusted for the sequencers' signatures ("seals") alone. */
 export const SOURCE = "source";
 
 export interface FeedNetwork {
@@ -42,8 +42,8 @@ export const methods = {
 
 /** A source answers within this time, even if it has nothing new. After a longer silence it counts as gone. */
 export const BLOCKS_POLL_MS = 1000;
-/** Longer than for blocks, since most blocks are empty. */
-export const WAITING_MS = 15_000;
+/** The same for pending transactions. It is longer, since they come less often than blocks. */
+export const PENDING_POLL_MS = 15_000;
 /** Maximum number of transactions per request. */
 export const MAX_SUBMITTED = 1000;
 /** Maximum size of a request. Transactions with blobs are the largest. */

@@ -1,6 +1,6 @@
 /**
- * Serves blocks to followers and accepts transactions from them. Followers send requests and the source answers. So
- * nothing is stored for followers that are gone or slow, and at most one answer is on its way for each request.
+ * The server of the block feed: gives other nodes (followers) blocks with their signatures (seals), and accepts their
+ * transactions. Followers long-poll, so nothing is buffered for those that are gone or slow.
  */
 import { type Bytes, EMPTY, encodeBlock, fromInteger, toInteger } from "@coracle/evm";
 import { type Logger, silentLogger } from "@coracle/pod";
@@ -21,10 +21,10 @@ import {
   MAX_SUBMITTED,
   methods,
   networkName,
+  PENDING_POLL_MS,
   PROTOCOL,
   type SealedBlock,
   SOURCE,
-  WAITING_MS,
 } from "./protocol.ts";
 import type { FeedSource } from "./source.ts";
 import { WaitingTransactions } from "./waiting.ts";
@@ -93,7 +93,7 @@ class Feed {
   readonly #source: FeedSource;
   readonly #waiting: WaitingTransactions;
   /** The last answer. Most followers request the same block at the same time. */
-  #cachedResponse: { readonly name: string; readonly response: Bytes } | undefined;
+  #cachedResponse: { readonly cacheKey: string; readonly response: Bytes } | undefined;
   readonly #handlers: Readonly<Record<string, Handler>> = {
     [methods.blocks]: async (payload, signal) => {
       const from = numberIn(payload);
@@ -103,7 +103,7 @@ class Feed {
     [methods.waiting]: async (payload, signal) => {
       const from = numberIn(payload);
       const waiting = this.#waiting;
-      if (from === BigInt(waiting.end)) await waitForEvent(WAITING_MS, signal, (wake) => waiting.subscribe(wake));
+      if (from === BigInt(waiting.end)) await waitForEvent(PENDING_POLL_MS, signal, (wake) => waiting.subscribe(wake));
       return encodeWaiting(waiting.since(from));
     },
     [methods.submit]: (payload) => this.#submit(decodeTransactions(payload)),
@@ -137,12 +137,12 @@ class Feed {
   #responseFrom(from: bigint): Bytes {
     const { chain, epoch } = this.#source;
     const status = { height: chain.head.number, epoch: epoch() };
-    const name = [from, ...Object.values(status)].join();
-    if (this.#cachedResponse?.name === name) return this.#cachedResponse.response;
+    const cacheKey = [from, ...Object.values(status)].join();
+    if (this.#cachedResponse?.cacheKey === cacheKey) return this.#cachedResponse.response;
     const blocks = this.#blocksFrom(from);
     const response = encodeBlocksResponse({ ...status, blocks });
     // Don't keep an empty answer: after a copy, the seals of blocks arrive later.
-    if (blocks.length > 0) this.#cachedResponse = { name, response };
+    if (blocks.length > 0) this.#cachedResponse = { cacheKey, response };
     return response;
   }
 

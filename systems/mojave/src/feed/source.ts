@@ -5,9 +5,9 @@ import type { Records } from "../records/records.ts";
 export interface FeedSource {
   /** Every block on this chain is final. */
   readonly chain: Chain;
-  /** The chain's folder, from which new nodes get a copy. Undefined if there are no copies. */
+  /** The chain's folder, from which new nodes get a snapshot. Undefined if none is offered. */
   readonly dir?: string | undefined;
-  /** Contains the seals of the blocks. */
+  /** Contains the sequencers' signatures of the blocks. */
   readonly records: Records;
   /** Followers are told about the transactions that wait in its pool. */
   readonly node: Pick<ChainNode, "pool" | "service">;

@@ -7,7 +7,7 @@
  * simply a new entry, and no id in an earlier block turns out to be wrong.
  */
 import { type Bytes, decodeRlp, encodeRlp, type Header, toInteger } from "@coracle/evm";
-import { type BitcoinBlock, mentions, timeOf } from "../bitcoin/block.ts";
+import { type BitcoinBlock, containsBytes, timeOf } from "../bitcoin/block.ts";
 import { visitBlock } from "../bridge/connect-block.ts";
 import { type Draft, PRESENT, walk, type YieldNow } from "../bridge/draft.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
@@ -78,7 +78,7 @@ export function forcedQueueChanges(header: Pick<Header, "number" | "extraData">)
 /** The forced transactions in a block of Bitcoin. Most blocks need no parsing for that. */
 export async function findForced(block: BitcoinBlock, chainId: bigint, yieldNow: YieldNow): Promise<readonly Bytes[]> {
   const found: Bytes[] = [];
-  if (!mentions(block, FORCED_PROTOCOL_ID)) return found;
+  if (!containsBytes(block, FORCED_PROTOCOL_ID)) return found;
   await visitBlock(block, yieldNow, ({ inputs }) => {
     const raw = forcedIn(inputs[0]?.witness ?? []);
     if (raw && whyIgnored(raw, chainId) === undefined) found.push(raw);

@@ -43,21 +43,21 @@ export class ChainClock {
   async next(): Promise<bigint> {
     await this.#checkWallClock();
     const seconds = BigInt(Math.floor((this.#monotonic() + (this.#offset ?? this.#wallOffset)) / 1000));
-    const before = this.#options.chain.head.timestamp;
-    return seconds > before ? seconds : before + 1n;
+    const parentTimestamp = this.#options.chain.head.timestamp;
+    return seconds > parentTimestamp ? seconds : parentTimestamp + 1n;
   }
 
   get #wallOffset(): number {
     return this.#wall() - this.#monotonic();
   }
 
-  /** Sets the offset after a new block: to the machine's or the old one if that fits its time, else to the block's. */
+  /** Picks the wall clock's offset, or else the current one, if it agrees with the new block. Otherwise the block's. */
   #onBlock(): void {
     const chainOffset = Number(this.#options.chain.head.timestamp) * 1000 - this.#monotonic();
-    const known = [this.#wallOffset, this.#offset].find(
+    const agreeingOffset = [this.#wallOffset, this.#offset].find(
       (offset) => offset !== undefined && Math.abs(offset - chainOffset) <= TOLERANCE_MS,
     );
-    this.#offset = known ?? chainOffset;
+    this.#offset = agreeingOffset ?? chainOffset;
   }
 
   async #checkWallClock(): Promise<void> {

@@ -48,7 +48,7 @@ export const accountAt = ({ first, rotations }: KeyHistory, height?: bigint): Ad
   rotations.findLast(({ firstHeight }) => firstHeight <= (height ?? firstHeight))?.account ?? first;
 
 /** Whether `later` has all rotations of `earlier`. */
-export const continues = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
+export const extendsHistory = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
   !earlier || (later !== undefined && areEqual(later.encoded.subarray(0, earlier.encoded.length), earlier.encoded));
 
 /**
@@ -56,9 +56,9 @@ export const continues = (later: KeyHistory | undefined, earlier: KeyHistory | u
  * key is valid only below the height at which the next one took over.
  */
 export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, known: KeyHistory | undefined): boolean {
-  if (continues(keyHistory, known)) return true;
+  if (extendsHistory(keyHistory, known)) return true;
   const next = known?.rotations[generationOf(keyHistory)];
-  return next !== undefined && continues(known, keyHistory) && height < next.firstHeight;
+  return next !== undefined && extendsHistory(known, keyHistory) && height < next.firstHeight;
 }
 
 /** The hash that a rotation's signature covers: a domain tag, the chain's id and all bytes before the signature. */
@@ -131,7 +131,7 @@ export interface Sealer {
 }
 
 /** Undefined if a signature is invalid, or the seal is not by the newest account of its key history. */
-export function openSeal(fields: SealedFields, chainId: bigint, seal: Bytes): Sealer | undefined {
+export function verifySeal(fields: SealedFields, chainId: bigint, seal: Bytes): Sealer | undefined {
   const rest = seal.subarray(SIGNATURE_BYTES);
   const keyHistory = rest.length > 0 ? verifiedKeyHistory(rest, chainId) : undefined;
   if (rest.length > 0 && !keyHistory) return undefined;

@@ -58,14 +58,14 @@ export async function adoptNextKey(term: Term): Promise<void> {
   const { records, record, chain, logger } = term;
   const next = records.get(recordNames.nextKey);
   if (!next) return;
-  const [account, done] = [addressOfKey(next), [recordNames.nextKey, undefined] as const];
-  if (whyNotNext(records, account)) return record([done]);
+  const [account, deleteNextKey] = [addressOfKey(next), [recordNames.nextKey, undefined] as const];
+  if (whyNotNext(records, account)) return record([deleteNextKey]);
   const before = sealingOf(term);
   // A chain that was rebuilt from Bitcoin may end below the last rotation's height.
   const [height, lowest] = [chain.head.number + 1n, before.keyHistory?.rotations.at(-1)?.firstHeight ?? 0n];
   const firstHeight = height > lowest ? height : lowest;
   const keyHistory = withRotation(before.keyHistory, { account, firstHeight }, chain.reader.chainId, before.key);
   // End the batch now, so that the next commitment publishes the rotation on Bitcoin without delay.
-  await record([...keyHistoryChanges(keyHistory, next), [recordNames.batchWanted, fromInteger(height)], done]);
+  await record([...keyHistoryChanges(keyHistory, next), [recordNames.batchWanted, fromInteger(height)], deleteNextKey]);
   logger.info("the key is rotated", { account: toChecksumAddress(accountAt(keyHistory)), height: String(firstHeight) });
 }

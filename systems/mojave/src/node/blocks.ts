@@ -104,7 +104,7 @@ export class SealedChain {
         `The sequencers have signed two blocks ${number}: ${toHex(present)}, which is here, and ${toHex(hash)}.`,
       );
     const name = recordNames.seal(number);
-    this.#lookahead.require(number, hash);
+    this.#lookahead.requireSameHash(number, hash);
     if (!present) this.#execute(number, encoded, highest);
     if (!this.#records.get(name)) this.#records.write([...oldSeals(this.#records, this.#chain), [name, seal]]);
     if (!this.sealer) this.#records.write([[SEALER, sealer.first]]);
@@ -139,7 +139,7 @@ export class SealedChain {
       : undefined;
     this.#chain.import(block);
     onAdded?.();
-    this.#lookahead.pass(number, bitcoinReferenceOf(block.header).forcedId);
+    this.#lookahead.onBlockAdded(number, bitcoinReferenceOf(block.header).forcedId);
   }
 }
 

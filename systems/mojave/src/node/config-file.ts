@@ -15,5 +15,5 @@ export async function knownPeers(dir: string): Promise<readonly string[]> {
   }
 }
 
-export const keepPeers = (dir: string, peers: readonly string[]): Promise<void> =>
+export const savePeers = (dir: string, peers: readonly string[]): Promise<void> =>
   replaceFile(fileIn(dir), `${JSON.stringify({ known_peers: peers }, undefined, 2)}\n`);

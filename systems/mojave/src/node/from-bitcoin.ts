@@ -79,7 +79,7 @@ export class BitcoinFollower {
       if (!this.#lastProcessed || this.#lastProcessed.hash !== hash)
         this.#lastProcessed = {
           hash,
-          lag: await this.#deriveBlocks(reader, bitcoin, checker, signal).catch(ifUnusable),
+          lag: await this.#deriveBlocks(reader, bitcoin, checker, signal).catch(unusableReason),
         };
       return this.#lastProcessed.lag;
     };
@@ -138,7 +138,7 @@ const isTransient = (error: unknown): boolean =>
   error instanceof BitcoinError || (error instanceof BlockRejectedError && error.code === "missing");
 
 /** Turns the error of an unusable commitment into a `lag` text, since a later commitment may replace it. */
-function ifUnusable(error: unknown): string {
+function unusableReason(error: unknown): string {
   if (error instanceof ConflictingChainError) return `${error.message} Empty this node's folder`;
   if (error instanceof MojaveError && !isTransient(error)) return error.message;
   throw error;

@@ -1,6 +1,6 @@
 /**
- * Decides whether a node is in sync, so that load balancers don't use an outdated one. If the chain itself has stopped,
- * all nodes count as in sync and continue to answer reads.
+ * Decides whether a node is in sync with its peers (sources), so that load balancers don't use an outdated one. If the
+ * chain itself has stopped, all nodes count as in sync and continue to answer reads.
  */
 
 export interface SyncStatus {

@@ -54,7 +54,7 @@ export class Lookahead {
   }
 
   /** Throws `ConflictingChainError` if another block was searched at this height. */
-  require(height: bigint, hash: Hash): void {
+  requireSameHash(height: bigint, hash: Hash): void {
     const pinned = this.#pins.get(height);
     if (pinned && !areEqual(pinned, hash))
       throw new ConflictingChainError(
@@ -62,8 +62,7 @@ export class Lookahead {
       );
   }
 
-  /** Releases the entries of a block that the chain has added. */
-  pass(height: bigint, forcedId: Bytes | undefined): void {
+  onBlockAdded(height: bigint, forcedId: Bytes | undefined): void {
     this.#pins.delete(height);
     if (forcedId) this.#forcedIds.delete(toHex(forcedId));
   }

@@ -38,7 +38,10 @@ export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
   readonly bootnodes: readonly FeedAddress[];
   /** Takes the blocks from Bitcoin instead. */
   readonly fromBitcoin?: ((node: ChainNode, records: RecordStore) => BitcoinFollower) | undefined;
-  /** Checks the blocks of other nodes against Bitcoin. Resolves with undefined if the signal aborts. See `Checker.resume`. */
+  /**
+   * Opens the validation of blocks against Bitcoin ("the checks"). Calls `mayFollow` if blocks may be added before it
+   * has finished. Resolves with undefined if the signal aborts.
+   */
   readonly openChecker?:
     | ((
         node: ChainNode,
@@ -121,7 +124,7 @@ export class MojaveNode {
     this.#fromBitcoin = options.fromBitcoin?.(this.node, records);
   }
 
-  /** The sources that answer with valid blocks. */
+  /** The peers that answer with valid blocks. */
   get sources(): readonly Source[] {
     return this.#sources.all.filter(({ height }) => height !== undefined);
   }
@@ -148,14 +151,14 @@ export class MojaveNode {
     return lag && (rejection?.message ?? lag);
   }
 
-  /** Why the node should get no requests. One that serves already goes on until it lags: all would stop at once. */
+  /** Why the node is not ready. An expected stall counts only at first, or all nodes would turn unready at once. */
   readiness(): string | undefined {
     const reason = this.lag ?? (this.#hasBeenReady ? undefined : this.#expectedStall);
     this.#hasBeenReady ||= reason === undefined;
     return reason;
   }
 
-  /** The checker holds all blocks during its first read of Bitcoin. A node that was ready before would turn unready. */
+  /** Why blocks are about to stall: the checker admits none during its first read of Bitcoin. */
   get #expectedStall(): string | undefined {
     const phase = this.#blocks.checker?.phase;
     if (phase === "first-read") return "it is reading Bitcoin's blocks";

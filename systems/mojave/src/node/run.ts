@@ -10,7 +10,7 @@ import { sequencerAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { parseBootnodes } from "./bootnodes.ts";
-import { keepPeers, knownPeers } from "./config-file.ts";
+import { knownPeers, savePeers } from "./config-file.ts";
 import { jwtSecret } from "./jwt-secret.ts";
 import { registerCalls, registerMetrics } from "./metrics.ts";
 import { chainDirIn, type MojaveNode, type NodeOptions, openNode } from "./open.ts";
@@ -43,7 +43,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
     isArchive,
     logger,
   });
-  if (!fromBitcoin) await keepPeers(dir, peers);
+  if (!fromBitcoin) await savePeers(dir, peers);
   reportStatus(node, health);
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;

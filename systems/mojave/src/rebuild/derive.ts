@@ -1,4 +1,7 @@
-/** Derives the rollup's blocks from their data on Bitcoin, by executing it. */
+/**
+ * Derives the rollup's blocks by executing their data on Bitcoin. Each commitment covers a range of blocks ("span"),
+ * and its data is split over several transactions ("parts").
+ */
 import { setImmediate } from "node:timers/promises";
 import {
   type Address,
@@ -90,7 +93,7 @@ class ForcedIdIndex {
   }
 }
 
-/** Has the checker admit a block as of its commitment: if that was in time, later censorship does not matter. */
+/** Validates a block as of the Bitcoin height of its commitment, so that later deadlines don't count against it. */
 async function admit(
   { checker, allowsOverdue }: DeriveOptions,
   block: Block,

@@ -1,7 +1,7 @@
 /** Finds out which key a rebuilt rollup goes on with: the newest that its backup or Bitcoin knows of. */
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
-import { accountAt, continues, type KeyHistory } from "../leader/key-history.ts";
+import { accountAt, extendsHistory, type KeyHistory } from "../leader/key-history.ts";
 import { keyHistoryChanges, keyHistoryIn, newestKey } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordStore } from "../records/records.ts";
@@ -13,14 +13,14 @@ export function adoptKeyHistory(
   given: Bytes | undefined,
 ): void {
   const known = keyHistoryIn(records);
-  if (!onBitcoin || continues(known, onBitcoin)) {
+  if (!onBitcoin || extendsHistory(known, onBitcoin)) {
     const own = [newestKey(records), records.get(recordNames.key)];
     if (given && !own.some((key) => key && areEqual(key, given)))
       throw new MojaveError("usage", "The backup has another key than the one given.");
     return;
   }
   const account = toChecksumAddress(accountAt(onBitcoin));
-  if (!continues(onBitcoin, known))
+  if (!extendsHistory(onBitcoin, known))
     throw new MojaveError("refused", `On Bitcoin the key was rotated to ${account}, and in the backup to another.`);
   if (!given || !areEqual(addressOfKey(given), accountAt(onBitcoin)))
     throw new MojaveError(

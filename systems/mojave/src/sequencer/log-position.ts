@@ -20,8 +20,8 @@ export const ORIGIN: Position = { epoch: 0, index: 0 };
 
 export const encodePosition = ({ epoch, index }: Position): Bytes => encodeRlp([epoch, index]);
 
-export function positionIn(records: Pick<Records, "get">, row: string): Position {
-  const found = records.get(row);
+export function positionIn(records: Pick<Records, "get">, name: string): Position {
+  const found = records.get(name);
   if (!found) return ORIGIN;
   const [epoch, index] = decodeRlp(found) as [Bytes, Bytes];
   return { epoch: Number(toInteger(epoch)), index: Number(toInteger(index)) };

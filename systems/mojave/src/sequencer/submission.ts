@@ -115,9 +115,6 @@ export class Submission {
   async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
-    /**
-     * Returns the rollup's own admission check. Only the leader runs it, so standbys with other settings can't diverge.
-     */
     const admit = this.#admissionCheck();
     const added: Transaction[] = [];
     let results: readonly SubmitResult[];

@@ -12,7 +12,7 @@ import { type Address, type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, to
 import { type Batch, decodeBatch, encodeBatch } from "../batch/batch.ts";
 import { decodeEnvelope, encodeEnvelope, isBytes } from "../bitcoin/envelope.ts";
 import { MojaveError } from "../errors.ts";
-import { type KeyHistory, makeSeal, openSeal } from "../leader/key-history.ts";
+import { type KeyHistory, makeSeal, verifySeal } from "../leader/key-history.ts";
 import { rlpReaders } from "../rlp.ts";
 
 export interface Commitment {
@@ -116,7 +116,7 @@ function parseCommitment(script: Bytes): FoundCommitment | undefined {
   const [content, seal] = listOf(decodeRlp(data, RLP_LIMITS)).map(bytesOf);
   if (!content || !seal) return undefined;
   const commitment = readContent(new Uint8Array(content));
-  const sealer = openSeal(sealedFields(content, key), commitment.chainId, seal);
+  const sealer = verifySeal(sealedFields(content, key), commitment.chainId, seal);
   return (
     sealer && { ...commitment, sequencer: sealer.first, ...(sealer.keyHistory && { keyHistory: sealer.keyHistory }) }
   );

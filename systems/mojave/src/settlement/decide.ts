@@ -77,9 +77,8 @@ export function decide(state: DecisionInput): Decision {
   return (state.isStuck ? bumpFee(state) : undefined) ?? nextInscription(state);
 }
 
-/** Whether the commitment chain ends with the commit of this inscription. */
-export const isCommitted = (inscription: Inscription, end: ChainEnd | undefined, wallet: Wallet): boolean =>
-  end?.commits !== undefined && areEqual(commitOutput(inscription, wallet), end.commits);
+export const endsWithCommit = (inscription: Inscription, end: ChainEnd | undefined, wallet: Wallet): boolean =>
+  end?.commitScript !== undefined && areEqual(commitOutput(inscription, wallet), end.commitScript);
 
 const feeAtRate =
   (rate: number): FeeForSize =>
@@ -131,10 +130,10 @@ function nextInscription(state: DecisionInput): Decision {
   // The script is in the witness, where a byte counts as a quarter of a virtual byte.
   if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
   const position = { inscription, from: end, pair: earlier };
-  if (end && isCommitted(inscription, end, wallet))
+  if (end && endsWithCommit(inscription, end, wallet))
     return signRevealOf(state, position, earlier?.commit, end, feeAtRate(feeRate)) ?? signNewCommit(state, position);
   // If the chain ends in another commit, a new one can spend it only by its key path, which needs `leaf`.
-  if (!end?.commits || end.leaf) return signPair(state, position, feeRate);
+  if (!end?.commitScript || end.leaf) return signPair(state, position, feeRate);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
   };

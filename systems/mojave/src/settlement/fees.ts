@@ -14,7 +14,7 @@ import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";
 import { onSameChain } from "./same-chain.ts";
-import { SOON_BLOCKS } from "./submitter.ts";
+import { CONFIRMATION_TARGET } from "./submitter.ts";
 
 export interface DataFeeOptions {
   /** Undefined if no node is configured. Bytes then cost nothing. */
@@ -67,7 +67,7 @@ export const createDataFeeTask = (options: DataFeeOptions): LeaderTask => ({
     const targetTip = async (): Promise<bigint> => {
       if (!bitcoin || percent === 0 || !isPublishing(records)) return 0n;
       const { chain } = await bitcoin.tip();
-      const feeRate = Math.min(maxFeeRate, await bitcoin.feeRate(SOON_BLOCKS));
+      const feeRate = Math.min(maxFeeRate, await bitcoin.feeRate(CONFIRMATION_TARGET));
       return tipFor(feeRate, percent ?? (chain === "regtest" ? 0 : 100));
     };
     while (!signal.aborted) {

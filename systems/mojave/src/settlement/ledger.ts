@@ -9,10 +9,10 @@ import type { Batch } from "../batch/batch.ts";
 import {
   type BitcoinBlock,
   type BitcoinTransaction,
-  mentionOf,
-  mentions,
+  containsBytes,
   type Outpoint,
   transactionsOf,
+  wireTxid,
 } from "../bitcoin/block.ts";
 import { type BlockLocator, type ChainUpdate, decodeLocator, encodeLocator } from "../bitcoin/follow.ts";
 import { commitmentIn } from "./commitment.ts";
@@ -102,8 +102,8 @@ const withoutBlocksAbove = (
 function withBlock(ledger: CommitterLedger, block: BitcoinBlock, context: LedgerContext): CommitterLedger {
   const spendable = [...ledger.coins, ...ledger.minedTransactions.slice(-1)];
   const isOfInterest =
-    context.wallets.some((script) => script && mentions(block, script)) ||
-    spendable.some(({ txid }) => mentions(block, mentionOf(txid)));
+    context.wallets.some((script) => script && containsBytes(block, script)) ||
+    spendable.some(({ txid }) => containsBytes(block, wireTxid(txid)));
   if (!isOfInterest) return ledger;
   return transactionsOf(block).reduce(
     (soFar, transaction, position) => withTransaction(soFar, transaction, { ...block, position }, context),

@@ -10,7 +10,7 @@ import { type Coin, type CommitterLedger, heightOf, isSameOutpoint, usableCoins 
 import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
 import { type Envelope, type SignedTransaction, type SpendableOutput, type Wallet, walletAt } from "./sign.ts";
 
-/** The output that the next transaction spends. If it belongs to a commit, `commits` is its script. */
+/** The output that the next transaction spends. `commitScript` is set if it belongs to a commit. */
 export interface ChainEnd extends SpendableOutput, CommitmentProgress {}
 
 /** What a commit and its reveal publish. */
@@ -81,7 +81,7 @@ function endOf({ minedTransactions }: CommitterLedger, wallet: Wallet): ChainEnd
   if (!last) return undefined;
   const { txid, value, script, leaf } = last;
   const isCommit = !Buffer.from(script).equals(walletAt(wallet, last.generation).script);
-  return { txid, index: 0, value, ...progressOf(last), ...(isCommit && { commits: script, leaf }) };
+  return { txid, index: 0, value, ...progressOf(last), ...(isCommit && { commitScript: script, leaf }) };
 }
 
 /** Undefined if the pair does not continue from this end. */
@@ -90,7 +90,7 @@ function unconfirmedOf(
   end: ChainEnd | undefined,
   { coins }: CommitterLedger,
 ): readonly SignedTransaction[] | undefined {
-  if (end?.commits && spendsFirst(reveal, end)) return [reveal];
+  if (end?.commitScript && spendsFirst(reveal, end)) return [reveal];
   if (!commit || (end && !spendsFirst(commit, end))) return undefined;
   if (!spendsFirst(reveal, { txid: commit.id, index: 0 })) return undefined;
   const others = commit.inputs.slice(end ? 1 : 0);

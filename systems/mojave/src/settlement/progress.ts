@@ -1,4 +1,7 @@
-/** Tracks which batches the reveal transactions on Bitcoin have committed, for the committer and all readers alike. */
+/**
+ * Tracks which batches the reveal transactions on Bitcoin have committed, for the committer and all readers alike. A
+ * commitment covers a run of batches ("span"). Its data may be split into parts, one per reveal.
+ */
 import { areEqual, type Hash } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import { generationOf } from "../leader/key-history.ts";
@@ -56,7 +59,10 @@ export function withReveal(before: PartialCommitment | undefined, { batch, span 
   return { isComplete: isNext && isLast, upload };
 }
 
-/** The progress after a reveal. If `hasBatch` is false, it falls back to before the batches that this replaces. */
+/**
+ * The progress after a reveal. A commitment to a batch that this rollup lacks (`hasBatch`), as after a restore, sets
+ * `batch` back to before its span, so that those batches are committed again.
+ */
 export function advance(
   before: CommitmentProgress,
   commitment: Commitment,

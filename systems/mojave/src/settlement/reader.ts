@@ -6,12 +6,18 @@
  * commitment is ignored. So is one by a key that an earlier reveal has replaced.
  */
 import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
-import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, mentionOf, mentions } from "../bitcoin/block.ts";
+import {
+  type BitcoinBlock,
+  type BitcoinTransaction,
+  containsBytes,
+  eachTransaction,
+  wireTxid,
+} from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { type BlockLocator, type BlockSource, nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { accountAt, continues, generationOf, type KeyHistory } from "../leader/key-history.ts";
+import { accountAt, extendsHistory, generationOf, type KeyHistory } from "../leader/key-history.ts";
 import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commitment.ts";
 import { isSameOutpoint } from "./ledger.ts";
 import { type PartialCommitment, withReveal } from "./progress.ts";
@@ -98,7 +104,7 @@ export class CommitmentReader {
 
   #scanBlock(block: BitcoinBlock): void {
     const last = this.#transactions.at(-1);
-    if (mentions(block, last ? mentionOf(last.txid) : PROTOCOL_ID))
+    if (containsBytes(block, last ? wireTxid(last.txid) : PROTOCOL_ID))
       for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
   }
 
@@ -115,7 +121,7 @@ export class CommitmentReader {
 
   #isOurs({ chainId, sequencer, span, keyHistory }: FoundCommitment): boolean {
     const firstAccount = this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
-    if (chainId !== this.#rollup.chainId || !continues(keyHistory, this.keyHistory)) return false;
+    if (chainId !== this.#rollup.chainId || !extendsHistory(keyHistory, this.keyHistory)) return false;
     if (firstAccount) return areEqual(sequencer, firstAccount);
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
@@ -144,7 +150,7 @@ async function firstAccountOf(bitcoin: BlockSource, chainId: bigint, account: Ad
   for (let locator = await startLocator(bitcoin, fromHeight); ; ) {
     const step = await nextBlocks(bitcoin, locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) return undefined;
-    for (const block of step.blocks.filter((each) => mentions(each, PROTOCOL_ID)))
+    for (const block of step.blocks.filter((each) => containsBytes(each, PROTOCOL_ID)))
       for (const { inputs } of eachTransaction(block)) {
         const found = commitmentIn(inputs[0]?.witness ?? []);
         if (found?.chainId === chainId && found.keyHistory && areEqual(accountAt(found.keyHistory), account))

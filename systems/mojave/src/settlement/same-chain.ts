@@ -51,7 +51,8 @@ async function requireChain({ records, record }: Pick<Term, "records" | "record"
   const storedLocator = records.get(recordNames.bridgeLocator);
   const locator = storedLocator && decodeLocator(storedLocator);
   const startBlock = locator?.at(-1) as BlockRef;
-  // Other coins have split from the main network, and share its name and its genesis. A regtest chain may begin anew.
+  // Forks of mainnet share its name and genesis, so also compare the bridge's first block once that is final. Before
+  // the network is first recorded, compare it on all but regtest, which may have been reset.
   if (
     locator &&
     (recorded ? name === "main" && locator[0].height - startBlock.height >= FINAL_DEPTH : name !== "regtest")

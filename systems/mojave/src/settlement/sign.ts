@@ -14,7 +14,7 @@ import { MojaveError } from "../errors.ts";
 export interface SpendableOutput extends Outpoint {
   readonly value: bigint;
   /** For the output of a span's commit: its scriptPubKey, and the leaf hash needed to spend it by the key path. */
-  readonly commits?: Bytes | undefined;
+  readonly commitScript?: Bytes | undefined;
   readonly leaf?: Bytes | undefined;
   /** The number of key rotations before the wallet that owns it; see `walletAt`. */
   readonly generation?: number | undefined;
@@ -97,10 +97,10 @@ export function signCommit(
   fee: FeeForSize,
 ): SignedTransaction | undefined {
   const { script, tapMerkleRoot } = commitPayment(envelope, wallet);
-  const spent = funds.map(({ commits, leaf, ...coin }) => {
+  const spent = funds.map(({ commitScript, leaf, ...coin }) => {
     const { script, publicKey, key } = walletAt(wallet, coin.generation);
-    const how = { tapInternalKey: publicKey, ...(leaf && { tapMerkleRoot: leaf }) };
-    return { ...coin, script: commits ?? script, how, key };
+    const taprootFields = { tapInternalKey: publicKey, ...(leaf && { tapMerkleRoot: leaf }) };
+    return { ...coin, script: commitScript ?? script, taprootFields, key };
   });
   const scripts = [script, ...(envelope.isSpan ? [concat(LEAF_PREFIX, tapMerkleRoot)] : [])];
   return signInputs(spent, [SIGNATURE], scripts, fee);
@@ -115,13 +115,12 @@ export function signReveal(
   const { script, tapLeafScript } = commitPayment(envelope, wallet);
   const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
   const { key } = signingWalletOf(envelope, wallet);
-  return signInputs([{ ...commit, script, how: { tapLeafScript }, key }], witness, [wallet.script], fee);
+  return signInputs([{ ...commit, script, taprootFields: { tapLeafScript }, key }], witness, [wallet.script], fee);
 }
 
 interface SignableInput extends SpendableOutput {
   readonly script: Bytes;
-  /** The Taproot fields that say how to spend it. */
-  readonly how: Input;
+  readonly taprootFields: Input;
   readonly key: Bytes;
 }
 
@@ -133,14 +132,17 @@ function signInputs(
   feeFor: FeeForSize,
 ): SignedTransaction | undefined {
   const total = funds.reduce((sum, { value }) => sum + value, 0n);
-  const build = (amount: bigint, unlocked?: Input) => {
-    // Disable the library's check of `how` against the spent script, which takes longer than signing.
+  const build = (amount: bigint, placeholder?: Input) => {
+    // Disable the library's check of `taprootFields` against the spent script, which takes longer than signing.
     const options = { allowUnknownInputs: true, allowUnknownOutputs: true, disableScriptCheck: true };
     const transaction = new Transaction(options);
     for (const [index, script] of scripts.entries()) transaction.addOutput({ script, amount: index ? 0n : amount });
-    for (const { txid, index, value, script, how } of funds) {
+    for (const { txid, index, value, script, taprootFields } of funds) {
       const witnessUtxo = { amount: value, script };
-      transaction.addInput({ ...(unlocked ?? how), txid, index, sequence: REPLACEABLE, witnessUtxo }, true);
+      transaction.addInput(
+        { ...(placeholder ?? taprootFields), txid, index, sequence: REPLACEABLE, witnessUtxo },
+        true,
+      );
     }
     return transaction;
   };

@@ -12,7 +12,7 @@ import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
-import { type Decision, decide, isCommitted, type Refusal, type SignDecision } from "./decide.ts";
+import { type Decision, decide, endsWithCommit, type Refusal, type SignDecision } from "./decide.ts";
 import { type CommitterLedger, decodeLedger, encodeLedger, follow, heightOf, type LedgerContext } from "./ledger.ts";
 import {
   type ChainEnd,
@@ -36,7 +36,7 @@ export interface SubmitterOptions {
 }
 
 /** The fee is estimated for confirmation within this many blocks. If it takes longer, the fee is raised. */
-export const SOON_BLOCKS = 3;
+export const CONFIRMATION_TARGET = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const FUNDING_LOST_AFTER_BLOCKS = 100;
 const FIRST_SCAN_BLOCKS = 1000;
@@ -172,12 +172,12 @@ export class CommitmentSubmitter {
     const height = heightOf(ledger);
     const first = pending.entries[0]?.waiting[0]?.id ?? "";
     if (this.#firstUnconfirmed.id !== first) this.#firstUnconfirmed = { id: first, height };
-    const isStuck = height - this.#firstUnconfirmed.height >= SOON_BLOCKS;
+    const isStuck = height - this.#firstUnconfirmed.height >= CONFIRMATION_TARGET;
     const next = refused || pending.hasMore ? undefined : await this.#next(pending);
     if (!this.isCurrent || (!refused && !isStuck && !next)) return undefined;
     const decision = decide({
       ...{ ledger, pending, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
-      feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(SOON_BLOCKS)),
+      feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(CONFIRMATION_TARGET)),
       earlier: this.#recordedAfter(pending.end)[0]?.pair,
       isFundingLost:
         this.#isChainNew ||
@@ -191,10 +191,10 @@ export class CommitmentSubmitter {
 
   /** If Bitcoin has a commit without its reveal, that reveal comes first, provided that its script is known. */
   async #next({ end, entries }: PendingChain): Promise<Inscription | undefined> {
-    const known = end?.commits
+    const known = end?.commitScript
       ? [...this.#recordedAfter(end).map(({ inscription }) => inscription), this.#planner.single(end)]
       : [];
-    const committed = known.find((inscription) => inscription && isCommitted(inscription, end, this.#wallet));
+    const committed = known.find((inscription) => inscription && endsWithCommit(inscription, end, this.#wallet));
     return committed ?? this.#planner.next(end ?? NO_PROGRESS, entries.length > 0);
   }
 

@@ -1,6 +1,4 @@
-/**
- * Gets the committer's coins on a test chain from the Bitcoin node's own wallet. They are worth nothing there.
- */
+/** On regtest, funds the wallet that pays for the rollup's commitments from the Bitcoin node's own wallet. */
 
 import { pause } from "@coracle/base/async";
 import { BitcoinError } from "../bitcoin/errors.ts";

@@ -1,6 +1,6 @@
 import { createServer } from "node:http";
 import { afterAll, describe, expect, it } from "vitest";
-import { mentions, transactionsOf } from "../../src/bitcoin/block.ts";
+import { containsBytes, transactionsOf } from "../../src/bitcoin/block.ts";
 import { connectBitcoin } from "../../src/bitcoin/client.ts";
 import { decodeLocator, encodeLocator, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
@@ -20,7 +20,7 @@ describe("the Bitcoin RPC client, against a real node,", { timeout: 120_000 }, (
     const first = await nextBlocks(node.bitcoin, locator);
     expect(first.blocks.map(({ height }) => height)).toEqual([2, 3, 4, 5]);
     expect(first.undoneAbove).toBeUndefined();
-    expect(first.blocks.map((block) => mentions(block, script))).toEqual([false, false, true, true]);
+    expect(first.blocks.map((block) => containsBytes(block, script))).toEqual([false, false, true, true]);
     const last = first.blocks.at(-1);
     const [coinbase] = transactionsOf(last);
     expect([last.hash, coinbase.outputs[0].value]).toEqual([paid, 50_0000_0000n]);

@@ -42,7 +42,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken commit
       "subarray(0, size)",
       1,
     ],
-    ["can't spend a commit whose script is lost", "decide", "!end?.commits || end.leaf", "!end?.commits", 12],
+    ["can't spend a commit whose script is lost", "decide", "!end?.commitScript || end.leaf", "!end?.commitScript", 12],
     [
       "counts committed batches that a restored rollup no longer has",
       "progress",
