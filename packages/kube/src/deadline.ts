@@ -2,8 +2,8 @@
 import { KubeError } from "./errors.ts";
 
 interface DeadlineOptions {
-  /** What is being done; used in the error's message. */
-  readonly what: string;
+  /** Names the request in error messages. */
+  readonly operation: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -17,14 +17,14 @@ export interface Deadline {
   clearTimer(): void;
 }
 
-export function deadline({ what, timeoutMs, signal }: DeadlineOptions): Deadline {
+export function deadline({ operation, timeoutMs, signal }: DeadlineOptions): Deadline {
   const controller = new AbortController();
   const timer = setTimeout(
-    () => controller.abort(new KubeError("timeout", `${what}: no answer within ${Math.round(timeoutMs)} ms`)),
+    () => controller.abort(new KubeError("timeout", `${operation}: no answer within ${Math.round(timeoutMs)} ms`)),
     timeoutMs,
   );
   const onAbort = () =>
-    controller.abort(new KubeError("aborted", `${what}: given up by the caller`, { cause: signal?.reason }));
+    controller.abort(new KubeError("aborted", `${operation}: given up by the caller`, { cause: signal?.reason }));
   if (signal?.aborted) onAbort();
   signal?.addEventListener("abort", onAbort, { once: true });
   const clearTimer = () => clearTimeout(timer);

@@ -91,13 +91,13 @@ const isVersionTooLarge = ({ details }: StatusBody): boolean =>
   Array.isArray(details?.causes) && details.causes.some((cause) => cause?.reason === "ResourceVersionTooLarge");
 
 /** Makes the error for a failing HTTP status, or for a watch's `ERROR` event, which has no `status`. */
-export function errorFromStatus(what: string, body: unknown, status?: number, retryAfter?: number): KubeError {
+export function errorFromStatus(operation: string, body: unknown, status?: number, retryAfter?: number): KubeError {
   const parsed: StatusBody = typeof body === "object" && body !== null ? body : {};
   const code = status ?? (typeof parsed.code === "number" ? parsed.code : 500);
   const text = typeof body === "string" ? body.slice(0, 200) : parsed.message;
   const retryAfterSeconds = retryAfter ?? parsed.details?.retryAfterSeconds;
   const kind = isVersionTooLarge(parsed) ? "gone" : codeOf(code, parsed.reason);
-  return new KubeError(kind, `${what}: ${text || `HTTP ${code}`}`, {
+  return new KubeError(kind, `${operation}: ${text || `HTTP ${code}`}`, {
     status: code,
     ...(parsed.reason !== undefined && { reason: parsed.reason }),
     ...(retryAfterSeconds !== undefined && { retryAfterSeconds }),
@@ -105,8 +105,8 @@ export function errorFromStatus(what: string, body: unknown, status?: number, re
 }
 
 /** Makes the error for a connection that failed. */
-export function errorFromConnection(what: string, cause: unknown): KubeError {
+export function errorFromConnection(operation: string, cause: unknown): KubeError {
   if (cause instanceof KubeError) return cause;
   const text = messageOf(cause);
-  return new KubeError("unreachable", `${what}: the API server can't be reached: ${text}`, { cause });
+  return new KubeError("unreachable", `${operation}: the API server can't be reached: ${text}`, { cause });
 }

@@ -85,7 +85,7 @@ class HttpTransport implements Transport {
   }
 
   #deadline(request: WireRequest): Deadline {
-    return deadline({ what: describe(request), timeoutMs: request.timeoutMs, signal: request.signal });
+    return deadline({ operation: describe(request), timeoutMs: request.timeoutMs, signal: request.signal });
   }
 
   async #sendAndCheckStatus(request: WireRequest, requestDeadline: Deadline): Promise<IncomingMessage> {

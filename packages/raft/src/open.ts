@@ -57,8 +57,8 @@ async function recover(
   snapshots: SnapshotStore,
 ): Promise<RestoredState> {
   const { newest } = snapshots;
-  const { isCut, ...restored } = await storage.recover(newest?.meta);
-  if (isCut) await storage.append(restored.hardState, restored.base, []);
+  const { isLogDiscarded, ...restored } = await storage.recover(newest?.meta);
+  if (isLogDiscarded) await storage.append(restored.hardState, restored.base, []);
   const applied = stateMachine.applied();
   if (applied > restored.applied)
     throw new RaftError(

@@ -217,13 +217,13 @@ function checkedBootstrap(members: readonly Omit<Member, "isLearner">[], id: str
 }
 
 /** Merges `given` over `defaults`, skipping undefined. Refuses unknown keys and numbers that are not positive. */
-function resolveNumbers<T extends object>(defaults: T, given: Partial<T> | undefined, what: string): T {
+function resolveNumbers<T extends object>(defaults: T, given: Partial<T> | undefined, section: string): T {
   const resolved = { ...defaults };
   for (const [key, value] of Object.entries(given ?? {})) {
     if (value === undefined) continue;
-    if (!Object.hasOwn(defaults, key)) throw invalid(`${what}: there is no option "${key}"`);
+    if (!Object.hasOwn(defaults, key)) throw invalid(`${section}: there is no option "${key}"`);
     if (typeof value !== "number" || !(value > 0))
-      throw invalid(`${what}.${key} must be a number above 0, not ${String(value)}`);
+      throw invalid(`${section}.${key} must be a number above 0, not ${String(value)}`);
     Object.assign(resolved, { [key]: value });
   }
   return resolved;

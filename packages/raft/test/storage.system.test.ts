@@ -67,15 +67,15 @@ describe("the log", () => {
       await storage.append({ term: 1, vote: undefined }, undefined, [entry(1, 1), entry(2, 1)]);
       await storage.append({ term: 4, vote: undefined }, snapshotAt(9, 4), [entry(10, 4)]);
     };
-    const { base, entries, isCut } = await reopened(write, snapshotAt(9, 4));
-    expect([base.index, entries.map(({ index }) => index), isCut]).toEqual([9, [10], false]);
+    const { base, entries, isLogDiscarded } = await reopened(write, snapshotAt(9, 4));
+    expect([base.index, entries.map(({ index }) => index), isLogDiscarded]).toEqual([9, [10], false]);
   });
 
   it("drops entries that conflict with a snapshot whose log record was lost in a crash", async () => {
     const write = (storage: Storage) =>
       storage.append({ term: 3, vote: "a" }, undefined, [entry(1, 1), entry(2, 3), entry(3, 3)]);
-    const { hardState, entries, isCut } = await reopened(write, snapshotAt(2, 5));
-    expect([hardState, entries, isCut]).toEqual([{ term: 5, vote: undefined }, [], true]);
+    const { hardState, entries, isLogDiscarded } = await reopened(write, snapshotAt(2, 5));
+    expect([hardState, entries, isLogDiscarded]).toEqual([{ term: 5, vote: undefined }, [], true]);
   });
 
   it("reports what is missing when it begins after the snapshot's end", async () => {

@@ -287,8 +287,8 @@ export class Segment {
   }
 }
 
-const corrupt = (path: string, offset: number, what: string): WalError =>
+const corrupt = (path: string, offset: number, problem: string): WalError =>
   new WalError(
     "corrupt",
-    `The log ${path} is damaged at byte ${offset}: ${what}. Nothing was changed. Move the data folder away and let this member copy from another, or restore a backup.`,
+    `The log ${path} is damaged at byte ${offset}: ${problem}. Nothing was changed. Move the data folder away and let this member copy from another, or restore a backup.`,
   );

@@ -86,12 +86,12 @@ class SegmentedWal implements Wal {
   readonly #unlock: () => Promise<void>;
   #queue: Operation[] = [];
   #draining: Promise<void> | undefined;
-  /** The batch that is being written; never rejects. */
-  #batch: Promise<void> = Promise.resolve();
+  /** Never rejects. */
+  #currentBatch: Promise<void> = Promise.resolve();
   #failure: WalError | undefined;
   #isClosing = false;
-  /** Truncations and resets that are not done yet. Until they are, the files hold records that the log does not. */
-  #truncations = 0;
+  /** Includes resets. Until they are done, the files hold records that the log does not. */
+  #pendingTruncations = 0;
   /** Ends the pause before the next attempt on a full disk. */
   #retryNow: (() => void) | undefined;
   #resetIndex = 1;
@@ -102,7 +102,7 @@ class SegmentedWal implements Wal {
     this.#options = options;
     this.#segments = segments;
     this.#unlock = unlock;
-    this.#nextIndex = this.#last.nextIndex;
+    this.#nextIndex = this.#lastSegment.nextIndex;
     this.#durableIndex = this.lastIndex;
   }
 
@@ -123,7 +123,7 @@ class SegmentedWal implements Wal {
     return this.#segments.reduce((sum, segment) => sum + segment.end, 0);
   }
 
-  get #last(): Segment {
+  get #lastSegment(): Segment {
     return this.#segments.at(-1) as Segment;
   }
 
@@ -144,7 +144,7 @@ class SegmentedWal implements Wal {
   }
 
   async read(from: number, maxBytes: number): Promise<Uint8Array[]> {
-    while (this.#draining && !this.#failure && this.#isAheadOfDisk(from)) await this.#batch;
+    while (this.#draining && !this.#failure && this.#isAheadOfDisk(from)) await this.#currentBatch;
     this.#throwIfFailed();
     if (from < this.firstIndex)
       throw new WalError(
@@ -205,7 +205,7 @@ class SegmentedWal implements Wal {
   }
 
   #isAheadOfDisk(index: number): boolean {
-    return this.#truncations > 0 || (index >= this.#last.nextIndex && index <= this.lastIndex);
+    return this.#pendingTruncations > 0 || (index >= this.#lastSegment.nextIndex && index <= this.lastIndex);
   }
 
   async #readFrom(segment: Segment, from: number, maxBytes: number): Promise<Uint8Array[]> {
@@ -227,7 +227,7 @@ class SegmentedWal implements Wal {
     return new Promise((resolve, reject) => {
       this.#throwIfFailed();
       updateIndexes?.();
-      if (operation.dropsFrom !== undefined) this.#truncations++;
+      if (operation.dropsFrom !== undefined) this.#pendingTruncations++;
       // The spread comes last, because V8 takes a slow path for properties that follow a spread.
       this.#queue.push({ resolve, reject, ...operation });
       this.#draining ??= this.#drain();
@@ -238,8 +238,8 @@ class SegmentedWal implements Wal {
     // Yield once, so that all calls made before the next microtask join the first batch.
     await Promise.resolve();
     while (this.#queue.length > 0) {
-      this.#batch = this.#runBatch(this.#takeBatch());
-      await this.#batch;
+      this.#currentBatch = this.#runBatch(this.#takeBatch());
+      await this.#currentBatch;
     }
     this.#draining = undefined;
   }
@@ -264,7 +264,7 @@ class SegmentedWal implements Wal {
       );
       for (const operation of batch) operation.reject(this.#failure);
     }
-    if (batch[0]?.dropsFrom !== undefined) this.#truncations--;
+    if (batch[0]?.dropsFrom !== undefined) this.#pendingTruncations--;
   }
 
   /** Writes a batch, waiting while the disk is full. None of its appends is acknowledged before all are durable. */
@@ -299,7 +299,7 @@ class SegmentedWal implements Wal {
     const { dropsFrom = Number.POSITIVE_INFINITY } = this.#queue[at] ?? {};
     if (dropsFrom > (batch[0] as Operation).firstIndex) return false;
     batch.push(...this.#queue.splice(0, at));
-    await this.#last.truncateAfter(this.#last.nextIndex - 1);
+    await this.#lastSegment.truncateAfter(this.#lastSegment.nextIndex - 1);
     return true;
   }
 
@@ -329,7 +329,7 @@ class SegmentedWal implements Wal {
 
   async #commit(batch: Operation[]): Promise<void> {
     // With a reserve, the present segment still has space on a full disk, so don't wait for a new one.
-    if (this.#last.end >= this.#options.segmentBytes)
+    if (this.#lastSegment.end >= this.#options.segmentBytes)
       await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
     const encoded: Buffer[] = [];
     for (const { records = [], firstIndex } of batch)
@@ -337,7 +337,7 @@ class SegmentedWal implements Wal {
         const index = firstIndex + position;
         encoded.push(encodeRecord(index, index - 1 - this.#durableIndex, record));
       }
-    const segment = this.#last;
+    const segment = this.#lastSegment;
     await segment.append(encoded);
     this.#durableIndex = segment.nextIndex - 1;
   }
@@ -346,8 +346,8 @@ class SegmentedWal implements Wal {
     const { dir, reserveBytes } = this.#options;
     // Trim first: on a full disk, the next segment needs this one's preallocated space. Also, recovery would take the
     // remains of a failed append for corruption once another segment follows.
-    await this.#last.trim();
-    const next = await Segment.create(dir, this.#last.nextIndex, reserveBytes);
+    await this.#lastSegment.trim();
+    const next = await Segment.create(dir, this.#lastSegment.nextIndex, reserveBytes);
     this.#segments.push(next);
     await syncFolder(this.#options.dir);
     // Allocate the reserve at once, before other programs take the space that the last segment gave back.
@@ -355,7 +355,7 @@ class SegmentedWal implements Wal {
   }
 
   async #rollUnlessFull(): Promise<void> {
-    if (this.#last.nextIndex === this.#last.firstIndex) return;
+    if (this.#lastSegment.nextIndex === this.#lastSegment.firstIndex) return;
     await this.#roll().catch((error: unknown) => {
       if (!isNoSpace(error)) throw error;
     });
@@ -364,10 +364,11 @@ class SegmentedWal implements Wal {
   async #truncate(index: number): Promise<void> {
     this.#durableIndex = Math.min(this.#durableIndex, Math.max(index, this.firstIndex - 1));
     // Remove segments from the end, each durably, so that a crash leaves a shorter log and never one with a hole.
-    while (this.#segments.length > 1 && this.#last.firstIndex > index)
+    while (this.#segments.length > 1 && this.#lastSegment.firstIndex > index)
       await this.#remove(this.#segments.pop() as Segment);
-    await this.#last.scan();
-    if (this.#last.nextIndex > index + 1) await this.#last.truncateAfter(Math.max(index, this.#last.firstIndex - 1));
+    await this.#lastSegment.scan();
+    if (this.#lastSegment.nextIndex > index + 1)
+      await this.#lastSegment.truncateAfter(Math.max(index, this.#lastSegment.firstIndex - 1));
   }
 
   async #drop(index: number): Promise<void> {

@@ -40,8 +40,8 @@ export class BusySignal {
   readonly #data: BusyThreadData;
   #worker: Worker | undefined;
   #peers: readonly WirePeer[] = [];
-  #reported = "";
-  #reportedAt = 0n;
+  #lastPostedJson = "";
+  #refreshedAt = 0n;
 
   /** Throws WireError `protocol` for options that the thread can't follow. */
   constructor(options: WireOptions, busy: WireBusy) {
@@ -64,7 +64,7 @@ export class BusySignal {
   expectTurn(withinMs: number): void {
     const now = sharedNow();
     Atomics.store(this.#data.dueAt, 0, now + BigInt(Math.ceil(withinMs)));
-    if (now - this.#reportedAt >= REFRESH_MS) this.#update();
+    if (now - this.#refreshedAt >= REFRESH_MS) this.#update();
   }
 
   async stop(): Promise<void> {
@@ -80,13 +80,13 @@ export class BusySignal {
   }
 
   #update(): void {
-    this.#reportedAt = sharedNow();
+    this.#refreshedAt = sharedNow();
     const proof = this.#proof();
     if (!this.#worker || !proof) return;
     const update: BusyThreadUpdate = { peers: this.#peers, ...proof };
     const text = JSON.stringify(update);
-    if (text !== this.#reported) this.#worker.postMessage(update);
-    this.#reported = text;
+    if (text !== this.#lastPostedJson) this.#worker.postMessage(update);
+    this.#lastPostedJson = text;
   }
 
   /** Undefined if the secrets can't be read now. The thread then keeps those that it has. */

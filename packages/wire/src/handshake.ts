@@ -1,5 +1,6 @@
 /**
- * The handshake without its socket: takes frames and returns answers until the peer is known.
+ * The handshake between peers, as a state machine without I/O: it takes frames, and returns those to send. Each side
+ * authenticates with a proof: an HMAC of the transcript by a shared secret, or a signature of it.
  *
  *     dialler                     acceptor
  *     hello      ──────────▶                   protocol, cluster, id, and a nonce if there is a secret
@@ -66,7 +67,7 @@ export function beginDialling(
   const onReply: Handshake = (frame) => {
     if (!transcript) return onHello(frame);
     if (frame.type !== FrameType.welcome) throw unexpected(frame.type);
-    if (!prover?.isProof("acceptor", transcript, frame.payload, dialledId)) throw notProven(proof);
+    if (!prover?.verify("acceptor", transcript, frame.payload, dialledId)) throw notProven(proof);
     return { peer: { id: dialledId, isProven: true } };
   };
   return { first: { type: FrameType.hello, payload: hello }, onReply };
@@ -89,7 +90,7 @@ export function beginAccepting(ownHello: Hello, proof: Proof, binding?: Buffer):
     if (!challenged) return onHello(frame);
     if (frame.type !== FrameType.prove) throw unexpected(frame.type);
     const { id, prover, transcript } = challenged;
-    if (!prover.isProof("dialler", transcript, frame.payload, id)) throw notProven(proof);
+    if (!prover.verify("dialler", transcript, frame.payload, id)) throw notProven(proof);
     const payload = prover.prove("acceptor", transcript);
     return { peer: { id, isProven: true }, answer: { type: FrameType.welcome, payload } };
   };

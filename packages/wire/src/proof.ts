@@ -24,7 +24,7 @@ export const newNonce = (): string => randomBytes(32).toString("base64");
 
 export interface Prover {
   prove(side: Side, transcript: readonly Buffer[]): Buffer;
-  isProof(side: Side, transcript: readonly Buffer[], proof: Buffer, peer: string): boolean;
+  verify(side: Side, transcript: readonly Buffer[], proof: Buffer, peer: string): boolean;
 }
 
 /** Returns what this side proves itself with; undefined if there is nothing. Throws if the secrets can't be read. */
@@ -32,14 +32,13 @@ export function proverOf(proof: WireProof | WireIdentity | undefined): Prover | 
   if (proof && "sign" in proof)
     return {
       prove: (side, transcript) => Buffer.from(proof.sign(signedBytesOf(side, transcript))),
-      isProof: (side, transcript, signature, peer) =>
-        proof.isSignedBy(peer, signedBytesOf(side, transcript), signature),
+      verify: (side, transcript, signature, peer) => proof.isSignedBy(peer, signedBytesOf(side, transcript), signature),
     };
   const secrets = proof?.secrets() ?? [];
   if (secrets.length === 0) return undefined;
   return {
     prove: (side, transcript) => proveAs(side, secrets, transcript),
-    isProof: (side, transcript, proofs) => isProof(side, secrets, transcript, proofs),
+    verify: (side, transcript, proofs) => verify(side, secrets, transcript, proofs),
   };
 }
 
@@ -49,13 +48,13 @@ function proveAs(side: Side, secrets: readonly string[], transcript: readonly Bu
 }
 
 /** Whether `proofs` contains a proof by any of `secrets`. */
-function isProof(side: Side, secrets: readonly string[], transcript: readonly Buffer[], proofs: Buffer): boolean {
+function verify(side: Side, secrets: readonly string[], transcript: readonly Buffer[], proofs: Buffer): boolean {
   const count = proofs.length / PROOF_BYTES;
   if (!Number.isInteger(count) || count > MAX_SECRETS) return false;
   const given = Array.from({ length: count }, (_, n) => proofs.subarray(n * PROOF_BYTES, (n + 1) * PROOF_BYTES));
   return secrets.some((secret) => {
-    const wanted = proofOf(side, secret, transcript);
-    return given.some((proof) => timingSafeEqual(proof, wanted));
+    const expected = proofOf(side, secret, transcript);
+    return given.some((proof) => timingSafeEqual(proof, expected));
   });
 }
 
@@ -91,7 +90,7 @@ export function isSeal(
   transcript: readonly string[],
   seal: string,
 ): boolean {
-  return isProof(by, secrets, transcript.map(toBuffer), Buffer.from(seal, "base64"));
+  return verify(by, secrets, transcript.map(toBuffer), Buffer.from(seal, "base64"));
 }
 
 const toBuffer = (text: string): Buffer => Buffer.from(text);

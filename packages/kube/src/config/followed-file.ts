@@ -16,13 +16,17 @@ const REREAD_AFTER_MS = 10_000;
  * Follows a file that is replaced from time to time. While that happens, the file may be missing or empty for a moment;
  * the previous text is used then.
  */
-export function followFile(path: string, what: string, now: () => number = () => performance.now()): FollowedFile {
+export function followFile(
+  path: string,
+  description: string,
+  now: () => number = () => performance.now(),
+): FollowedFile {
   let text: string | undefined;
   let readAt = Number.NEGATIVE_INFINITY;
   return {
     async read() {
       if (text === undefined || now() - readAt >= REREAD_AFTER_MS) {
-        text = await readNonEmpty(path, what, text);
+        text = await readNonEmpty(path, description, text);
         readAt = now();
       }
       return text;
@@ -33,12 +37,12 @@ export function followFile(path: string, what: string, now: () => number = () =>
   };
 }
 
-async function readNonEmpty(path: string, what: string, previous: string | undefined): Promise<string> {
+async function readNonEmpty(path: string, description: string, previous: string | undefined): Promise<string> {
   const found = await readText(path).catch((cause: unknown) => {
     if (previous !== undefined) return previous;
-    throw new KubeError("config", `${what} ${path} can't be read`, { cause });
+    throw new KubeError("config", `${description} ${path} can't be read`, { cause });
   });
   const text = found.trim() || previous;
-  if (text === undefined) throw new KubeError("config", `${what} ${path} is empty`);
+  if (text === undefined) throw new KubeError("config", `${description} ${path} is empty`);
   return text;
 }

@@ -9,7 +9,7 @@
 import type { Node } from "./node.ts";
 import type { Progress } from "./progress.ts";
 
-/** Answers wait behind data on a slow link. So a member counts as away only after this many election timeouts. */
+/** Election timeouts of silence after which no log is kept for a member. Many, as replies lag on a slow link. */
 const ABSENCE_TIMEOUTS = 25;
 
 export function compact(node: Node, snapshotIndex: number): void {

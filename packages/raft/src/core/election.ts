@@ -83,8 +83,8 @@ export function onVote(step: Step, from: string, vote: Vote): void {
     requestVote(step, from, true, false);
     return;
   }
-  const isFree = node.vote === from || (node.vote === undefined && node.leader === undefined);
-  const isGranted = (isFree || (isPre && term > node.term)) && isUpToDate(node, vote);
+  const canVote = node.vote === from || (node.vote === undefined && node.leader === undefined);
+  const isGranted = (canVote || (isPre && term > node.term)) && isUpToDate(node, vote);
   if (isGranted && !isPre) {
     node.vote = from;
     resetTimer(node);

@@ -38,8 +38,10 @@ export function onAppend(step: Step, from: string, append: Append): void {
     return;
   }
   const through = Math.max(prevIndex, append.prevIndex + append.entries.length);
-  const fresh = append.entries.filter((entry) => log.termAt(entry.index) !== entry.term && entry.index > node.commit);
-  const conflict = fresh[0]?.index;
+  const newEntries = append.entries.filter(
+    (entry) => log.termAt(entry.index) !== entry.term && entry.index > node.commit,
+  );
+  const conflict = newEntries[0]?.index;
   if (conflict !== undefined) appendEntries(step, append.entries.slice(conflict - append.entries[0]!.index));
   commitTo(step, Math.min(append.commit, through));
   matchThrough(node, from, through);
@@ -53,16 +55,15 @@ function matchThrough(node: Node, from: string, through: number): void {
 }
 
 /**
- * Tells the leader how much of the matching log is durable here. After an append (`isAsked`), answers only if all of it
- * is durable, and even if the leader knows that already, because a probe may be waiting. Otherwise reports only
- * progress.
+ * Tells the leader how much of the matching log is durable here. After an append, answers only if all of it is durable,
+ * and even if the leader knows that already, because a probe may be waiting. Otherwise reports only progress.
  */
-export function acknowledge(step: Step, isAsked: boolean): void {
+export function acknowledge(step: Step, isReplyToAppend: boolean): void {
   const { node } = step;
   const { ack } = node;
   if (!ack || node.role !== "follower" || node.leader !== ack.to) return;
   const match = Math.min(ack.through, node.durable);
-  if (isAsked ? match < ack.through : match <= ack.sent) return;
+  if (isReplyToAppend ? match < ack.through : match <= ack.sent) return;
   ack.sent = match;
   send(step, ack.to, { type: "append-reply", term: node.term, match });
 }

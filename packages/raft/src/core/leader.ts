@@ -4,7 +4,7 @@ import { sizeOf } from "./log.ts";
 import { hasQuorum, memberOf, quorumValue } from "./membership.ts";
 import { appendEntries, commitTo, type LeaderState, type Node, refusal, type Step, send } from "./node.ts";
 import { Progress } from "./progress.ts";
-import { beginEarlyReads, confirmReads, heartbeat } from "./reads.ts";
+import { beginDeferredReads, confirmReads, heartbeat } from "./reads.ts";
 import { replicate, replicateToAll } from "./replication.ts";
 import { handOverIfStalled } from "./stall.ts";
 import { becomeFollower } from "./step-down.ts";
@@ -24,11 +24,11 @@ export function becomeLeader(step: Step): void {
     uncommittedBytes: uncommitted,
     heartbeatElapsed: 0,
     transfer: undefined,
-    offeredTo: [],
-    nextOfferAt: 0,
+    triedTransferees: [],
+    nextTransferAt: 0,
     round: 0,
     confirmedRound: 0,
-    early: [],
+    deferredReads: [],
     reads: [],
   };
   reconcilePeers(node, node.leading);
@@ -88,7 +88,7 @@ function afterCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   replicateToAll(step, leading, true);
   reconcilePeers(node, leading);
-  if (node.commit >= leading.termStartIndex) beginEarlyReads(step, leading);
+  if (node.commit >= leading.termStartIndex) beginDeferredReads(step, leading);
   const hasLeft = node.log.membershipIndex <= node.commit && !memberOf(node.log.membership, node.config.id);
   if (hasLeft) leave(step, leading);
 }

@@ -63,7 +63,7 @@ export interface Node {
   readonly stall: StallState;
 }
 
-/** See `stall.ts`. */
+/** Detects a disk or state machine that hangs (`stall.ts`). */
 export interface StallState {
   /** The state machine's progress at the last tick. */
   applied: number;
@@ -82,13 +82,13 @@ export interface LeaderState {
   heartbeatElapsed: number;
   transfer: { readonly to: string; readonly deadline: number; isTimeoutNowSent: boolean } | undefined;
   /** The voters that this stalled leader has tried to transfer leadership to, and the tick of its next attempt. */
-  offeredTo: string[];
-  nextOfferAt: number;
+  triedTransferees: string[];
+  nextTransferAt: number;
   /** The latest round of heartbeats, and the last one that a majority answered. */
   round: number;
   confirmedRound: number;
-  /** Reads that arrived before the opening entry was committed. */
-  early: number[];
+  /** Ids of reads that wait until the term's first entry is committed. */
+  deferredReads: number[];
   /** Reads that wait until `round` is confirmed, ordered by round. */
   reads: { readonly id: number; readonly index: number; readonly round: number }[];
 }

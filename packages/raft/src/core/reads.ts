@@ -12,16 +12,16 @@ export function onRead(step: Step, id: number): Refusal | undefined {
   const { node } = step;
   const { leading } = node;
   if (!leading) return refusal("no-leader", "this member does not lead");
-  if (leading.early.length + leading.reads.length >= node.config.maxReads)
+  if (leading.deferredReads.length + leading.reads.length >= node.config.maxReads)
     return refusal("overloaded", "too many reads wait; retry later");
   // Until the term's first entry is committed, the commit index may be behind what an earlier leader acknowledged.
-  if (node.commit < leading.termStartIndex) leading.early.push(id);
+  if (node.commit < leading.termStartIndex) leading.deferredReads.push(id);
   else enqueue(step, leading, [id]);
   return undefined;
 }
 
-export function beginEarlyReads(step: Step, leading: LeaderState): void {
-  const ids = leading.early.splice(0);
+export function beginDeferredReads(step: Step, leading: LeaderState): void {
+  const ids = leading.deferredReads.splice(0);
   if (ids.length > 0) enqueue(step, leading, ids);
 }
 

@@ -48,15 +48,15 @@ export const campaignDelay = (node: Node): number => (isSlow(node) ? DEFERRED_TI
 export function handOverIfStalled(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { maxStallTicks } = node.config;
-  if (node.stall.ticks < maxStallTicks || leading.transfer || node.ticks < leading.nextOfferAt) return;
+  if (node.stall.ticks < maxStallTicks || leading.transfer || node.ticks < leading.nextTransferAt) return;
   if (!canElectAnother(node, leading)) return;
-  const to = bestTransferee(node, leading, leading.offeredTo);
+  const to = bestTransferee(node, leading, leading.triedTransferees);
   if (to === undefined) {
-    leading.offeredTo = [];
-    leading.nextOfferAt = node.ticks + maxStallTicks / 4;
+    leading.triedTransferees = [];
+    leading.nextTransferAt = node.ticks + maxStallTicks / 4;
     return;
   }
-  leading.offeredTo.push(to);
+  leading.triedTransferees.push(to);
   onTransfer(step, to);
 }
 

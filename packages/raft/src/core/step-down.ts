@@ -28,6 +28,6 @@ export function becomeFollower(step: Step, term: number, leader: string | undefi
 export function resign({ node, out }: Step): void {
   const { leading } = node;
   assert(leading, "only who leads can resign");
-  out.lostReads.push(...leading.early, ...leading.reads.map((read) => read.id));
+  out.lostReads.push(...leading.deferredReads, ...leading.reads.map((read) => read.id));
   node.leading = undefined;
 }

@@ -103,7 +103,7 @@ const sizeOfField = ([, type]: Field): number => (type === "number" ? NUMBER_BYT
 const SIZES = SHAPES.map(([, fields]) => fields.reduce((sum, field) => sum + sizeOfField(field), 1));
 
 export function encodeMessage(message: Message): Buffer {
-  if (message.type !== "append") return encodeSmall(message);
+  if (message.type !== "append") return encodeFixedSize(message);
   const bytes = encodeEntries(message.entries, APPEND_HEAD_BYTES);
   let offset = bytes.writeUInt8(APPEND_KIND, 0);
   for (const number of [message.term, message.prevIndex, message.prevTerm, message.commit])
@@ -111,7 +111,7 @@ export function encodeMessage(message: Message): Buffer {
   return bytes;
 }
 
-function encodeSmall(message: Message): Buffer {
+function encodeFixedSize(message: Message): Buffer {
   const kind = KINDS.get(message.type) as number;
   const [, fields] = SHAPES[kind - 1] as Shape;
   const bytes = Buffer.allocUnsafe(SIZES[kind - 1] as number);
@@ -129,7 +129,7 @@ function encodeSmall(message: Message): Buffer {
 export function decodeMessage(bytes: Buffer): Message {
   const kind = bytes[0] ?? -1;
   const shape = SHAPES[kind - 1];
-  if (shape && bytes.length === SIZES[kind - 1]) return decodeSmall(bytes, shape);
+  if (shape && bytes.length === SIZES[kind - 1]) return decodeFixedSize(bytes, shape);
   if (kind !== APPEND_KIND) throw new WireError("protocol", "a message of an unknown kind or a wrong length");
   try {
     return decodeAppend(bytes);
@@ -138,7 +138,7 @@ export function decodeMessage(bytes: Buffer): Message {
   }
 }
 
-function decodeSmall(bytes: Buffer, [type, fields]: Shape): Message {
+function decodeFixedSize(bytes: Buffer, [type, fields]: Shape): Message {
   const message: Record<string, unknown> = { type };
   let offset = 1;
   for (const field of fields) {

@@ -14,7 +14,7 @@ import { Peers } from "./peers.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadBarriers, unlessAborted } from "./reads.ts";
 import { fromWireError } from "./remote-errors.ts";
-import { handleRequest, SYSTEM_PREFIX } from "./requests.ts";
+import { APPLICATION_PREFIX, handleRequest } from "./requests.ts";
 import { SnapshotExchange } from "./snapshot-exchange.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
@@ -89,7 +89,7 @@ export class RaftDriver implements OpenRaft {
         now,
         readIndex: () => this.#calls.readIndex(),
         waitFor: (index) => this.#applier.waitFor(index),
-        pause: () => this.#calls.nextLeader(timing.heartbeatMs),
+        pause: () => this.#calls.waitForStatusChange(timing.heartbeatMs),
         served: (ms) => metrics.readBarrier?.(ms),
       },
       timing.requestMs,
@@ -183,7 +183,7 @@ export class RaftDriver implements OpenRaft {
   async request(id: string, method: string, payload: Uint8Array, signal?: AbortSignal): Promise<Uint8Array> {
     const options = { timeoutMs: this.#settings.timing.requestMs, ...(signal && { signal }) };
     try {
-      return await this.#endpoint.request(id, SYSTEM_PREFIX + method, payload, options);
+      return await this.#endpoint.request(id, APPLICATION_PREFIX + method, payload, options);
     } catch (error) {
       throw fromWireError(error, "no-leader");
     }
@@ -277,7 +277,7 @@ export class RaftDriver implements OpenRaft {
     change: (change: MemberChange) => this.#calls.changeAsLeader(change),
     transfer: (to: string | undefined) => this.#calls.transferAsLeader(to),
     snapshotOffer: (payload: Buffer) => this.#exchange.answerOffer(payload),
-    system: (from: string, method: string, payload: Buffer, signal: AbortSignal) =>
+    application: (from: string, method: string, payload: Buffer, signal: AbortSignal) =>
       this.#settings.onRequest(from, method, payload, signal),
   };
 
@@ -374,7 +374,7 @@ export class RaftDriver implements OpenRaft {
 
   #onStatusChanged(): void {
     this.#peers.set(this.#core.membership.members as readonly Member[]);
-    this.#calls.changed();
+    this.#calls.onStatusChanged();
     this.#forwarder.schedule();
     if (this.#listeners.size === 0) return;
     const status = this.status();

@@ -21,7 +21,7 @@ export class LeaderCalls {
   readonly #applier: Applier;
   readonly #timeoutMs: number;
   readonly #reads = new Map<number, PendingCall<number>>();
-  readonly #changeListeners = new Set<() => void>();
+  readonly #statusListeners = new Set<() => void>();
   readonly #endListeners = new Set<(error: RaftError) => void>();
   #nextRead = 1;
   #transferProblem: string | undefined;
@@ -45,10 +45,10 @@ export class LeaderCalls {
     // A frozen leader never answers, and all later reads of this member wait for this one.
     const answered = new Promise<Buffer>((resolve, reject) => {
       check = () => this.#core.leader !== leader && reject(new RaftError("no-leader", "the leader has changed"));
-      this.#changeListeners.add(check);
+      this.#statusListeners.add(check);
       this.#forwardToLeader("read-index", new Uint8Array(0), "no-leader").then(resolve, reject);
     });
-    return decodeIndex(await answered.finally(() => this.#changeListeners.delete(check)));
+    return decodeIndex(await answered.finally(() => this.#statusListeners.delete(check)));
   }
 
   readIndexAsLeader(): Promise<number> {
@@ -120,24 +120,24 @@ export class LeaderCalls {
 
   transferFailed(reason: string): void {
     this.#transferProblem = reason;
-    this.changed();
+    this.onStatusChanged();
   }
 
   /** Call this when role, term, leader or membership has changed. */
-  changed(): void {
-    for (const check of [...this.#changeListeners]) check();
+  onStatusChanged(): void {
+    for (const check of [...this.#statusListeners]) check();
   }
 
-  /** Resolves at the next call of `changed`, or after `ms`. */
-  async nextLeader(ms: number): Promise<void> {
+  /** Resolves after `ms` at the latest. */
+  async waitForStatusChange(ms: number): Promise<void> {
     await new Promise<void>((resolve) => {
       const done = () => {
         clearTimeout(timer);
-        this.#changeListeners.delete(done);
+        this.#statusListeners.delete(done);
         resolve();
       };
       const timer = setTimeout(done, ms);
-      this.#changeListeners.add(done);
+      this.#statusListeners.add(done);
     });
   }
 
@@ -207,9 +207,9 @@ export class LeaderCalls {
     let check = () => {};
     const conditionMet = new Promise<void>((resolve) => {
       check = () => condition() && resolve();
-      this.#changeListeners.add(check);
+      this.#statusListeners.add(check);
     });
-    return this.#withTimeout(conditionMet, code, problem, signal).finally(() => this.#changeListeners.delete(check));
+    return this.#withTimeout(conditionMet, code, problem, signal).finally(() => this.#statusListeners.delete(check));
   }
 
   #withTimeout<T>(

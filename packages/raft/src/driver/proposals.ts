@@ -46,7 +46,7 @@ export class Proposals {
   #bytes = 0;
   #nextNumber = 1;
   #appliedTerm = 0;
-  /** Not Node's pool: a leader's log keeps the bytes until a snapshot, and with them their whole buffer. */
+  /** The log holds proposals until a snapshot. In Node's buffer pool, they would pin unrelated memory that long. */
   readonly #slabs = new Slabs();
 
   constructor(limits: ProposalLimits, origin: number) {

@@ -37,10 +37,10 @@ export class LogReplay {
 
   /**
    * Returns the log after `snapshot`, which is the current state. If the log does not contain the snapshot's position,
-   * the snapshot was installed but the log's record of that did not reach the disk. The log then begins anew (`isCut`),
-   * as in figure 13. Throws RaftError `corrupt` if entries between snapshot and log are missing.
+   * the snapshot was installed but the log's record of that did not reach the disk. The whole log is then discarded, as
+   * in figure 13 of the Raft paper. Throws RaftError `corrupt` if entries between snapshot and log are missing.
    */
-  result(snapshot: SnapshotMeta): RestoredState & { readonly isCut: boolean } {
+  result(snapshot: SnapshotMeta): RestoredState & { readonly isLogDiscarded: boolean } {
     const { index, term } = snapshot;
     const first = this.#entries[0]?.index ?? (this.#base?.index ?? index) + 1;
     if (first > index + 1)
@@ -50,11 +50,11 @@ export class LogReplay {
     // because the snapshot covers it.
     const isContiguous = termInLog === term || (termInLog === undefined && index === first - 1);
     const entries = isContiguous ? this.#entries.slice(index + 1 - first) : [];
-    const isCut = !isContiguous && (this.#entries.length > 0 || this.#base !== undefined);
+    const isLogDiscarded = !isContiguous && (this.#entries.length > 0 || this.#base !== undefined);
     // The member entered the snapshot's term before installing it. It did not vote in that term, or the vote
     // would be recorded here.
     const hardState = this.#hardState.term < term ? { term, vote: undefined } : this.#hardState;
-    return { hardState, base: snapshot, entries, applied: index, isCut };
+    return { hardState, base: snapshot, entries, applied: index, isLogDiscarded };
   }
 
   #termAt(index: number, first: number): number | undefined {

@@ -3,7 +3,7 @@ import { RaftError } from "../errors.ts";
 import type { MemberChange } from "../types.ts";
 import { toWireError } from "./remote-errors.ts";
 
-export const SYSTEM_PREFIX = "system:";
+export const APPLICATION_PREFIX = "system:";
 
 export interface RequestHandlers {
   propose(payload: Buffer): Promise<Uint8Array>;
@@ -11,7 +11,7 @@ export interface RequestHandlers {
   change(change: MemberChange): Promise<number>;
   transfer(to: string | undefined): Promise<void>;
   snapshotOffer(payload: Buffer): Promise<Uint8Array>;
-  system(from: string, method: string, payload: Buffer, signal: AbortSignal): Promise<Uint8Array>;
+  application(from: string, method: string, payload: Buffer, signal: AbortSignal): Promise<Uint8Array>;
 }
 
 const NOTHING = new Uint8Array(0);
@@ -35,8 +35,8 @@ export async function handleRequest(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   try {
-    if (method.startsWith(SYSTEM_PREFIX))
-      return await handlers.system(from, method.slice(SYSTEM_PREFIX.length), payload, signal);
+    if (method.startsWith(APPLICATION_PREFIX))
+      return await handlers.application(from, method.slice(APPLICATION_PREFIX.length), payload, signal);
     const handler = Object.hasOwn(METHODS, method) ? METHODS[method] : undefined;
     if (!handler) throw new RaftError("invalid", `there is no method "${method}"`);
     return await handler(handlers, payload);
@@ -61,6 +61,7 @@ function readChange(payload: Buffer): MemberChange {
 
 /** Throws RaftError `invalid` if the change must not be recorded in the log. */
 export function checkChange(change: MemberChange): void {
+  // Valid placeholders, for the kinds of change that have only an id.
   const { id, name, address } = {
     name: "x",
     address: "x:1",

@@ -147,7 +147,7 @@ class Reader {
     return bytes;
   }
 
-  #corruptError(what: string): RaftError {
-    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#offset}: ${what}`);
+  #corruptError(problem: string): RaftError {
+    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#offset}: ${problem}`);
   }
 }

@@ -478,8 +478,8 @@ function once(task: () => void): () => void {
 function recover(disk: MemberDisk, snapshot: SnapshotMeta) {
   const replay = new LogReplay();
   for (const record of disk.log.slice(disk.log.firstIndex, disk.log.lastIndex)) replay.add(record);
-  const { isCut, ...restored } = replay.result(snapshot);
-  if (isCut) {
+  const { isLogDiscarded, ...restored } = replay.result(snapshot);
+  if (isLogDiscarded) {
     disk.log.append([{ base: restored.base }, { hardState: restored.hardState }]);
     disk.log.synced(disk.log.lastIndex);
   }
