@@ -1,4 +1,4 @@
-/** The requests of `coracle drill whitewater --fault heavy`. They are within the limits of the default settings. */
+/** The load of `coracle drill whitewater --fault heavy`: very large requests, all within the default limits. */
 import type { HeavyWork } from "@coracle/drill";
 import type { HttpRequest } from "./cli/client.ts";
 

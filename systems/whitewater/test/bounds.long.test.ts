@@ -118,7 +118,7 @@ it.each([...heavyOf(callBounds), ...heavyOf(routeBounds)])(
     if (after !== undefined) await begun.then(() => client.answer(...after));
     if (waits !== true) expect(await done).toBe(status.OK);
     else await until(() => (/watch/i.test(name) ? events() === KEYS : seen.ever.size >= KEYS));
-    await server.store.settled();
+    await server.store.waitForReclaim();
     expect(seen.ever.size).toBeGreaterThan(MAX_PER_TURN);
     expect(seen.maxPerTurn).toBeLessThan(MAX_PER_TURN);
   },

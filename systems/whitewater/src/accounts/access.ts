@@ -53,13 +53,11 @@ export class PermissionChecker {
     this.#requireRange("write", key, rangeEnd);
   }
 
-  /** Requires the sender to be this user, or to have the role root. */
-  user(name: string): void {
+  requireUserOrRoot(name: string): void {
     if ((this.#authInfo?.user ?? "") !== name) this.requireRoot();
   }
 
-  /** Requires the sender to have this role, or the role root. */
-  role(name: string): void {
+  requireRoleOrRoot(name: string): void {
     if (this.#permissions?.roles.includes(name) !== true) this.requireRoot();
   }
 

@@ -18,7 +18,7 @@ const signIn = message("whitewater.SignIn", { name: text(1), token: bytes(2), re
 const userAdd = message("whitewater.UserAdd", { name: text(1), password: bytes(2), noPassword: bool(3) });
 const userPassword = message("whitewater.UserPassword", { name: text(1), password: bytes(2) });
 
-/** Each command's type byte in the log, and its message. Never reuse a number. 32 is `SIGNED_NUMBER`. */
+/** Each command's type byte in the log, and its message. Never reuse a number. 32 is `AUTH_ENVELOPE_TYPE`. */
 export const accountCommands = {
   authEnable: [33, authEnableRequest],
   authDisable: [34, authDisableRequest],
@@ -34,19 +34,18 @@ export const accountCommands = {
   roleRevokePermission: [44, roleRevokePermissionRequest],
 } as const;
 
-/** "Signed" means wrapped with the sender's user name and auth revision. No cryptography is involved. */
-const SIGNED_NUMBER = 32;
-const signed = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
+const AUTH_ENVELOPE_TYPE = 32;
+const authEnvelope = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
 
 /** Adds the sender to a command. Whether the sender may do it is decided when the command is applied. */
 export function withAuthInfo(command: Uint8Array, authInfo: AuthInfo): Buffer {
-  const body = signed.encode({ ...authInfo, command });
+  const body = authEnvelope.encode({ ...authInfo, command });
   const wrapped = Buffer.allocUnsafe(body.length + 1);
-  wrapped[0] = SIGNED_NUMBER;
+  wrapped[0] = AUTH_ENVELOPE_TYPE;
   wrapped.set(body, 1);
   return wrapped;
 }
 
 /** Throws WhitewaterError `malformed`. */
 export const splitAuthInfo = (command: Uint8Array): (AuthInfo & { readonly command: Uint8Array }) | undefined =>
-  command[0] === SIGNED_NUMBER ? signed.decode(command.subarray(1)) : undefined;
+  command[0] === AUTH_ENVELOPE_TYPE ? authEnvelope.decode(command.subarray(1)) : undefined;

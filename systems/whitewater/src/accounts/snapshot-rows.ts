@@ -6,7 +6,7 @@ import type { AccountEvents } from "./changes.ts";
 import { ROOT, type Role, roleRecord, type User, userRecord } from "./records.ts";
 
 export interface AccountRows {
-  /** Undefined if there never were any. */
+  /** Whether authentication is on, and the auth revision. Undefined if users and roles were never used. */
   readonly accounts: { readonly isEnabled: boolean; readonly revision: number } | undefined;
   readonly users: readonly User[];
   readonly roles: readonly Role[];

@@ -87,7 +87,7 @@ export class Administration {
 
   async #authorizeRead<T>(authorize: PermissionCheck<T>, subject: T, signal: AbortSignal | undefined): Promise<void> {
     await this.#options.barrier(signal);
-    await this.#options.guard.admit(authorize, subject, signal);
+    await this.#options.guard.checkPermission(authorize, subject, signal);
   }
 }
 

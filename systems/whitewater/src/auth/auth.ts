@@ -60,15 +60,15 @@ type GuardedServices = CallerServices & { readonly guard: CallerGuard };
 export interface Auth {
   /** For callers that have not signed in, or need not. */
   readonly anonymous: CallerServices;
-  /** Identifies the caller and returns its services. Throws or rejects if the caller lacks the access `rule`. */
-  enter(rule: RequiredAccess, caller: Caller): CallerServices | Promise<CallerServices>;
+  /** Throws or rejects if the caller lacks the access `rule`. */
+  servicesFor(rule: RequiredAccess, caller: Caller): CallerServices | Promise<CallerServices>;
   /** Checks the password and resolves with a token. */
   authenticate(name: string, password: string, address: string, signal?: AbortSignal): Promise<string>;
   /** Idempotent. */
   stop(): Promise<void>;
 }
 
-/** The check made on entry. For `content`, the services check each request themselves. */
+/** The check that `servicesFor` makes. For `content`, the services check each request themselves. */
 const permissionChecks = { open: undefined, content: undefined, user: requireUser, root: requireRoot } as const;
 /** Refused once users and roles exceed `MAX_ACCOUNTS_BYTES`. */
 const GROWING_COMMANDS: ReadonlySet<string> = new Set(["userAdd", "userGrantRole", "roleAdd", "roleGrantPermission"]);
@@ -151,12 +151,14 @@ export function createAuth(options: AuthOptions): Auth {
 
   function check(rule: RequiredAccess, services: GuardedServices): CallerServices | Promise<CallerServices> {
     const authorize = permissionChecks[rule];
-    return authorize === undefined ? services : services.guard.admit(authorize, undefined).then(() => services);
+    return authorize === undefined
+      ? services
+      : services.guard.checkPermission(authorize, undefined).then(() => services);
   }
 
   return {
     anonymous,
-    enter(rule, { token, commonName }) {
+    servicesFor(rule, { token, commonName }) {
       if (rule === "open" || !store.accounts.isEnabled) return anonymous;
       if (token === undefined) return check(rule, commonName ? cachedServices({ user: commonName }) : anonymous);
       const found = tokens.find(token);

@@ -45,10 +45,10 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
     run: () => Promise<A>,
     signal?: AbortSignal,
   ): Promise<A> {
-    if (store.accounts.isEnabled) await guard.admit(authorize, request, signal);
+    if (store.accounts.isEnabled) await guard.checkPermission(authorize, request, signal);
     const { permissions } = store.accounts;
     const answer = await run();
-    if (store.accounts.permissions !== permissions) await guard.admit(authorize, request, signal);
+    if (store.accounts.permissions !== permissions) await guard.checkPermission(authorize, request, signal);
     return answer;
   }
 
@@ -61,7 +61,7 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
   ) {
     if (!store.accounts.isEnabled) return run();
     for (let attempt = 1; ; attempt++) {
-      await guard.admit(authorize, request, signal);
+      await guard.checkPermission(authorize, request, signal);
       try {
         return await run(guard.authInfo);
       } catch (error) {
@@ -126,7 +126,7 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
       return watches.add(options, sink, guard, kv.watch);
     },
     async setAlarm(alarm, isActive, signal) {
-      await guard.admit(requireRoot, alarm, signal);
+      await guard.checkPermission(requireRoot, alarm, signal);
       return kv.setAlarm(alarm, isActive, signal);
     },
   };

@@ -52,7 +52,7 @@ export class CallerGuard {
    * Resolves if the caller may do this. Before it refuses, this member catches up, because new rights may already be
    * known elsewhere.
    */
-  async admit<T>(authorize: PermissionCheck<T>, request: T, signal?: AbortSignal): Promise<void> {
+  async checkPermission<T>(authorize: PermissionCheck<T>, request: T, signal?: AbortSignal): Promise<void> {
     if (!this.store.accounts.isEnabled) return;
     try {
       await this.#check(authorize, request);

@@ -10,13 +10,13 @@ import type { Identity, Tokens } from "./tokens.ts";
 type Key = KeyObject | Uint8Array;
 interface Keys {
   /** Undefined if tokens are issued elsewhere. */
-  readonly signing: Key | undefined;
-  readonly checking: Key;
+  readonly signingKey: Key | undefined;
+  readonly verificationKey: Key;
 }
 
 interface VerifiedToken {
   readonly identity: Identity;
-  readonly untilMs: number;
+  readonly expiresAtMs: number;
 }
 
 /** How many checked tokens to remember, because checking a signature takes longer than the rest of a call. */
@@ -26,7 +26,7 @@ const MAX_CACHED_TOKENS = 10_000;
 export async function openJwt(options: JwtOptions, nowMs: () => number = Date.now): Promise<Tokens> {
   const { signMethod: alg, ttlMs } = options;
   const { SignJWT, jwtVerify } = await import("jose");
-  const { signing, checking } = readKeys(options);
+  const { signingKey, verificationKey } = readKeys(options);
   const verifiedTokens = new Map<string, VerifiedToken>();
 
   const sign = (key: Key, user: string, revision: number): Promise<string> =>
@@ -35,9 +35,10 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
       .setExpirationTime(Math.floor((nowMs() + ttlMs) / 1000))
       .sign(key);
   const verify = async (token: string): Promise<Identity | undefined> => {
-    const verified = await jwtVerify(token, checking, { algorithms: [alg], currentDate: new Date(nowMs()) }).catch(
-      () => undefined,
-    );
+    const verified = await jwtVerify(token, verificationKey, {
+      algorithms: [alg],
+      currentDate: new Date(nowMs()),
+    }).catch(() => undefined);
     const found = verified && claimsIn(verified.payload);
     if (found === undefined) return undefined;
     if (verifiedTokens.size >= MAX_CACHED_TOKENS) verifiedTokens.clear();
@@ -47,17 +48,17 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
   const find = (token: string): Identity | undefined | Promise<Identity | undefined> => {
     const cached = verifiedTokens.get(token);
     if (cached === undefined) return verify(token);
-    return cached.untilMs > nowMs() ? cached.identity : undefined;
+    return cached.expiresAtMs > nowMs() ? cached.identity : undefined;
   };
 
   // Sign and verify one token now, so that wrong keys are found at the start and not by the first client.
-  if (signing !== undefined && (await find(await checkKeysWork(sign(signing, "root", 0)))) === undefined)
+  if (signingKey !== undefined && (await find(await checkKeysWork(sign(signingKey, "root", 0)))) === undefined)
     throw unusableKeys("pub-key does not belong to priv-key");
   verifiedTokens.clear();
   return {
     async issue(user, revision) {
-      if (signing === undefined) throw refuse("verify-only");
-      return sign(signing, user, revision);
+      if (signingKey === undefined) throw refuse("verify-only");
+      return sign(signingKey, user, revision);
     },
     find,
     stop: () => verifiedTokens.clear(),
@@ -67,7 +68,7 @@ export async function openJwt(options: JwtOptions, nowMs: () => number = Date.no
 /** Reads the same claims as etcd. A token without an expiry time is valid until its revision is outdated. */
 function claimsIn({ username, revision, exp }: JWTPayload): VerifiedToken | undefined {
   if (typeof username !== "string" || typeof revision !== "number") return undefined;
-  return { identity: { user: username, revision }, untilMs: (exp ?? Number.POSITIVE_INFINITY) * 1000 };
+  return { identity: { user: username, revision }, expiresAtMs: (exp ?? Number.POSITIVE_INFINITY) * 1000 };
 }
 
 /** Turns a failure to sign into a `config` error. */
@@ -91,13 +92,13 @@ function readKeys({ signMethod, privateKeyFile, publicKeyFile }: JwtOptions): Ke
   try {
     if (keyType === undefined) {
       const secret = readFileSync(file);
-      return { signing: secret, checking: secret };
+      return { signingKey: secret, verificationKey: secret };
     }
-    const signing = privateKeyFile === undefined ? undefined : createPrivateKey(readFileSync(privateKeyFile));
-    const checking = createPublicKey(readFileSync(publicKeyFile ?? file));
-    const found = [checking, ...(signing ? [signing] : [])].map((key) => key.asymmetricKeyType);
+    const signingKey = privateKeyFile === undefined ? undefined : createPrivateKey(readFileSync(privateKeyFile));
+    const verificationKey = createPublicKey(readFileSync(publicKeyFile ?? file));
+    const found = [verificationKey, ...(signingKey ? [signingKey] : [])].map((key) => key.asymmetricKeyType);
     if (found.some((type) => type !== keyType)) throw unusableKeys(`${signMethod} takes keys of type ${keyType}`);
-    return { signing, checking };
+    return { signingKey, verificationKey };
   } catch (cause) {
     throw cause instanceof WhitewaterError ? cause : unusableKeys(messageOf(cause), cause);
   }

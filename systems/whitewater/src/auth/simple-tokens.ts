@@ -21,7 +21,7 @@ export interface SimpleTokensOptions {
 
 interface IssuedToken {
   readonly user: string;
-  readonly untilMs: number;
+  readonly expiresAtMs: number;
 }
 
 const MAX_TOKENS = 100_000;
@@ -33,14 +33,14 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
 
   const forgetOldest = (): void => {
     const now = nowMs();
-    for (const [token, { untilMs }] of tokensByHash) {
-      if (untilMs > now && tokensByHash.size <= MAX_TOKENS) return;
+    for (const [token, { expiresAtMs }] of tokensByHash) {
+      if (expiresAtMs > now && tokensByHash.size <= MAX_TOKENS) return;
       tokensByHash.delete(token);
     }
   };
   const remember = (user: string, token: string): void => {
     tokensByHash.delete(token);
-    tokensByHash.set(token, { user, untilMs: nowMs() + ttlMs });
+    tokensByHash.set(token, { user, expiresAtMs: nowMs() + ttlMs });
     forgetOldest();
   };
 
@@ -63,7 +63,7 @@ export function createSimpleTokens(options: SimpleTokensOptions): Tokens {
     find(token): Identity | undefined {
       const hashed = hashOf(token);
       const found = tokensByHash.get(hashed);
-      if (found === undefined || found.untilMs <= nowMs()) return undefined;
+      if (found === undefined || found.expiresAtMs <= nowMs()) return undefined;
       remember(found.user, hashed);
       return { user: found.user };
     },

@@ -31,7 +31,10 @@ export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFol
   );
 }
 
-/** Yields the snapshot's content, calls `onSnapshotSent`, and then yields etcd's later changes until `isOver`. */
+/**
+ * Yields the snapshot's content, calls `onSnapshotSent`, and then yields etcd's later changes until `isOver`. The last
+ * part's `totals` raise the snapshot's revision to the final one.
+ */
 export const followChanges = (source: EtcdSource, isOver: () => boolean, onSnapshotSent: () => void): ChangeFollower =>
   async function* (file) {
     const leases = new Set<bigint>();
@@ -43,7 +46,7 @@ export const followChanges = (source: EtcdSource, isOver: () => boolean, onSnaps
       snapshotTotals = piece.totals ?? snapshotTotals;
       yield piece;
     }
-    yield {};
+    yield {}; // An empty part flushes the upload.
     onSnapshotSent();
     for await (const piece of changesAfter({ source, revision, leases, isOver }))
       yield piece.totals === undefined ? piece : { ...piece, totals: { ...snapshotTotals, ...piece.totals } };

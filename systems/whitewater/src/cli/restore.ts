@@ -100,7 +100,7 @@ interface SentParts {
 async function send(
   client: RetryingClient,
   id: string,
-  all: AsyncIterable<Draft<BackupPart>>,
+  backup: AsyncIterable<Draft<BackupPart>>,
   maxBytes: number,
   log: RestoreSettings["log"],
 ): Promise<SentParts & { readonly revision: number }> {
@@ -109,7 +109,7 @@ async function send(
   let sentBytes = 0;
   let revision = 0;
   const content = async function* () {
-    for await (const piece of all) {
+    for await (const piece of backup) {
       revision = piece.totals?.revision ?? revision;
       yield piece;
     }
@@ -140,7 +140,7 @@ async function finish(
     if (systemCode(error) === "not-empty")
       throw new WhitewaterError("conflict", "There are keys by now; --replace replaces them all.", { cause: error });
     // If no answer was lost, a refusal means that the restore did not take place.
-    if (!client.wasLost && !TRANSIENT_CODES.has(systemCode(error))) throw error;
+    if (!client.mayHaveTakenEffect && !TRANSIENT_CODES.has(systemCode(error))) throw error;
     throw new WhitewaterError(
       "unknown",
       `No member says whether the copy took the place of all keys: ${messageOf(error)}. Either all of it is there or nothing has changed. ` +
@@ -152,8 +152,8 @@ async function finish(
 
 /** Sends idempotent requests, and retries them on transient errors. */
 class RetryingClient {
-  /** Whether an attempt at the current request may have taken effect although no answer came. */
-  wasLost = false;
+  /** Set once an attempt at the current request has gone unanswered. */
+  mayHaveTakenEffect = false;
   readonly #target: Target;
   readonly #timeoutMs: number;
 
@@ -163,14 +163,14 @@ class RetryingClient {
   }
 
   async json<T>(request: HttpRequest): Promise<T> {
-    this.wasLost = false;
+    this.mayHaveTakenEffect = false;
     const deadline = performance.now() + this.#timeoutMs;
     for (;;) {
       try {
         return await requestJson<T>(this.#target, { ...request, isRepeatable: true });
       } catch (error) {
         const code = systemCode(error);
-        this.wasLost ||= code === "timeout" || code === "indeterminate";
+        this.mayHaveTakenEffect ||= code === "timeout" || code === "indeterminate";
         if (!TRANSIENT_CODES.has(code) || performance.now() > deadline) throw error;
       }
       await delay(PAUSE_MS);

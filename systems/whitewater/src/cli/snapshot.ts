@@ -5,7 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { renameDurably, syncPath } from "@coracle/base/files";
 import type { BackupFormat } from "../kv/backup.ts";
 import { checkFile } from "./backup-file.ts";
-import { open as openAnswer, readResponse, type Target } from "./client.ts";
+import { open as openResponse, readResponse, type Target } from "./client.ts";
 import { responseError } from "./http-response.ts";
 
 export { type RestoreResult, restore } from "./restore.ts";
@@ -23,7 +23,7 @@ export async function save(target: Target, file: string, format: BackupFormat = 
   let failure: unknown;
   for (const endpoint of target.endpoints) {
     try {
-      const response = await openAnswer(target, endpoint, { path: snapshotPath(format) });
+      const response = await openResponse(target, endpoint, { path: snapshotPath(format) });
       if (response.statusCode !== 200) throw responseError(await readResponse(endpoint, response));
       await pipeline(response, createWriteStream(part, { mode: 0o600 }));
       await checkFile(part);

@@ -15,7 +15,7 @@ import type { Totals, VersionRow } from "../store/records.ts";
 const damaged = (why: string, cause?: unknown): WhitewaterError =>
   new WhitewaterError("corrupt", `this is not a database of etcd: ${why}`, { cause });
 
-/** Yields one lease or one revision at a time. The totals come last, because they depend on the last revision. */
+/** Yields one lease or one revision at a time. The store's revision and compact revision (`totals`) come last. */
 export function* etcdContent(root: Bucket): Generator<Draft<BackupPart>, void, void> {
   const bucketsByName = new Map<string, Bucket>();
   for (const { key, bucket } of root.entries())

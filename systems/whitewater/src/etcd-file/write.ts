@@ -4,7 +4,7 @@ import { type BucketItem, boltFile, type NestedBucket, pair } from "../bolt/writ
 import { alarmMember } from "../proto/maintenance.ts";
 import type { Draft, Message } from "../proto/message.ts";
 import { varintSize } from "../proto/rows.ts";
-import { buckets, encodeRevision, encodeRow, leaseValue, names } from "../store/etcd-schema.ts";
+import { buckets, encodeRevision, encodeStoredValue, leaseValue, names } from "../store/etcd-schema.ts";
 import { type CapturedState, visibleVersions } from "../store/snapshot.ts";
 import { sorted } from "../store/sort.ts";
 import { runInSlices } from "../store/steps.ts";
@@ -55,11 +55,11 @@ function* revisions(captured: CapturedState): Generator<BucketItem, void, void> 
     for (const version of block) {
       const { modRevision: revision, sub, isTombstone } = version;
       const key = encodeRevision({ revision, sub, isTombstone });
-      yield { key, valueBytes: sizeOf(version), value: () => encodeRow(version) };
+      yield { key, valueBytes: sizeOf(version), value: () => encodeStoredValue(version) };
     }
 }
 
-/** Computes the length of `encodeRow(version)` without encoding it. */
+/** Computes the length of `encodeStoredValue(version)` without encoding it. */
 function sizeOf(version: KeyVersion): number {
   const size = bytesFieldSize(version.key.length);
   if (version.isTombstone) return size;

@@ -11,7 +11,7 @@ const AUTHENTICATE_PATH = "/etcdserverpb.Auth/Authenticate";
 const WATCH_PATH = "/etcdserverpb.Watch/Watch";
 
 export interface AuthInterceptor {
-  readonly admit: MethodResolver;
+  readonly resolveMethod: MethodResolver;
   /** All existing methods, for looking them up only, not for calling them. */
   readonly methods: Methods;
 }
@@ -51,18 +51,18 @@ export function createAuthInterceptor(
     return methodsOf({ ...context, administration, kv: { ...kv, checkWatch } }).get(WATCH_PATH);
   };
 
-  const admit: MethodResolver = (path, caller) => {
+  const resolveMethod: MethodResolver = (path, caller) => {
     const rule = Object.hasOwn(requiredAccess, path) ? requiredAccess[path] : undefined;
     if (rule === undefined) return undefined;
     if (path === AUTHENTICATE_PATH) return authenticate(caller);
-    const services = auth.enter(rule, caller);
+    const services = auth.servicesFor(rule, caller);
     if (!(services instanceof Promise)) return methodsFor(services).get(path);
-    const method = services.then((entered) => methodsFor(entered).get(path));
+    const method = services.then((authorized) => methodsFor(authorized).get(path));
     return path === WATCH_PATH ? method.catch(refusingWatch) : method;
   };
   const authenticateEntry = [
     AUTHENTICATE_PATH,
     authenticate({ address: "", token: undefined, commonName: undefined }),
   ] as const;
-  return { admit, methods: new Map([...methodsFor(auth.anonymous), authenticateEntry]) };
+  return { resolveMethod, methods: new Map([...methodsFor(auth.anonymous), authenticateEntry]) };
 }

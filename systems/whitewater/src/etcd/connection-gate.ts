@@ -21,7 +21,7 @@ export class ConnectionGate {
     void ready.then(() => this.#open());
   }
 
-  readonly arrive = (socket: Socket): void => {
+  readonly onConnection = (socket: Socket): void => {
     if (this.#isOpen) {
       this.#accept(socket);
       return;

@@ -90,11 +90,11 @@ export function goErrorText(error: unknown): string {
 export type MethodResolver = (path: string, caller: Caller) => Method | undefined | Promise<Method | undefined>;
 
 /** `client` is what is known about the call's connection. */
-export function dispatch(admit: MethodResolver, callStats: CallStats, onFault: (error: unknown) => void) {
+export function dispatch(resolveMethod: MethodResolver, callStats: CallStats, onFault: (error: unknown) => void) {
   return (call: ServerCall, client: ClientConnection): void => {
     const caller = { ...client, token: tokenIn((name) => call.headers.get(name)) };
     try {
-      const method = admit(call.path, caller);
+      const method = resolveMethod(call.path, caller);
       if (method instanceof Promise) bufferUntilResolved(call, method, callStats, onFault);
       else call.handler = handlerOf(call, method, callStats, onFault);
     } catch (error) {
@@ -118,13 +118,13 @@ function handlerOf(
 /** Holds back the call's messages while its caller is being authenticated. */
 function bufferUntilResolved(
   call: ServerCall,
-  admitted: Promise<Method | undefined>,
+  pendingMethod: Promise<Method | undefined>,
   callStats: CallStats,
   onFault: (error: unknown) => void,
 ): void {
   const buffered = new BufferedCall(call);
   call.handler = buffered;
-  admitted.then(
+  pendingMethod.then(
     (method) => {
       call.endWork();
       const handler = call.isClosed ? undefined : handlerOf(call, method, callStats, onFault);
@@ -194,13 +194,13 @@ class UnaryCall implements CallHandler, CallContext {
       return;
     }
     this.#method.run(body, this).then((answer) => {
-      if (answer instanceof LargeResponse && !call.isClosed) return this.#sendLong(answer, refuse);
+      if (answer instanceof LargeResponse && !call.isClosed) return this.#sendLarge(answer, refuse);
       call.endWork();
       if (!(answer instanceof LargeResponse)) call.respond(answer);
     }, refuse);
   }
 
-  #sendLong(answer: LargeResponse, refuse: (error: unknown) => void): void {
+  #sendLarge(answer: LargeResponse, refuse: (error: unknown) => void): void {
     try {
       this.#call.reserve(answer.chargedBytes);
     } catch (error) {
@@ -208,7 +208,7 @@ class UnaryCall implements CallHandler, CallContext {
       return;
     }
     this.#isSending = true;
-    this.#call.sendLong(answer);
+    this.#call.sendLarge(answer);
     this.#call.end(grpc.ok, "");
   }
 }

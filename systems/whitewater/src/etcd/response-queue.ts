@@ -20,12 +20,12 @@ export interface ResponseSink {
 }
 
 interface Job {
-  readonly pieces: Iterator<Buffer, void>;
+  readonly chunks: Iterator<Buffer, void>;
   readonly release: () => void;
 }
 
-/** The scheduler (`steps.ts`) counts work in units of one key read. Encoding this many bytes costs one unit. */
-const BYTES_PER_KEY = 16;
+/** Encoding this many bytes takes as long as reading one key, the scheduler's unit of work. */
+const BYTES_PER_WORK_UNIT = 16;
 
 export class ResponseQueue {
   readonly #sink: ResponseSink;
@@ -44,22 +44,22 @@ export class ResponseQueue {
   }
 
   /** Returns false if no more should be added until the sink's `drained`. */
-  add(pieces: Chunks, pinRevisions: Kv["pinRevisions"]): boolean {
-    return this.#push({ pieces, release: pinRevisions(() => this.#fail(refuse("answer-dropped"))) });
+  add(chunks: Chunks, pinRevisions: Kv["pinRevisions"]): boolean {
+    return this.#push({ chunks, release: pinRevisions(() => this.#fail(refuse("answer-dropped"))) });
   }
 
   /** Like `add`, for bytes that exist already. */
   addBytes(parts: readonly Buffer[]): boolean {
     const bytes = parts.reduce((sum, { length }) => sum + length, 0);
     this.#sink.charge(bytes);
-    return this.#push({ pieces: parts.values(), release: () => this.#sink.charge(-bytes) });
+    return this.#push({ chunks: parts.values(), release: () => this.#sink.charge(-bytes) });
   }
 
   /** Calls `action` when everything before it is written. */
   after(action: () => void): void {
     // A job without chunks, which runs `action` when it is asked for its first.
     const next = (): IteratorResult<Buffer, void> => ({ done: true, value: action() });
-    this.#push({ pieces: { next }, release: () => undefined });
+    this.#push({ chunks: { next }, release: () => undefined });
   }
 
   /** Call this when the sink has room again. */
@@ -100,7 +100,7 @@ export class ResponseQueue {
   }
 
   #step(): number {
-    const { done, value } = this.#jobs[0]!.pieces.next();
+    const { done, value } = this.#jobs[0]!.chunks.next();
     if (done === true) {
       this.#jobs.shift()?.release();
       return 1;
@@ -108,7 +108,7 @@ export class ResponseQueue {
     // An empty chunk is `PAUSE`: measuring work that has nothing to write yet.
     if (value.length === 0) return STEP_KEYS;
     this.#isFull = !this.#sink.write(value);
-    return Math.min(STEP_KEYS, 1 + value.length / BYTES_PER_KEY);
+    return Math.min(STEP_KEYS, 1 + value.length / BYTES_PER_WORK_UNIT);
   }
 
   #fail(error: unknown): void {

@@ -94,8 +94,8 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const { callStats = new CallStats() } = options;
   const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + OVERHEAD_BYTES, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
-  const { admit, methods } = createAuthInterceptor(options.auth, context, methodsOf);
-  const openCall = dispatch(admit, callStats, onFault);
+  const { resolveMethod, methods } = createAuthInterceptor(options.auth, context, methodsOf);
+  const openCall = dispatch(resolveMethod, callStats, onFault);
   const { maxMessageBytes, maxKeptBytes, prefaceTimeoutMs } = limits;
   const serveHttp = gateway({
     context,
@@ -134,8 +134,8 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   const tlsServer =
     tls === undefined
       ? undefined
-      : createTlsServer({ ...tlsOptions(tls, prefaceTimeoutMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.arrive);
-  const server: Server = tlsServer ?? createServer(gate.arrive);
+      : createTlsServer({ ...tlsOptions(tls, prefaceTimeoutMs), ALPNProtocols: ["h2", "http/1.1"] }, gate.onConnection);
+  const server: Server = tlsServer ?? createServer(gate.onConnection);
   // Connections that are closed to make room still exist for a moment.
   server.maxConnections = maxConnections + MAX_DRAINING_CONNECTIONS;
   tlsServer?.on("tlsClientError", (_error, socket) => socket.destroy());

@@ -12,7 +12,7 @@ export interface RouteRequest {
   readonly headers: IncomingMessage["headers"];
   /** The client's address. */
   readonly address: string;
-  /** How members are reached: all in the same way. */
+  /** The same for all members, so it also holds for redirects. */
   readonly scheme: "http" | "https";
   /** Whether the client has a certificate of the cluster's CA; always true without TLS. */
   readonly isPeer: boolean;

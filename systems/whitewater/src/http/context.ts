@@ -20,15 +20,15 @@ export interface HttpContext {
   member(): RunningMember | undefined;
   /** Why this pod is not a member yet. */
   waitsFor(): string;
-  answer(question: BootstrapRequest): Promise<PodReport>;
+  handleBootstrap(request: BootstrapRequest): Promise<PodReport>;
   /** How membership requests and replies prove that they come from a member; default: no proof is needed. */
   readonly macs?: MessageMacs | undefined;
   /** The peers that discovery has found. */
   peers(): readonly { readonly name: string; readonly address: string }[];
   /** The leader's HTTP address, for redirects. */
   leaderAddress(): string | undefined;
-  /** Further facts for `/v1/status`. */
-  facts(): object;
+  /** This pod's own part of `/v1/status`. */
+  statusFields(): object;
   readonly health: Pick<HealthServer, "handle">;
 }
 
@@ -40,6 +40,6 @@ export async function contextForCaller(
 ): Promise<HttpContext> {
   const member = context.member();
   if (member === undefined) return context;
-  const { kv } = await member.auth.enter(access, caller);
+  const { kv } = await member.auth.servicesFor(access, caller);
   return { ...context, member: () => ({ ...member, kv }) };
 }

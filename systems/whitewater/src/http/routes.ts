@@ -63,8 +63,8 @@ const snapshot: MemberHandler = ({ kv }, { query }) => {
 
 const status = (context: HttpContext): RouteResponse => {
   const member = context.member();
-  const facts = { ...context.facts(), peers: context.peers(), waitsFor: member ? null : context.waitsFor() };
-  return json(member ? { ...facts, raft: member.raft.status(), store: member.kv.status() } : facts);
+  const fields = { ...context.statusFields(), peers: context.peers(), waitsFor: member ? null : context.waitsFor() };
+  return json(member ? { ...fields, raft: member.raft.status(), store: member.kv.status() } : fields);
 };
 
 /** Returns a token for a user and password. It is valid at every member and on both ports. */
@@ -74,14 +74,14 @@ const authenticate: MemberHandler = async ({ auth }, call) => {
   return json({ token: await auth.authenticate(user, password, call.address, call.signal) });
 };
 
-const askMembership = async (context: HttpContext, call: RouteRequest): Promise<RouteResponse> => {
+const serveBootstrap = async (context: HttpContext, call: RouteRequest): Promise<RouteResponse> => {
   const { macs = noMacs } = context;
   const bytes = await call.body(JSON_BYTES);
   const requestText = bytes.toString();
   if (!macs.isValid(macIn(call.headers), "asker", requestText))
     return failure(403, "forbidden", "This path is for members: it takes proof of the secret that they share.");
   const answer = JSON.stringify(
-    await context.answer(parseBootstrapRequest(await jsonBody({ ...call, body: async () => bytes }))),
+    await context.handleBootstrap(parseBootstrapRequest(await jsonBody({ ...call, body: async () => bytes }))),
   );
   const headers = { "content-type": "application/json", ...macHeader(macs.make("answerer", requestText, answer)) };
   return { status: 200, headers, body: Buffer.from(answer) };
@@ -111,7 +111,7 @@ export const routes: readonly Route[] = [
   { method: "DELETE", path: "/v1/restore/*", access: "root", run: withMember(dropRestore) },
   { method: "POST", path: "/v1/authenticate", access: "open", run: withMember(authenticate) },
   { method: "GET", path: "/v1/status", access: "user", run: status },
-  { method: "POST", path: PEER_PATH, access: "open", isForPeers: true, run: askMembership },
+  { method: "POST", path: PEER_PATH, access: "open", isForPeers: true, run: serveBootstrap },
 ];
 
 export interface RouteMatch {

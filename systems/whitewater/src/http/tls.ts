@@ -21,7 +21,7 @@ export interface TlsFiles extends ServerFiles {
   readonly allowed?: AllowedNames | undefined;
 }
 
-const withVersion = (read: TlsCredentials): SecureContextOptions => ({ ...read, minVersion: "TLSv1.3" });
+const requireTls13 = (read: TlsCredentials): SecureContextOptions => ({ ...read, minVersion: "TLSv1.3" });
 
 type Validity = ReturnType<typeof checkTlsCredentials>;
 
@@ -30,11 +30,11 @@ const isValidNow = ({ from, to }: Validity): boolean => from <= Date.now() && Da
 const periodOf = ({ from, to }: Validity): string =>
   `from ${new Date(from).toISOString()} to ${new Date(to).toISOString()}`;
 
-/** Shared by a thread's listeners and dialers. The files' names stay plain data, because Raft's worker gets a copy. */
+/** The last usable content of the files. Kept outside `ServerFiles`, which is copied to Raft's worker thread. */
 const lastGood = new WeakMap<ServerFiles, { credentials: TlsCredentials; valid: Validity }>();
 
 /** Throws `config` if a certificate that is not valid now would replace one that is. */
-function accept(files: ServerFiles, credentials: TlsCredentials, valid: Validity): void {
+function rememberAsLastGood(files: ServerFiles, credentials: TlsCredentials, valid: Validity): void {
   const former = lastGood.get(files);
   if (former && isValidNow(former.valid) && !isValidNow(valid))
     throw new WhitewaterError("config", `${files.certFile} is only valid ${periodOf(valid)}.`);
@@ -46,10 +46,10 @@ function readCredentials(files: ServerFiles): TlsCredentials {
   let found: TlsCredentials | undefined;
   try {
     found = readTlsFiles(files);
-    if (!isDeepStrictEqual(found, former)) accept(files, found, checkTlsCredentials(files, found));
+    if (!isDeepStrictEqual(found, former)) rememberAsLastGood(files, found, checkTlsCredentials(files, found));
     return found;
   } catch (cause) {
-    // With nothing to go back to, Node.js decides: it takes some files that the check refuses.
+    // Without earlier files, use these anyway: Node.js accepts some that our check refuses.
     const fallback = former ?? found;
     if (fallback) return fallback;
     throw new WhitewaterError("config", messageOf(cause), { cause });
@@ -57,7 +57,7 @@ function readCredentials(files: ServerFiles): TlsCredentials {
 }
 
 /** The present files or, while they can't be used, the last good ones. Throws `config` if there are neither. */
-export const readTls = (files: ServerFiles): SecureContextOptions => withVersion(readCredentials(files));
+export const readTls = (files: ServerFiles): SecureContextOptions => requireTls13(readCredentials(files));
 
 /**
  * Calls `use` whenever the files have been renewed, until the returned function is called. Listeners need this, because
@@ -71,8 +71,8 @@ export const followTls = (
   followTlsFiles(files, {
     current: readCredentials(files),
     onRenewed: (renewed, valid) => {
-      accept(files, renewed, valid);
-      use(withVersion(renewed));
+      rememberAsLastGood(files, renewed, valid);
+      use(requireTls13(renewed));
       if (!isValidNow(valid)) logger.warn("the certificate in use is not valid now", { valid: periodOf(valid) });
     },
     onProblem: (problem) =>

@@ -105,7 +105,7 @@ export function createKv(options: KvOptions): Kv {
       memoryShare: quota.memoryShare,
     }),
     pinRevisions: pins.add,
-    settled: () => store.settled(),
+    waitForReclaim: () => store.waitForReclaim(),
     stop() {
       maintenance.stop();
       hub.stop();

@@ -46,11 +46,11 @@ export class Maintenance {
     this.#retention = keptHistoryMs > 0 ? new Retention(keptHistoryMs) : undefined;
     this.#unsubscribe = store.subscribe({
       changed: (versions) => {
-        if (versions.at(-1)?.isTombstone === false) quota.grew();
+        if (versions.at(-1)?.isTombstone === false) quota.noteGrowth();
         hub.changed(versions);
       },
       granted: (lease) => {
-        quota.grew();
+        quota.noteGrowth();
         this.clock.restart(lease);
       },
       renewed: (lease) => this.clock.restart(lease),
@@ -89,7 +89,7 @@ export class Maintenance {
 
   #compactOutdated(): void {
     const { store, proposer, nowMs } = this.#options;
-    const revision = this.#retention?.outdated(nowMs(), store.revision);
+    const revision = this.#retention?.revisionToCompact(nowMs(), store.revision);
     if (revision === undefined || revision <= store.compactRevision || !proposer.isLeader) return;
     // If the proposal fails or times out, a later compaction covers this revision too.
     proposer.propose("compact", { revision }).catch(() => undefined);

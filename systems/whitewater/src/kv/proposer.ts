@@ -61,8 +61,8 @@ export class Proposer {
     { signal, authInfo, maxBytes = this.#options.maxRequestBytes }: ProposeOptions = {},
   ): Promise<Results[N]> {
     if (command.length - 1 > maxBytes) throw refuse("request-too-large");
-    const signed = authInfo === undefined ? command : withAuthInfo(command, authInfo);
-    const result = await this.#options.raft.propose(signed, signal).catch(throwClientError);
+    const proposal = authInfo === undefined ? command : withAuthInfo(command, authInfo);
+    const result = await this.#options.raft.propose(proposal, signal).catch(throwClientError);
     if (result instanceof Refused) throw result.toError();
     return result as Results[N];
   }

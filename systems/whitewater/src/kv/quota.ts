@@ -88,7 +88,7 @@ export class Quota {
   }
 
   /** Call this when a put or a lease grant was applied, whichever member proposed it. */
-  grew(): void {
+  noteGrowth(): void {
     this.#hasGrown = true;
   }
 
@@ -101,13 +101,13 @@ export class Quota {
     // A member that replays its log may be full only at a point that is long past.
     const raise = async (): Promise<void> => {
       await proposer.barrier();
-      await store.settled();
+      await store.waitForReclaim();
       if (this.memoryShare <= 1 || this.#isAlarmed()) return;
       onFull(this.#memoryShortage());
       await this.#proposeAlarm();
     };
     // If the proposal fails or times out, the next tick tries again.
-    this.#raiseOnce(raise).catch(() => this.grew());
+    this.#raiseOnce(raise).catch(() => this.noteGrowth());
   }
 
   #adjustPending({ sizeBytes, heapBytes, bufferBytes, ops }: WriteCost, deletedKeys: number, sign: 1 | -1): void {
@@ -158,7 +158,7 @@ export class Quota {
 
   /** Waits until a running compaction has freed its memory. If room is still short, raises NOSPACE and throws. */
   async #refuseIfStillShort(cost: WriteCost): Promise<void> {
-    await this.#options.store.settled();
+    await this.#options.store.waitForReclaim();
     const reason = this.#shortage(cost);
     if (reason === undefined) return;
     if (!this.#isAlarmed())
@@ -171,7 +171,7 @@ export class Quota {
 
   async #refuseIfStillTooMany(keys: number): Promise<void> {
     const { store } = this.#options;
-    await store.settled();
+    await store.waitForReclaim();
     if (Math.min(keys, store.liveKeys - this.#pending.deletedKeys) > this.deletableKeys)
       throw refuse("deletion-too-large", {}, `at most ${this.deletableKeys} now`);
   }

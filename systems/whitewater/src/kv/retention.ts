@@ -14,8 +14,8 @@ export class Retention {
     this.#keptMs = keptMs;
   }
 
-  /** Call this often. Returns the revision to compact, once; undefined if no further one is old enough. */
-  outdated(nowMs: number, revision: number): number | undefined {
+  /** Call this often. Returns each revision once; undefined if no further one is old enough. */
+  revisionToCompact(nowMs: number, revision: number): number | undefined {
     const last = this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
     if (nowMs - last >= this.#keptMs / MAX_SAMPLES) this.#samples.push({ atMs: nowMs, revision });
     let old: number | undefined;

@@ -4,5 +4,5 @@ import type { RangeResult } from "../store/results.ts";
 import type { KeyValue } from "./types.ts";
 
 /** The key-value pairs of a range result, without their values if the client asked for keys only. */
-export const rowsOf = ({ kvs, hidesValues }: RangeResult): LazyList<KeyValue> =>
-  hidesValues === true ? mapLazily(kvs, withoutValue) : kvs;
+export const rowsOf = ({ kvs, mustOmitValues }: RangeResult): LazyList<KeyValue> =>
+  mustOmitValues === true ? mapLazily(kvs, withoutValue) : kvs;

@@ -41,9 +41,9 @@ export function createStagedRestores(options: StagedRestoreOptions): StagedResto
 
   return {
     partBytes,
-    async begin(signal, isCopy = false) {
+    async begin(signal, isFullBackup = false) {
       const id = randomBytes(8).toString("hex");
-      await proposer.propose(isCopy ? "restoreBeginBackup" : "restoreBegin", { id }, { signal });
+      await proposer.propose(isFullBackup ? "restoreBeginBackup" : "restoreBegin", { id }, { signal });
       return id;
     },
     async add(part, signal) {

@@ -92,11 +92,8 @@ export interface KvStatus {
 export interface StagedRestores {
   /** Longest part that is accepted. */
   readonly partBytes: number;
-  /**
-   * Resolves with the restore's id. With `isCopy`, its parts are `backupPart`s, which keep revisions and leases;
-   * otherwise they are `rows`.
-   */
-  begin(signal?: AbortSignal, isCopy?: boolean): Promise<string>;
+  /** Resolves with the restore's id. A full backup has revisions and leases; otherwise parts are keys and values. */
+  begin(signal?: AbortSignal, isFullBackup?: boolean): Promise<string>;
   /** Resolves with the number of parts received. */
   add(part: Part, signal?: AbortSignal): Promise<number>;
   finish(finish: FinishRequest, signal?: AbortSignal): Promise<FinishedRestore>;
@@ -158,7 +155,7 @@ export interface Kv {
    */
   readonly pinRevisions: (drop: () => void) => () => void;
   /** Resolves once the memory of compacted revisions is free. */
-  settled(): Promise<void>;
+  waitForReclaim(): Promise<void>;
   status(): KvStatus;
   /** Stops the leases' clocks and all watches. Idempotent. */
   stop(): void;

@@ -1,6 +1,7 @@
 /**
  * The acceptor in the Paxos-like agreement on the first cluster (see `types.ts`): how a pod's stored record changes on
- * `prepare`, `accept` and `form`. The result must be on the disk before the answer is sent.
+ * `prepare`, `accept` and `form`. The result must be on the disk before the answer is sent. A vote's `roster` is the
+ * proposed cluster, and its `seats` are the members, each identified by its disk's id.
  */
 import {
   type Ballot,

@@ -1,6 +1,7 @@
 /**
- * Polls the other pods until this one belongs to a cluster. The founders agree on the first members by single-decree
- * Paxos (`formation.ts`); later pods ask to join. A removed member wipes its disk and takes a new id (`rejoin.ts`).
+ * Polls the other pods until this one belongs to a cluster. The pods with the lowest ordinals ("founders") agree on the
+ * first members by single-decree Paxos (`formation.ts`); later pods ask to join. A removed member wipes its disk and
+ * takes a new id (`rejoin.ts`).
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@coracle/pod";

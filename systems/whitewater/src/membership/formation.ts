@@ -1,6 +1,8 @@
 /**
  * Cluster bootstrap: decides from the answers of all reachable pods whether this one forms a cluster, joins one or
  * waits. Forming is Paxos among the first pods ("founders"); see `types.ts`. Each member is identified by its disk.
+ *
+ * In the protocol's field names, `roster` is a proposed cluster, `seats` its members, and `ask` the requested action.
  */
 import { hasMember } from "./acceptor.ts";
 import {

@@ -19,8 +19,8 @@ export interface ReconcileView {
   readonly isCaughtUp: (id: string) => boolean;
   /** Pods that recently asked to join or for another address. */
   readonly joinRequests: readonly MemberIdentity[];
-  /** Number of replicas that the StatefulSet wants, if known. */
-  readonly wanted: number | undefined;
+  /** Undefined if the StatefulSet can't be read. */
+  readonly desiredReplicas: number | undefined;
   /** By pod name: since when discovery has not found the pod. */
   readonly absentSince: ReadonlyMap<string, number>;
   /** A pod's ordinal, counted from the first pod that the set wants. Pods with a negative one are no longer wanted. */
@@ -84,14 +84,19 @@ function removeScaledDown(view: ReconcileView): Action | undefined {
 const ordinal = (view: ReconcileView, { name }: Member): number => view.ordinalOf(name) ?? -1;
 
 /** Whether the pod is known to be outside the wanted range. */
-function isUnwanted({ wanted, ordinalOf }: ReconcileView, name: string): boolean {
+function isUnwanted({ desiredReplicas, ordinalOf }: ReconcileView, name: string): boolean {
   const podOrdinal = ordinalOf(name);
   // A set with 0 replicas is stopped, not dissolved: its members stay for the next start.
-  return podOrdinal !== undefined && wanted !== undefined && wanted > 0 && (podOrdinal >= wanted || podOrdinal < 0);
+  return (
+    podOrdinal !== undefined &&
+    desiredReplicas !== undefined &&
+    desiredReplicas > 0 &&
+    (podOrdinal >= desiredReplicas || podOrdinal < 0)
+  );
 }
 
 function isScaledDown(view: ReconcileView, name: string): boolean {
-  if (view.wanted !== undefined) return isUnwanted(view, name);
+  if (view.desiredReplicas !== undefined) return isUnwanted(view, name);
   const podOrdinal = view.ordinalOf(name);
   if (podOrdinal === undefined || podOrdinal === 0) return false;
   const isGone = (member: Member): boolean => {

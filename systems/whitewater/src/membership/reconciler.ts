@@ -15,11 +15,11 @@ export type ReconcilerRaft = Pick<Raft, "status" | "changeMembers" | "transferLe
 export interface ReconcilerOptions {
   readonly raft: ReconcilerRaft;
   readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
-  readonly wanted: DesiredReplicas;
+  readonly desiredReplicas: DesiredReplicas;
   readonly graceMs: number;
   readonly maxVoters: number;
   readonly ordinalOf: (name: string) => number | undefined;
-  /** Whether a listed pod counts as present while silent (default: yes). A file still lists pods scaled away. */
+  /** Whether discovery's listing proves that the pod exists (default: yes). A peers file lists deleted pods too. */
   readonly trustsListing?: ((name: string) => boolean) | undefined;
   readonly logger: Logger;
   /** Monotonic milliseconds. */
@@ -84,7 +84,7 @@ export class Reconciler {
   }
 
   #view(status: RaftStatus): ReconcileView {
-    const { discovery, wanted, now, ordinalOf, graceMs, maxVoters } = this.#options;
+    const { discovery, desiredReplicas, now, ordinalOf, graceMs, maxVoters } = this.#options;
     this.#absentSince = this.#trackAbsence(status, discovery);
     this.#pruneJoinRequests(status.members);
     const progress = new Map(status.progress.map((each) => [each.id, each]));
@@ -95,7 +95,7 @@ export class Reconciler {
       isActive: (id) => progress.get(id)?.isActive ?? false,
       isCaughtUp: (id) => (progress.get(id)?.matchIndex ?? -1) >= status.commitIndex - MAX_LAG_ENTRIES,
       joinRequests: [...this.#joinRequests.values()].map(({ identity }) => identity),
-      wanted: wanted.replicas(),
+      desiredReplicas: desiredReplicas.replicas(),
       absentSince: this.#absentSince,
       ordinalOf,
       graceMs,
@@ -116,7 +116,7 @@ export class Reconciler {
       if (isGranted(identity) || now - at > JOIN_REQUEST_TTL_MS) this.#joinRequests.delete(id);
   }
 
-  /** Since when each member is missing. A file lacks pods started after this one, so active members count as found. */
+  /** Since when each member is missing. A peers file omits newer pods, so active members count as found. */
   #trackAbsence({ members, role }: RaftStatus, discovery: ReconcilerOptions["discovery"]) {
     if (role !== "leader" || discovery.staleMs() > MAX_DISCOVERY_AGE_MS) return new Map<string, number>();
     const activeMembers = discovery.source === "file" ? members.filter(({ id }) => this.#isActive(id)) : [];

@@ -18,13 +18,13 @@ const POLL_MS = 50;
  */
 export async function leaveIfScaledDown(
   raft: Pick<Raft, "status">,
-  /** The pod's place in its set: see `ReconcileView.ordinalOf`. */
+  /** Counted from the StatefulSet's first ordinal; negative for a pod below it. */
   ordinal: () => number | undefined,
-  wanted: DesiredReplicas,
+  desiredReplicas: DesiredReplicas,
   logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  const replicas = ordinal() === undefined ? undefined : await wanted.refresh();
+  const replicas = ordinal() === undefined ? undefined : await desiredReplicas.refresh();
   const ownOrdinal = ordinal();
   if (
     ownOrdinal === undefined ||

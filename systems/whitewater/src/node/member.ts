@@ -41,7 +41,7 @@ const BUSY_DIAL = compiledUrl("../http/busy-dial.js", import.meta.url);
 export interface MemberOptions {
   readonly self: OwnPod;
   readonly identity: MemberIdentity;
-  readonly roster: InitialCluster;
+  readonly initialCluster: InitialCluster;
   readonly settings: ServerSettings;
   readonly host: string | undefined;
   readonly tls: TlsFiles | undefined;
@@ -52,7 +52,7 @@ export interface MemberOptions {
   readonly peerAuth: PeerAuth | undefined;
   readonly locations: PodLocations;
   readonly discovery: Pick<Discovery, "peers" | "staleMs" | "source">;
-  readonly wanted: DesiredReplicas;
+  readonly desiredReplicas: DesiredReplicas;
   readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
   readonly metrics?: RaftMetrics;
@@ -82,7 +82,7 @@ const CATCH_UP_MS = 60_000;
 export const raftDir = (dataDir: string): string => join(dataDir, "raft");
 
 export async function startMember(options: MemberOptions): Promise<WhitewaterMember> {
-  const { settings, clientTls, peerAuth, discovery, wanted, disk, logger } = options;
+  const { settings, clientTls, peerAuth, discovery, desiredReplicas, disk, logger } = options;
   const memory = memoryLimits(processMemory(mibToBytes(settings.memoryLimitMib)));
   const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
   let ownPort = settings.etcdPort;
@@ -93,7 +93,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   const reconciler = new Reconciler({
     raft,
     discovery,
-    wanted,
+    desiredReplicas,
     graceMs: settings.removeAfter,
     maxVoters: settings.maxVoters,
     ordinalOf: options.relativeOrdinalOf,
@@ -184,13 +184,13 @@ const raftOptions = (
   store: Store,
   { raft, reconciler, etcdPort }: PeerRequestTargets,
 ): RaftOptions => {
-  const { identity, roster, settings, tls, peerAuth, locations, logger } = options;
+  const { identity, initialCluster, settings, tls, peerAuth, locations, logger } = options;
   return {
     id: identity.id,
-    clusterId: roster.clusterId,
+    clusterId: initialCluster.clusterId,
     dir: raftDir(settings.dataDir),
     stateMachine: store,
-    bootstrap: hasMember(roster, identity.id) ? roster.seats : undefined,
+    bootstrap: hasMember(initialCluster, identity.id) ? initialCluster.seats : undefined,
     connect: (peer, signal) =>
       dial(memberOf(raft(), peer.id), joinHostPort(peer.host, peer.port), locations, tls, signal),
     busyConnect: { url: BUSY_DIAL.href, data: tls },

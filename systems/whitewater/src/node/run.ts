@@ -195,11 +195,11 @@ class Server {
       context: {
         member: () => this.#member,
         waitsFor: () => this.#waitsFor,
-        answer: (request) => memberRecord.answer(request),
+        handleBootstrap: (request) => memberRecord.answer(request),
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
         macs: peerAuth?.macs,
         leaderAddress: () => this.#leaderAddress(locations),
-        facts: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
+        statusFields: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
         health,
       },
     });
@@ -209,23 +209,27 @@ class Server {
   async #runMember(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
     const { memberRecord, metrics, disk, health, guard } = resources;
     const bootstrapOptions = this.#bootstrapOptions(resources);
-    const roster = await bootstrap(bootstrapOptions, signal);
+    const initialCluster = await bootstrap(bootstrapOptions, signal);
     const { identity } = memberRecord;
     const member = await startMember({
       ...resources,
       ...resources.forClients,
       self: this.#self,
       identity,
-      roster,
+      initialCluster,
       settings: this.#settings,
-      wanted: this.#desiredReplicas,
+      desiredReplicas: this.#desiredReplicas,
       relativeOrdinalOf: (name) => this.#relativeOrdinalOf(name),
       web: { guard, metrics: () => health.metrics.metrics(), callStats: metrics.callStats },
       logger: this.#logger,
       discovery: resources.source,
       metrics: metrics.raft,
     });
-    this.#logger.info("takes part", { cluster: roster.clusterId, member: identity.id, etcdPort: member.etcdPort });
+    this.#logger.info("takes part", {
+      cluster: initialCluster.clusterId,
+      member: identity.id,
+      etcdPort: member.etcdPort,
+    });
     this.#member = member;
     memberRecord.attachCluster(member);
     metrics.observe({ ...member, disk, requests: () => this.#http?.requests() ?? 0 });

@@ -17,7 +17,7 @@ export interface Permission {
 }
 
 export const permission: Message<Permission> = message("authpb.Permission", {
-  permType: { ...choice(1, permissionTypes), documented: "permType" },
+  permType: { ...choice(1, permissionTypes), protoName: "permType" },
   key: key(2),
   rangeEnd: key(3),
 });

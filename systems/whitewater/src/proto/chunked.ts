@@ -10,7 +10,7 @@ import { encodeRows, sizeOfRow, varintSize, writeVarint } from "./rows.ts";
 /** A repeatable iterable. It yields `undefined` for an item that is filtered out, so that a long search can pause. */
 export type LazyList<T> = Iterable<T | undefined>;
 
-/** Like `Draft`, but with `LazyList`s. */
+/** A message to encode, in which every field is optional and every list may be lazy. */
 export type LazyDraft<T> = T extends Uint8Array | string | number | bigint | boolean | undefined
   ? T
   : T extends readonly (infer U)[]
@@ -30,7 +30,7 @@ const CHUNK_BYTES = 256 * 1024;
 
 export interface MeasuredMessage {
   readonly sizeBytes: number;
-  pieces(): Chunks;
+  chunks(): Chunks;
 }
 
 /** Computes the encoded size, and returns it with a generator of the chunks. Yields only `PAUSE` meanwhile. */
@@ -40,7 +40,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
   const parts: (() => Chunks)[] = [];
   let sizeBytes = head.length;
   for (const [field, list] of listFields) {
-    const itemType = field.of?.();
+    const itemType = field.messageType?.();
     if (itemType !== undefined && hasLists(itemType))
       for (const item of list) {
         const nested = yield* measure(itemType, item as object);
@@ -48,7 +48,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
         sizeBytes += prefix.length + nested.sizeBytes;
         parts.push(function* () {
           yield prefix;
-          yield* nested.pieces();
+          yield* nested.chunks();
         });
       }
     else {
@@ -66,7 +66,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
   }
   return {
     sizeBytes,
-    *pieces() {
+    *chunks() {
       if (head.length > 0) yield head;
       for (const part of parts) yield* part();
     },
@@ -80,7 +80,7 @@ export function* jsonChunks(type: Type, draft: object): Chunks {
   yield Buffer.from(head);
   let comma = head === "{" ? "" : ",";
   for (const [field, list] of listFields) {
-    const opening = `${comma}"${field.documented}":${field.isRepeated ? "[" : ""}`;
+    const opening = `${comma}"${field.protoName}":${field.isRepeated ? "[" : ""}`;
     if (!(yield* jsonItems(type, field, list, opening))) continue;
     if (field.isRepeated) yield Buffer.from("]");
     comma = ",";
@@ -95,7 +95,7 @@ function* jsonItems(
   list: LazyList<unknown>,
   opening: string,
 ): Generator<Buffer, boolean, void> {
-  const itemType = field.of?.();
+  const itemType = field.messageType?.();
   let separator = opening;
   if (itemType !== undefined && hasLists(itemType))
     for (const item of list) {
@@ -105,7 +105,7 @@ function* jsonItems(
     }
   else
     for (const { items } of groupsOf(type, field, list)) {
-      const itemsJson = toJson(type, { [field.name]: items })[field.documented];
+      const itemsJson = toJson(type, { [field.name]: items })[field.protoName];
       yield itemsJson === undefined ? PAUSE : Buffer.from(separator + JSON.stringify(itemsJson).slice(1, -1));
       if (itemsJson !== undefined) separator = ",";
     }
@@ -116,18 +116,19 @@ function* jsonItems(
 function splitListFields(type: Type, values: Values) {
   const plainValues: Record<string, unknown> = {};
   const listFields: (readonly [FieldEntry, LazyList<unknown>])[] = [];
-  for (const field of type.rows) {
+  for (const field of type.fieldsByNumber) {
     const value = field && values[field.name];
     if (field === undefined || value === undefined) continue;
     if (field.isRepeated) listFields.push([field, value as LazyList<unknown>]);
-    else if (field.of !== undefined && hasLists(field.of())) listFields.push([field, [value]]);
+    else if (field.messageType !== undefined && hasLists(field.messageType())) listFields.push([field, [value]]);
     else plainValues[field.name] = value;
   }
   return { plainValues, listFields };
 }
 
-const hasLists = ({ ordered }: Type): boolean =>
-  ordered.some((field) => field.isRepeated) || ordered.some((field) => field.of !== undefined && hasLists(field.of()));
+const hasLists = ({ fieldsDescending }: Type): boolean =>
+  fieldsDescending.some((field) => field.isRepeated) ||
+  fieldsDescending.some((field) => field.messageType !== undefined && hasLists(field.messageType()));
 
 /** A group is empty if all of its items were left out. */
 function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
@@ -148,16 +149,16 @@ function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
 
 /** The size of one value with its tag. Only scalars are encoded to find it, so no key's value is copied. */
 function sizeOfField(type: Type, field: FieldEntry, value: unknown): number {
-  const itemType = field.of?.();
+  const itemType = field.messageType?.();
   if (itemType === undefined) return type.encode({ [field.name]: field.isRepeated ? [value] : value }).length;
   const size = itemType === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(itemType, value as Values);
   return varintSize(field.number * 8) + varintSize(size) + size;
 }
 
 const sizeOfMessage = (type: Type, values: Values): number =>
-  type.ordered.reduce((sum, field) => {
+  type.fieldsDescending.reduce((sum, field) => {
     const value = values[field.name];
-    return value === undefined || value === field.absent ? sum : sum + sizeOfField(type, field, value);
+    return value === undefined || value === field.defaultValue ? sum : sum + sizeOfField(type, field, value);
   }, 0);
 
 /** The tag and the length before a nested message. A tag is the field's number times 8, plus the wire type 2. */

@@ -11,27 +11,27 @@ export interface Field<T> {
   readonly number: number;
   readonly kind: Kind;
   readonly isRepeated: boolean;
-  /** The value that a missing field gets when it is read. Repeated fields get a new array each time. */
-  readonly absent: T;
+  /** Repeated fields get a new array each time. */
+  readonly defaultValue: T;
   /** A function, so that messages may contain each other. */
-  readonly of?: () => Message<unknown>;
-  /** The field's name in the documented API, if it is not the table's name written with underscores. */
-  readonly documented?: string | undefined;
+  readonly messageType?: () => Message<unknown>;
+  /** The field's name in etcd's .proto file, if that is not our name in snake case. */
+  readonly protoName?: string | undefined;
   /** For an enumeration: the documented names of its values, by number. */
   readonly values?: readonly string[];
-  /** A 32-bit integer, which is a number in JSON. Longer ones are strings there. */
-  readonly isShort?: boolean;
+  /** In JSON, 32-bit integers are numbers, and 64-bit ones strings. */
+  readonly is32Bit?: boolean;
 }
 
 export const noBytes: Buffer = Buffer.alloc(0);
 
 const scalar =
-  <T>(kind: Kind, absent: T) =>
-  (number: number, documented?: string): Field<T> => ({ number, kind, isRepeated: false, absent, documented });
+  <T>(kind: Kind, defaultValue: T) =>
+  (number: number, protoName?: string): Field<T> => ({ number, kind, isRepeated: false, defaultValue, protoName });
 
 const list =
   <T>(kind: Kind) =>
-  (number: number, documented?: string): Field<T[]> => ({ number, kind, isRepeated: true, absent: [], documented });
+  (number: number, protoName?: string): Field<T[]> => ({ number, kind, isRepeated: true, defaultValue: [], protoName });
 
 export const bytes = scalar<Uint8Array>("bytes", noBytes);
 export const key = scalar("key", "");
@@ -43,7 +43,7 @@ export const bool = scalar("bool", false);
 export const keys = list<string>("key");
 export const texts = list<string>("text");
 
-export const int32 = (number: number): Field<number> => ({ ...int(number), isShort: true });
+export const int32 = (number: number): Field<number> => ({ ...int(number), is32Bit: true });
 
 /** `not-equal` becomes `NOT_EQUAL`, as documented. */
 const valuesOf = (names: readonly string[]): readonly string[] =>
@@ -60,19 +60,19 @@ export const choices = (number: number, names: readonly string[]): Field<number[
 });
 
 /** A message within a message; undefined if missing. */
-export const one = <T>(number: number, of: () => Message<T>, documented?: string): Field<T | undefined> => ({
+export const one = <T>(number: number, messageType: () => Message<T>, protoName?: string): Field<T | undefined> => ({
   number,
   kind: "message",
   isRepeated: false,
-  absent: undefined,
-  of,
-  documented,
+  defaultValue: undefined,
+  messageType,
+  protoName,
 });
 
-export const many = <T>(number: number, of: () => Message<T>): Field<T[]> => ({
+export const many = <T>(number: number, messageType: () => Message<T>): Field<T[]> => ({
   number,
   kind: "message",
   isRepeated: true,
-  absent: [],
-  of,
+  defaultValue: [],
+  messageType,
 });

@@ -9,10 +9,10 @@ type Values = Readonly<Record<string, unknown>>;
 
 export function toJson(type: Message<unknown>, values: Values): Record<string, unknown> {
   const result: Record<string, unknown> = {};
-  for (const field of type.rows) {
+  for (const field of type.fieldsByNumber) {
     const value = field && values[field.name];
     if (field === undefined || value === undefined || isDefault(field, value)) continue;
-    result[field.documented] = field.isRepeated
+    result[field.protoName] = field.isRepeated
       ? (value as unknown[]).map((item) => valueToJson(field, item))
       : valueToJson(field, value);
   }
@@ -20,21 +20,21 @@ export function toJson(type: Message<unknown>, values: Values): Record<string, u
 }
 
 const isDefault = (field: FieldEntry, value: unknown): boolean =>
-  value === field.absent ||
+  value === field.defaultValue ||
   ((typeof value === "string" || Array.isArray(value) || isBytes(value)) && value.length === 0);
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
 function valueToJson(field: FieldEntry, value: unknown): unknown {
-  if (field.of !== undefined) return toJson(field.of(), value as Values);
+  if (field.messageType !== undefined) return toJson(field.messageType(), value as Values);
   if (field.kind === "key") return Buffer.from(value as string, "latin1").toString("base64");
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
   if (field.values !== undefined) return field.values[value as number] ?? value;
-  return field.kind === "text" || field.kind === "bool" || field.isShort === true ? value : String(value);
+  return field.kind === "text" || field.kind === "bool" || field.is32Bit === true ? value : String(value);
 }
 
-const badField = ({ documented }: FieldEntry, expected: string): WhitewaterError =>
-  new WhitewaterError("bad-json", `whitewater: "${documented}" must be ${expected}`);
+const badField = ({ protoName }: FieldEntry, expected: string): WhitewaterError =>
+  new WhitewaterError("bad-json", `whitewater: "${protoName}" must be ${expected}`);
 
 /** Fields by each of the two names that JSON may use: `range_end` and `rangeEnd`. */
 const fieldsByJsonName = new WeakMap<Message<unknown>, ReadonlyMap<string, FieldEntry>>();
@@ -44,7 +44,9 @@ function namesOf(type: Message<unknown>): ReadonlyMap<string, FieldEntry> {
   if (cached !== undefined) return cached;
   const camel = (name: string): string => name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
   const names = new Map(
-    type.ordered.flatMap((field) => [field.documented, camel(field.documented)].map((name) => [name, field] as const)),
+    type.fieldsDescending.flatMap((field) =>
+      [field.protoName, camel(field.protoName)].map((name) => [name, field] as const),
+    ),
   );
   fieldsByJsonName.set(type, names);
   return names;
@@ -67,7 +69,7 @@ export function fromJson(type: Message<unknown>, json: unknown): Record<string, 
 }
 
 function valueFromJson(field: FieldEntry, value: unknown): unknown {
-  if (field.of !== undefined) return fromJson(field.of(), value);
+  if (field.messageType !== undefined) return fromJson(field.messageType(), value);
   switch (field.kind) {
     case "bool":
       if (typeof value !== "boolean") throw badField(field, "true or false");

@@ -22,17 +22,15 @@ export interface Message<T> {
   /** Throws WhitewaterError `malformed`, or `too-many-ops` if it contains more than `maxMessages` messages. */
   decode(input: Uint8Array, maxMessages?: number): T;
   encode(draft: Draft<T>): Buffer;
-  /** Fields by their number, for the reader and the writer. */
-  readonly rows: readonly (FieldEntry | undefined)[];
+  readonly fieldsByNumber: readonly (FieldEntry | undefined)[];
   /** Fields from the highest number to the lowest, because the writer works from back to front. */
-  readonly ordered: readonly FieldEntry[];
-  /** Returns a message in which every field has its default value. */
-  make(): Record<string, unknown>;
+  readonly fieldsDescending: readonly FieldEntry[];
+  createDefault(): Record<string, unknown>;
 }
 
 export interface FieldEntry extends Field<unknown> {
   readonly name: string;
-  readonly documented: string;
+  readonly protoName: string;
 }
 
 const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -44,17 +42,17 @@ export function message<T>(name: string, shape: Shape<T>): Message<T> {
   const fields: FieldEntry[] = Object.entries<Field<unknown>>(shape).map(([fieldName, field]) => ({
     ...field,
     name: fieldName,
-    documented: field.documented ?? snakeCase(fieldName),
+    protoName: field.protoName ?? snakeCase(fieldName),
   }));
   const fieldsByNumber: (FieldEntry | undefined)[] = [];
   for (const field of fields) fieldsByNumber[field.number] = field;
-  const defaults = Object.fromEntries(fields.map((field) => [field.name, field.absent]));
+  const defaults = Object.fromEntries(fields.map((field) => [field.name, field.defaultValue]));
   const lists = fields.filter((field) => field.isRepeated).map((field) => field.name);
   const declared: Message<T> = {
     name,
-    rows: fieldsByNumber,
-    ordered: fields.toSorted((a, b) => b.number - a.number),
-    make() {
+    fieldsByNumber,
+    fieldsDescending: fields.toSorted((a, b) => b.number - a.number),
+    createDefault() {
       const values: Record<string, unknown> = { ...defaults };
       for (const list of lists) values[list] = [];
       return values;

@@ -27,10 +27,10 @@ export class Reader {
   message(type: Message<unknown>, end: number, depth: number): Record<string, unknown> {
     if (depth > MAX_DEPTH) throw malformed("nested too deep");
     if (--this.#messagesLeft < 0) throw refuse("too-many-ops");
-    const decoded = type.make();
+    const decoded = type.createDefault();
     while (this.#offset < end) {
       const tag = this.#readVarint(end);
-      const field = type.rows[tag >>> 3];
+      const field = type.fieldsByNumber[tag >>> 3];
       const wireType = tag & 7;
       if (field === undefined) this.#skip(wireType, end);
       else if (wireType === wireTypes[field.kind]) this.#readField(decoded, field, end, depth);
@@ -68,7 +68,7 @@ export class Reader {
 
   #readLengthDelimited(field: FieldEntry, fieldEnd: number, depth: number): unknown {
     const start = this.#offset;
-    if (field.of !== undefined) return this.message(field.of(), fieldEnd, depth + 1);
+    if (field.messageType !== undefined) return this.message(field.messageType(), fieldEnd, depth + 1);
     this.#offset = fieldEnd;
     if (field.kind === "key") return this.#input.toString("latin1", start, fieldEnd);
     if (field.kind === "text") return this.#input.toString("utf8", start, fieldEnd);

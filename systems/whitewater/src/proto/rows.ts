@@ -31,7 +31,7 @@ export function sizeOfRow(row: KeyValue): number {
   return numbers + bytesSize(key.length) + bytesSize(valueBytesOf(row)) + leaseSize;
 }
 
-/** The store's own rows make a buffer each time that their value is read, but know its length. */
+/** Prefers `length`, which the store's `KeyVersion` has, because its `value` getter allocates a buffer. */
 export const valueBytesOf = (row: KeyValue & { readonly length?: number }): number => row.length ?? row.value.length;
 
 function writeRow(target: Buffer, start: number, row: KeyValue): number {

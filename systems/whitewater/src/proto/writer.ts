@@ -28,7 +28,7 @@ export class Writer {
   }
 
   message(type: Message<unknown>, values: Values): void {
-    for (const field of type.ordered) {
+    for (const field of type.fieldsDescending) {
       const value = values[field.name];
       if (value === undefined) continue;
       if (field.isRepeated) this.#writeList(field, value as readonly unknown[]);
@@ -54,7 +54,7 @@ export class Writer {
     if (field.kind === "message") this.#writeValue(field, value);
     else if (field.kind === "bytes" || field.kind === "key" || field.kind === "text") {
       if ((value as string | Uint8Array).length > 0) this.#writeValue(field, value);
-    } else if (value !== field.absent) this.#writeValue(field, value);
+    } else if (value !== field.defaultValue) this.#writeValue(field, value);
   }
 
   #writeValue(field: FieldEntry, value: unknown): void {
@@ -73,7 +73,7 @@ export class Writer {
 
   #writeContent(field: FieldEntry, value: unknown): void {
     if (field.kind === "bytes") this.#writeBytes(value as Uint8Array);
-    else if (field.kind === "message") this.message(field.of!(), value as Values);
+    else if (field.kind === "message") this.message(field.messageType!(), value as Values);
     else this.#writeString(value as string, field.kind === "key" ? "latin1" : "utf8");
   }
 

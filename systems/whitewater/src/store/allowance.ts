@@ -18,8 +18,8 @@ export class RowAllowance {
     this.#leftBytes = MIN_BYTES + 2 * keys * REFERENCE_BYTES;
   }
 
-  /** Charges the rows to the allowance. Returns false if they don't fit. A single row always fits. */
-  take({ length }: readonly KeyValue[]): boolean {
+  /** Returns false if the rows don't fit. A single row always fits. */
+  tryCharge({ length }: readonly KeyValue[]): boolean {
     if (length <= 1) return true;
     const bytes = length * (length > STEP_KEYS ? REFERENCE_BYTES : COPY_BYTES);
     if (bytes > this.#leftBytes) return false;

@@ -1,6 +1,7 @@
 /**
  * Restores a backup with all its metadata: revisions, versions, the history since the last compaction, leases, users
- * and roles. So clients of the original store can continue with it, as after etcd's own restore.
+ * and roles. So clients of the original store can continue with it, as after etcd's own restore. Generators yield their
+ * cost, counted in keys, so that long work can be spread over event-loop turns.
  *
  * Clients of this store must not mistake the new history for the old one. So if this store was ever written to, the
  * revision and the compact revision are raised to at least its old revision plus 2. Watches wait for the old revision
@@ -19,7 +20,7 @@ import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
 /** What a backup contains besides its keys. */
 export interface BackupMetadata extends AccountRows {
-  /** May come in any part. */
+  /** The backup's revision and compact revision. May come in any part. */
   readonly totals: Totals | undefined;
   readonly leases: readonly LeaseRow[];
   readonly alarms: readonly Alarm[];

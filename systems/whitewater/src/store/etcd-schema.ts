@@ -62,7 +62,7 @@ export function decodeRevision(key: Buffer): RevisionKey | undefined {
 }
 
 /** Encodes what etcd stores for a revision. For a deletion, that is only the key. */
-export const encodeRow = (version: KeyVersion): Buffer =>
+export const encodeStoredValue = (version: KeyVersion): Buffer =>
   keyValue.encode(version.isTombstone ? { key: version.key } : version);
 
 /** Reads a number of 64 bits, rounded above 2^53. */

@@ -1,7 +1,7 @@
 /**
- * The format of a snapshot: a magic text, then messages with their length in front. The first one holds the totals.
- * Leases, alarms, users, roles and every visible revision follow, the revisions in the order in which they were made.
- * The last message contains the number of messages and a checksum.
+ * The format of a snapshot: a magic text, then messages with their length in front. The first one (`totals`) holds the
+ * revision, the compact revision and the log index. Leases, alarms, users, roles and every visible revision follow, the
+ * revisions in the order in which they were made. The last message contains the number of messages and a checksum.
  */
 import { crc32 } from "node:zlib";
 import { accountFields } from "../accounts/snapshot-rows.ts";
@@ -48,7 +48,7 @@ export const frame = message("whitewater.Frame", {
 
 export type Frame = ReturnType<typeof frame.decode>;
 
-export function lengthOf(content: Buffer): Buffer {
+export function lengthPrefix(content: Buffer): Buffer {
   const length = Buffer.allocUnsafe(4);
   length.writeUInt32BE(content.length);
   return length;

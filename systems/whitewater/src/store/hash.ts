@@ -1,9 +1,10 @@
 /**
  * The checksum that etcd's `HashKV` gives for the same history, so that a copy can be compared with its source. It is
- * equal on all members with the same revision and compaction, no matter how much memory they have freed.
+ * equal on all members with the same revision and compaction, no matter how much memory they have freed. Generators
+ * yield their cost, counted in keys, so that long work can be spread over event-loop turns.
  */
 import { crc32c } from "@node-rs/crc32";
-import { buckets, encodeRevision, encodeRow } from "./etcd-schema.ts";
+import { buckets, encodeRevision, encodeStoredValue } from "./etcd-schema.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
@@ -22,7 +23,7 @@ export function* hashOf(keyspace: Keyspace, revision: number): Steps<number> {
       if (modRevision > revision) return sum;
       if (modRevision > compactRevision || version.isAliveAt(aliveAt)) {
         const key = encodeRevision({ revision: modRevision, sub, isTombstone });
-        sum = crc32c(encodeRow(version), crc32c(key, sum));
+        sum = crc32c(encodeStoredValue(version), crc32c(key, sum));
       }
       workInKeys += 1 + version.sizeBytes / BYTES_PER_KEY;
       if (workInKeys < STEP_KEYS) continue;

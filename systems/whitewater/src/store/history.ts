@@ -45,9 +45,9 @@ export class History {
 
   /**
    * Returns revisions from `revision` to `lastRevision`: at most `limit` of them or 4 MiB, but always whole revisions.
-   * Stops before a revision with more than `maxOfRevision` changes.
+   * Stops before a revision with more than `maxPerRevision` changes.
    */
-  from(revision: number, lastRevision: number, limit: number, maxOfRevision = Number.POSITIVE_INFINITY): Changes {
+  from(revision: number, lastRevision: number, limit: number, maxPerRevision = Number.POSITIVE_INFINITY): Changes {
     const versions: KeyVersion[] = [];
     let size = 0;
     for (let blockIndex = this.#blockOf(revision); blockIndex < this.#blocks.length; blockIndex++) {
@@ -56,7 +56,7 @@ export class History {
         if (version.modRevision > lastRevision) return { versions, isComplete: true };
         const isFull = versions.length >= limit || size > MAX_BYTES;
         if (isFull && versions.at(-1)!.modRevision !== version.modRevision) return { versions, isComplete: false };
-        if (version.sub >= maxOfRevision) return this.#stopBeforeLarge(version.modRevision, versions);
+        if (version.sub >= maxPerRevision) return this.#stopBeforeLarge(version.modRevision, versions);
         versions.push(version);
         size += version.sizeBytes;
       }

@@ -21,8 +21,8 @@ const singleStep = <T>(check: (access: PermissionChecker, request: T) => void): 
 export const requireUser: PermissionCheck<unknown> = singleStep((access) => access.requireSignedIn());
 export const requireRoot: PermissionCheck<unknown> = singleStep((access) => access.requireRoot());
 /** The caller's own user record, and the roles that the caller has. */
-export const requireOwnUser: PermissionCheck<string> = singleStep((access, name) => access.user(name));
-export const requireOwnRole: PermissionCheck<string> = singleStep((access, name) => access.role(name));
+export const requireOwnUser: PermissionCheck<string> = singleStep((access, name) => access.requireUserOrRoot(name));
+export const requireOwnRole: PermissionCheck<string> = singleStep((access, name) => access.requireRoleOrRoot(name));
 
 export const authorizeRange: PermissionCheck<Pick<RangeRequest, "key" | "rangeEnd">> = singleStep(
   (access, { key, rangeEnd }) => access.read(key, rangeEnd),

@@ -7,15 +7,15 @@ import type { Keyspace } from "./keyspace.ts";
 import type { RangeResult } from "./results.ts";
 import { sorted } from "./sort.ts";
 import { STEP_KEYS, type Steps } from "./steps.ts";
-import { type KeyVersion, rowOf } from "./version.ts";
+import { type KeyVersion, toKeyValue } from "./version.ts";
 
 const DESCENDING = 2;
 
-/** `current` is the present revision. Throws Refused. */
-export function* range(keyspace: Keyspace, request: RangeRequest, current: number): Steps<RangeResult> {
-  checkRevision(keyspace, request.revision, current);
-  const revision = request.revision > 0 ? request.revision : current;
-  const header = { revision: current };
+/** Throws Refused. */
+export function* range(keyspace: Keyspace, request: RangeRequest, currentRevision: number): Steps<RangeResult> {
+  checkRevision(keyspace, request.revision, currentRevision);
+  const revision = request.revision > 0 ? request.revision : currentRevision;
+  const header = { revision: currentRevision };
   const matches = collector(request);
   if (request.rangeEnd === "") {
     const version = keyspace.get(request.key, revision);
@@ -30,9 +30,10 @@ export function* range(keyspace: Keyspace, request: RangeRequest, current: numbe
   const more = request.limit > 0 && found.length > request.limit;
   const kept = more ? found.slice(0, request.limit) : found;
   const count = matches.count();
-  if (kept.length <= STEP_KEYS) return { header, kvs: kept.map(request.keysOnly ? withoutValue : rowOf), more, count };
+  if (kept.length <= STEP_KEYS)
+    return { header, kvs: kept.map(request.keysOnly ? withoutValue : toKeyValue), more, count };
   // A copy of each row would take more memory than the store needs for it.
-  return { header, kvs: kept, more, count, hidesValues: request.keysOnly };
+  return { header, kvs: kept, more, count, mustOmitValues: request.keysOnly };
 }
 
 /** About the size of one part. Only a single larger value makes a larger one. */
@@ -41,15 +42,15 @@ const PART_BYTES = 256 * 1024;
 const ROW_BYTES = 100;
 
 /** Reads the beginning of a range in the order of its keys, and looks no further. Throws Refused. */
-export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: number): Steps<RangeResult> {
-  checkRevision(keyspace, request.revision, current);
+export function* rangePart(keyspace: Keyspace, request: RangeRequest, currentRevision: number): Steps<RangeResult> {
+  checkRevision(keyspace, request.revision, currentRevision);
   const { key, limit, keysOnly } = request;
-  const revision = request.revision > 0 ? request.revision : current;
+  const revision = request.revision > 0 ? request.revision : currentRevision;
   const max = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   const kept: KeyVersion[] = [];
   let bytes = 0;
   const answer = function* (more: boolean): Steps<RangeResult> {
-    return { header: { revision: current }, kvs: yield* rows(kept, keysOnly), more, count: kept.length };
+    return { header: { revision: currentRevision }, kvs: yield* toKeyValues(kept, keysOnly), more, count: kept.length };
   };
   for (const { found, scanned } of keyspace.scan(key, request.rangeEnd || `${key}\0`, revision)) {
     for (const version of found) {
@@ -62,18 +63,18 @@ export function* rangePart(keyspace: Keyspace, request: RangeRequest, current: n
   return yield* answer(false);
 }
 
-function* rows(versions: readonly KeyVersion[], isWithoutValues: boolean): Steps<KeyValue[]> {
+function* toKeyValues(versions: readonly KeyVersion[], isWithoutValues: boolean): Steps<KeyValue[]> {
   const result: KeyValue[] = [];
   for (const version of versions) {
-    result.push(isWithoutValues ? withoutValue(version) : rowOf(version));
+    result.push(isWithoutValues ? withoutValue(version) : toKeyValue(version));
     if (result.length % STEP_KEYS === 0) yield STEP_KEYS;
   }
   return result;
 }
 
-export function checkRevision(keyspace: Keyspace, revision: number, current: number): void {
+export function checkRevision(keyspace: Keyspace, revision: number, currentRevision: number): void {
   if (revision <= 0) return;
-  if (revision > current) throw new Refused("future-revision");
+  if (revision > currentRevision) throw new Refused("future-revision");
   if (revision < keyspace.compactRevision) throw new Refused("compacted");
 }
 

@@ -23,7 +23,7 @@ export class Reclaimer {
     this.#done = runInSlices(this.#passes());
   }
 
-  async settled(): Promise<void> {
+  async waitForReclaim(): Promise<void> {
     await this.#done;
   }
 
@@ -31,8 +31,8 @@ export class Reclaimer {
     while (this.#needsPass) {
       this.#needsPass = false;
       const { keys } = this.#state();
-      for (const touched of keys.reclaim()) {
-        yield touched;
+      for (const cost of keys.reclaim()) {
+        yield cost;
         if (this.#needsPass || this.#state().keys !== keys) break;
       }
     }

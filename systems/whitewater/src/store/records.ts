@@ -20,10 +20,11 @@ export interface VersionRow {
   readonly sub: number;
 }
 
+/** The header of a snapshot or backup: the counters of the store as a whole. */
 export interface Totals {
   readonly revision: number;
   readonly compactRevision: number;
-  /** The index in the log. */
+  /** The last applied index of the Raft log. */
   readonly index: number;
   readonly hasBeenCompacted: boolean;
 }

@@ -13,8 +13,8 @@ export interface RangeResult {
   readonly more: boolean;
   /** Number of keys in the range, whatever the limit. */
   readonly count: number;
-  /** Set if only keys were asked for, but `kvs` are too many to be copied without their values. See `rowsOf`. */
-  readonly hidesValues?: boolean;
+  /** Set for a large keys-only result: to save a copy, `kvs` still have their values, which must not be sent. */
+  readonly mustOmitValues?: boolean;
 }
 
 export interface PutResult {

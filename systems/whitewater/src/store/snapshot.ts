@@ -9,10 +9,10 @@ import { crc32 } from "node:zlib";
 import type { Accounts } from "../accounts/accounts.ts";
 import { type AccountRows, loadAccounts } from "../accounts/snapshot-rows.ts";
 import { loadAll } from "./backup-restore.ts";
-import { type Frame, frame, framesOf, lengthOf, magic, magicWithAccounts } from "./frames.ts";
+import { type Frame, frame, framesOf, lengthPrefix, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";
 import { Keyspace } from "./keyspace.ts";
-import { type FinishedRestore, fill, type StagedRestore } from "./staged-restore.ts";
+import { type FinishedRestore, putAll, type StagedRestore } from "./staged-restore.ts";
 import { alarmKey, attachToLease, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 import type { KeyVersion } from "./version.ts";
@@ -65,7 +65,7 @@ export async function* write(index: number, captured: CapturedState): AsyncGener
   for (const content of contents(index, captured)) {
     sum = crc32(content, sum);
     frames++;
-    parts.push(lengthOf(content), content);
+    parts.push(lengthPrefix(content), content);
     size += content.length + 4;
     if (size < CHUNK_BYTES) continue;
     yield Buffer.concat(parts);
@@ -74,7 +74,7 @@ export async function* write(index: number, captured: CapturedState): AsyncGener
     size = 0;
   }
   const last = frame.encode({ end: { frames, sum } });
-  yield Buffer.concat([...parts, lengthOf(last), last]);
+  yield Buffer.concat([...parts, lengthPrefix(last), last]);
 }
 
 function* contents(index: number, captured: CapturedState): Generator<Buffer, void, void> {
@@ -165,6 +165,6 @@ function* loadStagedRestore(state: State, part: Frame): Steps<void> {
   if (finishedRestore !== undefined) state.finishedRestore = finishedRestore;
   if (stagedRestore !== undefined) state.stagedRestore = { ...stagedRestore, keys: new Keyspace() };
   if (state.stagedRestore === undefined) return;
-  yield* fill(state.stagedRestore.keys, stagedRows);
+  yield* putAll(state.stagedRestore.keys, stagedRows);
   yield* loadAll(state.stagedRestore.keys, stagedVersions);
 }

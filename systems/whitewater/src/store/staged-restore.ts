@@ -1,7 +1,8 @@
 /**
  * Replaces the whole content of the store. The new content is collected in parts, invisible to readers, and then takes
  * effect in one step. Each part and each step goes through the log, so that all members have the same content even if
- * the leader or the client fails in between.
+ * the leader or the client fails in between. Generators yield their cost, counted in keys, so that long work can be
+ * spread over event-loop turns.
  *
  * A backup keeps its revisions and leases (`backup-restore.ts`). Clients of earlier versions send only keys and values.
  * These get one new revision, and the one after it is compacted, so that watches are told to read again.
@@ -89,11 +90,11 @@ export function* add(state: State, { id, number, body }: Part): Steps<number> {
 
 function* addRows(keys: Keyspace, body: Uint8Array): Steps<{ readonly rowCount: number }> {
   const content = rows.decode(body).rows;
-  yield* fill(keys, content);
+  yield* putAll(keys, content);
   return { rowCount: content.length };
 }
 
-export function* fill(keys: Keyspace, content: readonly Row[]): Steps<void> {
+export function* putAll(keys: Keyspace, content: readonly Row[]): Steps<void> {
   let workInKeys = 0;
   for (const { key, value } of content) {
     keys.put(key, value, 0n);

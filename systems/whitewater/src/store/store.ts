@@ -171,9 +171,9 @@ class ReplicatedStore implements Store {
     );
   }
 
-  history(revision: number, limit: number, maxOfRevision?: number): ReturnType<Store["history"]> {
+  history(revision: number, limit: number, maxPerRevision?: number): ReturnType<Store["history"]> {
     const { keys } = this.#state;
-    return keys.history.from(revision, keys.revision, limit, maxOfRevision);
+    return keys.history.from(revision, keys.revision, limit, maxPerRevision);
   }
 
   lease(id: bigint): Lease | undefined {
@@ -200,8 +200,8 @@ class ReplicatedStore implements Store {
     await this.#loading;
   }
 
-  settled(): Promise<void> {
-    return this.#reclaimer.settled();
+  waitForReclaim(): Promise<void> {
+    return this.#reclaimer.waitForReclaim();
   }
 
   subscribe(listener: StoreListener): () => void {

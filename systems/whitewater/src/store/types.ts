@@ -35,7 +35,7 @@ export interface Store extends StateMachine {
   readonly footprint: Footprint;
   /** The total of all memory ever freed. Readers that still refer to old revisions may keep some of it in use. */
   readonly freed: Footprint;
-  /** Whether `settled` would wait. */
+  /** Whether compacted revisions are still being freed. */
   readonly isReclaiming: boolean;
   /** Whether the keys were freed to make room for a snapshot. Reads wait meanwhile, and there is no `history`. */
   readonly isLoading: boolean;
@@ -50,12 +50,12 @@ export interface Store extends StateMachine {
   /** The same content, to be written in another format. */
   capture(): CapturedState;
   range(request: RangeRequest): RangeResult | Promise<RangeResult>;
-  /** See `Kv.rangePart`. */
+  /** Reads the first keys of a range, as many as one streamed message should hold. */
   rangePart(request: RangeRequest): RangeResult | Promise<RangeResult>;
   /** Runs a transaction that only reads. */
   readTxn(request: TxnRequest): TxnResult | Promise<TxnResult>;
-  /** See `History.from`. */
-  history(revision: number, limit: number, maxOfRevision?: number): Changes;
+  /** About `limit` changes from `revision` on. Stops before a revision with more than `maxPerRevision` changes. */
+  history(revision: number, limit: number, maxPerRevision?: number): Changes;
   lease(id: bigint): Lease | undefined;
   leases(): Iterable<Lease>;
   readonly leaseCount: number;
@@ -70,5 +70,5 @@ export interface Store extends StateMachine {
   waitForApply(): Promise<void>;
   subscribe(listener: StoreListener): () => void;
   /** After a compaction, the memory of old revisions is freed in small steps. Resolves when that is done. */
-  settled(): Promise<void>;
+  waitForReclaim(): Promise<void>;
 }

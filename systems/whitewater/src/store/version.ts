@@ -83,7 +83,7 @@ export class KeyVersion implements KeyValue {
 }
 
 /** A copy for readers, without the store's own fields. Its value stays valid if the store moves its bytes. */
-export const rowOf = (version: KeyVersion): KeyValue => ({
+export const toKeyValue = (version: KeyVersion): KeyValue => ({
   key: version.key,
   createRevision: version.createRevision,
   modRevision: version.modRevision,

@@ -1,4 +1,7 @@
-/** Put, DeleteRange and Txn. All checks come before the first change, so a failed request has changed nothing. */
+/**
+ * Put, DeleteRange and Txn. All checks come before the first change, so a failed request has changed nothing.
+ * Generators yield their cost, counted in keys, so that long work can be spread over event-loop turns.
+ */
 
 import type { DeleteRangeRequest, KeyValue, PutRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
 import { Refused } from "../refused.ts";
@@ -9,7 +12,7 @@ import { checkRevision, range } from "./range.ts";
 import type { DeleteRangeResult, OpResult, PutResult, TxnResult } from "./results.ts";
 import { putKey, removeKey, type State } from "./state.ts";
 import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
-import { type KeyVersion, rowOf } from "./version.ts";
+import { type KeyVersion, toKeyValue } from "./version.ts";
 
 export function checkPut(state: State, request: PutRequest): void {
   checkLease(state, request);
@@ -32,7 +35,7 @@ export function put(state: State, request: PutRequest): PutResult {
   const lease = ignoreLease && previous !== undefined ? previous.lease : request.lease;
   const { modRevision } = putKey(state, request.key, value, lease);
   const header = { revision: modRevision };
-  return wantsPrevious && previous !== undefined ? { header, prevKv: rowOf(previous) } : { header };
+  return wantsPrevious && previous !== undefined ? { header, prevKv: toKeyValue(previous) } : { header };
 }
 
 export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRangeRequest): Steps<DeleteRangeResult> {
@@ -42,7 +45,7 @@ export function* deleteRange(state: State, { key, rangeEnd, prevKv }: DeleteRang
   const remove = (version: KeyVersion): void => {
     removeKey(state, version);
     // Copy only the first rows: copies of very many would take more memory than the store does.
-    if (prevKv) prevKvs.push(deleted < STEP_KEYS ? rowOf(version) : version);
+    if (prevKv) prevKvs.push(deleted < STEP_KEYS ? toKeyValue(version) : version);
     deleted++;
   };
   if (rangeEnd === "") {
@@ -76,7 +79,7 @@ export function* txn(
     state,
     branches,
     allowance,
-    now: () => readRevision ?? state.keys.openRevision,
+    revisionForReads: () => readRevision ?? state.keys.openRevision,
     isTooLarge: false,
   };
   const result = yield* execute(execution, request);
@@ -137,14 +140,13 @@ function checkNotDeleted({ key, ignoreValue, ignoreLease }: PutRequest, deletedF
 interface Execution {
   readonly state: State;
   readonly branches: Branches;
-  /** The revision for reads. */
-  readonly now: () => number;
+  readonly revisionForReads: () => number;
   readonly allowance: RowAllowance;
   isTooLarge: boolean;
 }
 
 function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
-  const { branches, now } = execution;
+  const { branches, revisionForReads } = execution;
   const responses: OpResult[] = [];
   let workInKeys = 0;
   for (const op of chosenOps(request, branches)) {
@@ -155,7 +157,7 @@ function* execute(execution: Execution, request: TxnRequest): Steps<TxnResult> {
     workInKeys = 0;
   }
   yield workInKeys;
-  return { header: { revision: now() }, succeeded: branches.get(request) === true, responses };
+  return { header: { revision: revisionForReads() }, succeeded: branches.get(request) === true, responses };
 }
 
 /** A put with `ignoreValue` is a short request, but copies the old value. */
@@ -163,7 +165,7 @@ const copiedBytes = ({ keys }: State, { requestPut }: RequestOp): number =>
   requestPut?.ignoreValue === true ? (keys.get(requestPut.key, keys.openRevision)?.length ?? 0) : 0;
 
 function* perform(execution: Execution, op: RequestOp): Steps<OpResult> {
-  const { state, now } = execution;
+  const { state, revisionForReads } = execution;
   if (op.requestPut !== undefined) return { responsePut: put(state, op.requestPut) };
   if (op.requestDeleteRange !== undefined)
     return { responseDeleteRange: yield* deleteRange(state, op.requestDeleteRange) };
@@ -171,7 +173,7 @@ function* perform(execution: Execution, op: RequestOp): Steps<OpResult> {
   if (op.requestTxn !== undefined)
     return { responseTxn: { ...(yield* execute(execution, op.requestTxn)), header: { revision: 0 } } };
   if (op.requestRange === undefined || execution.isTooLarge) return {};
-  const responseRange = yield* range(state.keys, op.requestRange, now());
-  execution.isTooLarge = !execution.allowance.take(responseRange.kvs);
+  const responseRange = yield* range(state.keys, op.requestRange, revisionForReads());
+  execution.isTooLarge = !execution.allowance.tryCharge(responseRange.kvs);
   return { responseRange };
 }

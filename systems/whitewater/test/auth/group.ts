@@ -31,7 +31,7 @@ export function groupWith(options: Partial<AuthOptions> = {}) {
       await auth.stop();
       kv.stop();
     });
-    const as = (token?: string) => auth.enter("content", { token, commonName: undefined, address: "here" });
+    const as = (token?: string) => auth.servicesFor("content", { token, commonName: undefined, address: "here" });
     const login = (name: string, password = "secret"): Promise<string> => auth.authenticate(name, password, "here");
     return { store, kv, auth, as, login };
   }

@@ -13,19 +13,19 @@ it("the connection gate admits waiting connections once the member is ready, exc
   const entered: Socket[] = [];
   const gate = new ConnectionGate(ready, (socket) => void entered.push(socket));
   const [patient, gone, late] = [newSocket(), newSocket(), newSocket()];
-  for (const socket of [patient, gone]) gate.arrive(socket);
+  for (const socket of [patient, gone]) gate.onConnection(socket);
   gone.destroy();
   expect(entered).toEqual([]);
   open();
   await ready;
-  gate.arrive(late);
+  gate.onConnection(late);
   expect(entered.map((socket) => [patient, gone, late].indexOf(socket))).toEqual([0, 2]);
 });
 
 it("the connection gate disconnects waiting clients when the member stops", () => {
   const gate = new ConnectionGate(new Promise(() => {}), () => {});
   const socket = newSocket();
-  gate.arrive(socket);
+  gate.onConnection(socket);
   gate.close();
   expect(socket.destroyed).toBe(true);
 });
@@ -38,7 +38,7 @@ it("the connection gate buffers an HTTP/2 client's first bytes, and disconnects 
   const heard: string[] = [];
   const gate = new ConnectionGate(ready, (socket) => void socket.on("data", (bytes) => heard.push(String(bytes))));
   const [http2, http1] = [new PassThrough(), new PassThrough()];
-  for (const socket of [http2, http1]) gate.arrive(socket as unknown as Socket);
+  for (const socket of [http2, http1]) gate.onConnection(socket as unknown as Socket);
   http2.write("PRI * HTTP/2.0");
   http1.write("POST /v3/kv/range HTTP/1.1");
   await expect.poll(() => http1.destroyed).toBe(true);

@@ -9,7 +9,7 @@ async function follower(...keys: string[]) {
   const { kv, raft, status } = localKv();
   for (const key of keys) await kv.put({ key });
   status.role = "follower";
-  const member = { kv, raft, auth: { enter: async () => ({ kv }) } };
+  const member = { kv, raft, auth: { servicesFor: async () => ({ kv }) } };
   const server = await serveHttp({
     host: "127.0.0.1",
     port: 0,

@@ -56,7 +56,7 @@ describe("the key-value service", () => {
     for (let count = 0; count < 20_000; count++) await kv.put({ key: `k${count % 10}`, value: Buffer.alloc(100) });
     const before = kv.status().sizeBytes;
     await kv.compact(20_001);
-    await store.settled();
+    await store.waitForReclaim();
     expect(kv.status().sizeBytes).toBeLessThan(before / 1000);
     expect((await kv.range({ key: "k", rangeEnd: "l" })).count).toBe(10);
     expect(store.history(1, 100_000).versions.length).toBe(10);
@@ -69,7 +69,7 @@ describe("the key-value service", () => {
       // A short history would be freed at once.
       for (let count = 0; count < 5000; count++) await kv.put({ key: `k${count % 7}`, value: Buffer.from(`${count}`) });
       await kv.compact(4950);
-      await one.store.settled();
+      await one.store.waitForReclaim();
     }
     expect(kvs[1]!.status().sizeBytes).toBeGreaterThan(kvs[0]!.status().sizeBytes);
     const before = await kvs[1]!.hash(4970);

@@ -11,7 +11,7 @@ it("time-based retention returns each revision once, when it is old enough to co
   const retention = new Retention(1000);
   const named: [number, number][] = [];
   for (let now = 0; now <= 1300; now += 50) {
-    const revision = retention.outdated(now, 2 + now / 50);
+    const revision = retention.revisionToCompact(now, 2 + now / 50);
     if (revision !== undefined) named.push([now, revision]);
   }
   expect(named).toEqual([

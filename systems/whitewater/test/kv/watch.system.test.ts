@@ -152,7 +152,7 @@ describe("a watch", () => {
     await kv.put({ key: "a" });
     await kv.deleteRange({ key: "a" });
     await kv.compact(3);
-    await store.settled();
+    await store.waitForReclaim();
     const reader = new Reader(kv, { key: "a", startRevision: 3 });
     await until(() => reader.seen.length === 1);
     expect(reader.story).toEqual(["delete a@3"]);

@@ -17,7 +17,7 @@ function view(change: Partial<ReconcileView> & { readonly away?: readonly string
     isActive: (id) => !away.includes(id),
     isCaughtUp: () => true,
     joinRequests: [],
-    wanted: undefined,
+    desiredReplicas: undefined,
     absentSince: new Map(),
     ordinalOf: (name) => Number(name.slice(2)),
     graceMs: 60_000,
@@ -54,7 +54,7 @@ describe("growing", () => {
   });
 
   it("rejects a pod that is scaled down", () => {
-    expect(nextAction(view({ joinRequests: [seat(3)], wanted: 3 }))).toBeUndefined();
+    expect(nextAction(view({ joinRequests: [seat(3)], desiredReplicas: 3 }))).toBeUndefined();
   });
 
   it("rejects a pod of another StatefulSet with the same labels, but admits any name outside a StatefulSet", () => {
@@ -73,7 +73,7 @@ describe("a StatefulSet whose ordinals start at 5", () => {
   const from5 = (name: string): number => Number(name.slice(2)) - 5;
 
   it("keeps and promotes pods in its range, and removes those outside it at both ends", () => {
-    const own = { self: "d5", ordinalOf: from5, wanted: 3 };
+    const own = { self: "d5", ordinalOf: from5, desiredReplicas: 3 };
     expect(nextAction(view({ ...own, members: voters(5, 6, 7) }))).toBeUndefined();
     expect(change(view({ ...own, members: [...voters(5, 6), member(7, true)] }))).toEqual({
       kind: "promote",
@@ -111,20 +111,20 @@ describe("a member that lost its disk", () => {
 
 describe("shrinking", () => {
   it("removes surplus pods at once, highest ordinal first; a surplus leader hands over first", () => {
-    expect(change(view({ members: voters(0, 1, 2, 3, 4), wanted: 3 }))).toEqual({ kind: "remove", id: "d4" });
-    expect(change(view({ members: voters(0, 1, 2, 3), wanted: 3, self: "d3" }))).toMatchObject({
+    expect(change(view({ members: voters(0, 1, 2, 3, 4), desiredReplicas: 3 }))).toEqual({ kind: "remove", id: "d4" });
+    expect(change(view({ members: voters(0, 1, 2, 3), desiredReplicas: 3, self: "d3" }))).toMatchObject({
       kind: "hand-over",
       to: "d0",
     });
   });
 
   it("removes no member when the StatefulSet is scaled to zero", () => {
-    expect(nextAction(view({ wanted: 0 }))).toBeUndefined();
+    expect(nextAction(view({ desiredReplicas: 0 }))).toBeUndefined();
   });
 
   it("waits while a removal would cost the majority", () => {
     // Two of four members are away. After the removal of w-3, only one of three would be left.
-    expect(nextAction(view({ members: voters(0, 1, 2, 3), wanted: 3, away: ["d1", "d2"] }))).toBeUndefined();
+    expect(nextAction(view({ members: voters(0, 1, 2, 3), desiredReplicas: 3, away: ["d1", "d2"] }))).toBeUndefined();
   });
 
   const absent = (...names: readonly string[]) => new Map(names.map((name) => [name, 0]));

@@ -44,7 +44,7 @@ function leader(options: Partial<ReconcilerOptions> = {}) {
   const reconciler = new Reconciler({
     raft: { status, changeMembers, transferLeadership: async () => undefined },
     discovery: { peers: () => [], staleMs: () => 0, source: "api" },
-    wanted: { replicas: () => replicas, start: () => 0, refresh: async () => replicas, stop: () => undefined },
+    desiredReplicas: { replicas: () => replicas, start: () => 0, refresh: async () => replicas, stop: () => undefined },
     graceMs: 60_000,
     maxVoters: 5,
     ordinalOf: (name) => Number(name.slice(2)),
@@ -95,7 +95,7 @@ it("removes an unresponsive pod that only a stale peers file lists, unless it is
   const peers = [0, 1, 2, 3].map((n) => ({ id: `w-${n}` })) as never;
   const { reconciler, names, silent } = leader({
     discovery: { peers: () => peers, staleMs: () => 0, source: "file" },
-    wanted: unknownReplicas,
+    desiredReplicas: unknownReplicas,
     trustsListing: (name) => name < "w-3",
     now: () => nowMs,
   });

@@ -49,7 +49,7 @@ export class World {
   readonly logs = new Map<string, Log>();
   readonly options: WorldOptions;
   #disks = 0;
-  wanted: number;
+  desiredReplicas: number;
 
   constructor(options: WorldOptions) {
     this.options = options;
@@ -57,7 +57,7 @@ export class World {
     const faults = { loss: 0.05, duplicate: 0.05, minDelayMs: 1, maxDelayMs: 60 };
     this.network = new Network(this.scheduler, this.random.fork(), faults);
     this.pods = Array.from({ length: options.pods }, (_, n) => new Pod(this, `w-${n}`));
-    this.wanted = options.pods;
+    this.desiredReplicas = options.pods;
     this.#follow();
   }
 
@@ -111,12 +111,12 @@ export class World {
    * alone.
    */
   scale(replicas: number): void {
-    this.wanted = replicas;
+    this.desiredReplicas = replicas;
     for (const pod of this.pods.slice(replicas)) pod.crash();
   }
 
   isWanted(pod: Pod): boolean {
-    return this.pods.indexOf(pod) < this.wanted;
+    return this.pods.indexOf(pod) < this.desiredReplicas;
   }
 
   #isThere(id: string): boolean {
@@ -149,7 +149,7 @@ export class World {
       isActive: (id) => this.#isActive(log, id),
       isCaughtUp: () => true,
       joinRequests: [...log.joinRequests.values()].map(({ identity: seat }) => seat),
-      wanted: this.wanted,
+      desiredReplicas: this.desiredReplicas,
       absentSince: new Map(),
       ordinalOf: (name) => Number(name.split("-")[1]),
       graceMs: 1000,

@@ -42,10 +42,10 @@ describe.each<[string, Message<unknown>, object]>([
     const measuring = measure(type, draft);
     let step = measuring.next();
     while (step.done !== true) step = measuring.next();
-    const pieces = [...step.value.pieces()];
-    expect(Math.max(0, ...pieces.map(({ length }) => length))).toBeLessThan(400_000);
-    expect(Buffer.concat(pieces).length).toBe(step.value.sizeBytes);
-    expect(type.encode(type.decode(Buffer.concat(pieces)) as object).equals(whole)).toBe(true);
+    const chunks = [...step.value.chunks()];
+    expect(Math.max(0, ...chunks.map(({ length }) => length))).toBeLessThan(400_000);
+    expect(Buffer.concat(chunks).length).toBe(step.value.sizeBytes);
+    expect(type.encode(type.decode(Buffer.concat(chunks)) as object).equals(whole)).toBe(true);
   });
 
   it("has the same JSON as when encoded at once", () => {

@@ -58,11 +58,11 @@ describe("the Protocol Buffers message definitions", () => {
     "%s matches the fields in the .proto file",
     (name, table) => {
       const documentedFields = new Map(fieldsOf(ours, name).map((field) => [field.number, field]));
-      expect(table.ordered.map((row) => row.number).sort()).toEqual([...documentedFields.keys()].sort());
-      for (const row of table.ordered) {
+      expect(table.fieldsDescending.map((row) => row.number).sort()).toEqual([...documentedFields.keys()].sort());
+      for (const row of table.fieldsDescending) {
         const field = documentedFields.get(row.number)!;
         expect(field.name.replaceAll("_", "")).toBe(row.name.toLowerCase());
-        expect(namesIn(name)).toContain(row.documented);
+        expect(namesIn(name)).toContain(row.protoName);
         expect(typesOf[row.kind]).toContain(field.type);
         expect(field.label === "LABEL_REPEATED").toBe(row.isRepeated);
       }

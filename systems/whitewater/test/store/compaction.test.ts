@@ -23,7 +23,7 @@ describe("a compaction", () => {
     apply("put", { key: "a", value: Buffer.from("2") });
     apply("put", { key: "a", value: Buffer.from("3") });
     apply("compact", { revision: 3 });
-    await store.settled();
+    await store.waitForReclaim();
     expect(read("a", 3)).toEqual(["2 2"]);
     expect(read("a", 4)).toEqual(["3 3"]);
     expect(store.history(1, 10).versions.length).toBe(2);
@@ -38,7 +38,7 @@ describe("a compaction", () => {
     const beside = store.hash(0);
     expect(beside).toBeInstanceOf(Promise);
     apply("compact", { revision: store.revision });
-    await store.settled();
+    await store.waitForReclaim();
     expect(await beside).toBe(alone);
     expect(await store.hash(0)).not.toBe(alone);
   });
@@ -50,11 +50,11 @@ describe("a compaction", () => {
     apply("put", { key: "b" });
     const { sizeBytes } = store;
     apply("compact", { revision: 3 });
-    await store.settled();
+    await store.waitForReclaim();
     // A watch that begins at the compacted revision must still be told of the deletion.
     expect(store.history(3, 10).versions.length).toBe(2);
     apply("compact", { revision: 4 });
-    await store.settled();
+    await store.waitForReclaim();
     expect(store.history(1, 10).versions.length).toBe(1);
     expect(store.sizeBytes).toBe(sizeBytes / 3);
     apply("put", { key: "a", value: Buffer.from("1") });
@@ -66,7 +66,7 @@ describe("a compaction", () => {
     const { store, apply } = open();
     for (let at = 0; at < 10_000; at++) apply("put", { key: `k${at % 100 === 0 ? at : 1}` });
     apply("compact", { revision: 10_001 });
-    await store.settled();
+    await store.waitForReclaim();
     const { versions: found } = store.history(1, 20_000);
     expect(found.length).toBe(101);
     expect(found.map(({ modRevision }) => modRevision)).toEqual(

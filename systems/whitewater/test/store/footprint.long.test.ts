@@ -50,7 +50,7 @@ it("live values don't pin slabs whose other values were freed by many small comp
     if (at % 10 !== 0) apply("deleteRange", { key: `k${at}` });
     if (at % 10 !== 9) continue;
     apply("compact", { revision: store.revision });
-    await store.settled();
+    await store.waitForReclaim();
   }
   const slabs = new Set(store.history(1, 10_000).versions.map(({ slab }) => slab));
   const realBytes = [...slabs].reduce((sum, { length }) => sum + length, 0);

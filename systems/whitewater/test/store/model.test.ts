@@ -96,7 +96,7 @@ class Pair {
     const revision = this.twin.revision - back;
     const result = this.apply("compact", { revision });
     expect(result instanceof Refused ? result.refusal : undefined).toBe(this.twin.compact(revision));
-    if (back % 2 === 0) await this.store.settled();
+    if (back % 2 === 0) await this.store.waitForReclaim();
   }
 
   /** Restores the store from a snapshot whose chunks are divided anywhere. */

@@ -152,7 +152,7 @@ describe("a read of very many keys", () => {
     const refused = expect(then).rejects.toMatchObject({ refusal: "compacted" });
     for (let at = 0; at < count / 4; at++) apply("deleteRange", { key: keyAt(at) });
     apply("compact", { revision: store.revision });
-    await store.settled();
+    await store.waitForReclaim();
     expect((await now).kvs.length).toBe((count * 3) / 4);
     await refused;
   });

@@ -27,7 +27,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
   #hasRequest = false;
   #hasSentHeaders = false;
   #hasEnded = false;
-  /** Made with the first long answer. */
+  /** Created for the first large response. */
   #responseQueue: ResponseQueue | undefined;
 
   /** `path` is the method's path in gRPC. */
@@ -111,7 +111,7 @@ export class JsonCall implements ServerCall, ExchangeHandler {
     return this.#responseQueue?.isBusy === true ? this.#responseQueue.addBytes([line]) : this.#write(line);
   }
 
-  sendLong(large: LargeResponse): boolean {
+  sendLarge(large: LargeResponse): boolean {
     if (this.isClosed) return true;
     this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => this.#write(bytes),

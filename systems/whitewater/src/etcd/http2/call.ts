@@ -89,7 +89,7 @@ export class Call extends Stream<CallHandler> {
   }
 
   /** Like `send`, for a response that is encoded in chunks as the client reads. */
-  sendLong(large: LargeResponse): boolean {
+  sendLarge(large: LargeResponse): boolean {
     if (this.isClosed || this.finalFrame !== undefined) return true;
     this.#responseQueue ??= new ResponseQueue({
       write: (bytes) => {
@@ -185,7 +185,7 @@ function* chunksOf({ type, messages }: LargeResponse): Chunks {
     const measured = yield* measure(type, draft);
     if (measured.sizeBytes > MAX_ANSWER_BYTES) throw refuse("answer-too-large");
     yield prefixOf(measured.sizeBytes);
-    yield* measured.pieces();
+    yield* measured.chunks();
   }
 }
 
@@ -225,7 +225,7 @@ export type ServerCall = Pick<
   | "endWork"
   | "reserve"
   | "send"
-  | "sendLong"
+  | "sendLarge"
   | "respond"
   | "end"
 >;

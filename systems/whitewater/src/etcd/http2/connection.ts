@@ -118,7 +118,7 @@ export class Connection implements StreamConnection, LimitedConnection {
     this.#writeBatcher.push(bytes);
   }
 
-  answer(...parts: readonly Buffer[]): void {
+  writeResponse(...parts: readonly Buffer[]): void {
     this.#controlFrames.earn();
     for (const part of parts) {
       this.transferredBytes += part.length;

@@ -12,8 +12,8 @@ export interface StreamConnection {
   /** Whether the client's memory budget allows this many more bytes. */
   hasRoomFor(bytes: number): boolean;
   write(bytes: Buffer): void;
-  /** Like `write`, but for a frame that belongs to a call's answer. */
-  answer(...parts: readonly Buffer[]): void;
+  /** Like `write`, but counts as useful traffic in statistics and rate limits. */
+  writeResponse(...parts: readonly Buffer[]): void;
   /** Call this when the stream no longer needs the connection. */
   finished(stream: Stream): void;
   waitForWindow(stream: Stream): void;
@@ -160,7 +160,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
   protected sendNow(frame: Buffer, bytes: number): void {
     this.sendWindow -= bytes;
     this.connection.sendWindow -= bytes;
-    this.connection.answer(frame);
+    this.connection.writeResponse(frame);
   }
 
   /** Queues data. The answer's headers must have been sent before. */
@@ -189,7 +189,7 @@ export abstract class Stream<H extends StreamHandler = StreamHandler> {
     this.connection.charge(-size);
     if (size === first.length) this.#queue.shift();
     else this.#queue[0] = first.subarray(size);
-    this.connection.answer(head, first.subarray(0, size));
+    this.connection.writeResponse(head, first.subarray(0, size));
   }
 
   protected close(): void {

@@ -29,7 +29,8 @@ export function electionMethods(context: EtcdContext): Service {
       const signal = call.signal();
       const entry = await joinQueue(kv, name, lease, value);
       const leader = { name, key: entry.key, rev: entry.revision, lease: entry.lease };
-      if (entry.before !== undefined && Buffer.compare(entry.before.value, value) !== 0) await proclaim(leader, value);
+      if (entry.existing !== undefined && Buffer.compare(entry.existing.value, value) !== 0)
+        await proclaim(leader, value);
       await waitUntilFirst(kv, name, entry, signal);
       return { header: header(entry.header.revision), leader };
     }),

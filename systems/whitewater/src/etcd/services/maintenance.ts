@@ -16,7 +16,7 @@ export function maintenanceMethods(context: EtcdContext): Service {
     Status: unary(messages.statusRequest, messages.statusResponse, async () => status(context)),
     // The memory of compacted revisions is freed without being asked for, so this only waits until that is done.
     Defragment: unary(messages.defragmentRequest, messages.defragmentResponse, async () => {
-      await kv.settled();
+      await kv.waitForReclaim();
       return { header: header() };
     }),
     Hash: unary(messages.hashRequest, messages.hashResponse, async () => ({

@@ -33,7 +33,7 @@ export async function joinQueue(
   name: string,
   leaseId: bigint,
   value: Uint8Array,
-): Promise<QueueEntry & { before?: KeyValue }> {
+): Promise<QueueEntry & { existing?: KeyValue }> {
   const lease = leaseId === 0n ? (await kv.leaseGrant({ ttl: LEASE_SECONDS })).id : leaseId;
   const key = `${prefixOf(name)}${lease.toString(16)}`;
   const { header, succeeded, responses } = await kv.txn({
@@ -41,8 +41,8 @@ export async function joinQueue(
     success: [{ requestPut: { key, value, lease } }],
     failure: [{ requestRange: { key } }],
   });
-  const before = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
-  return { key, lease, header, revision: before?.createRevision ?? header.revision, ...(before && { before }) };
+  const existing = succeeded ? undefined : responses[0]?.responseRange?.kvs[0];
+  return { key, lease, header, revision: existing?.createRevision ?? header.revision, ...(existing && { existing }) };
 }
 
 /** Resolves once there is no older key. If the caller stops waiting, it leaves the queue. */

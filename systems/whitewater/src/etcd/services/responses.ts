@@ -18,7 +18,7 @@ export function encodeRange({ kv, header }: Context, result: RangeResult): Buffe
   const { kvs, more, count } = result;
   const head = { header: header(result.header.revision), more, count };
   const size = new ResponseSize().addRange(result);
-  if (size.isLong) return LargeResponse.of(rangeResponse, [{ ...head, kvs: rowsOf(result) }], kv, size.rows);
+  if (size.isLarge) return LargeResponse.of(rangeResponse, [{ ...head, kvs: rowsOf(result) }], kv, size.rows);
   if (kvs.length <= FEW_ROWS) return rangeResponse.encode({ ...head, kvs });
   return Buffer.concat([rangeResponse.encode(head), encodeRows(KVS_FIELD, kvs)]);
 }
@@ -26,7 +26,7 @@ export function encodeRange({ kv, header }: Context, result: RangeResult): Buffe
 export function encodeDeletion({ kv, header }: Context, { header: storeHeader, deleted, prevKvs }: DeleteRangeResult) {
   const draft = { header: header(storeHeader.revision), deleted, prevKvs };
   const size = new ResponseSize().add(prevKvs);
-  return size.isLong
+  return size.isLarge
     ? LargeResponse.of(deleteRangeResponse, [draft], kv, size.rows)
     : deleteRangeResponse.encode(draft);
 }
@@ -37,7 +37,7 @@ export function encodeTxn(
 ): Buffer | LargeResponse {
   const head = { header: header(storeHeader.revision), succeeded };
   const size = new ResponseSize().addOps(responses);
-  if (!size.isLong) return txnResponse.encode({ ...head, responses });
+  if (!size.isLarge) return txnResponse.encode({ ...head, responses });
   return LargeResponse.of(txnResponse, [{ ...head, responses: responses.map(lazyOp) }], kv, size.rows);
 }
 
@@ -47,23 +47,23 @@ function lazyOp(op: OpResult): LazyDraft<ResponseOp> {
   return txn === undefined ? op : { responseTxn: { ...txn, responses: txn.responses.map(lazyOp) } };
 }
 
-/** Adds up an answer's rows, and their bytes until it is known to be long. */
+/** Adds up an answer's rows, and their bytes until it is known to be large. */
 class ResponseSize {
   rows = 0;
   #bytes = 0;
 
-  get isLong(): boolean {
+  get isLarge(): boolean {
     return this.rows > MAX_SMALL_ROWS || this.#bytes > MAX_SMALL_BYTES;
   }
 
   add(rows: readonly KeyValue[]): this {
     this.rows += rows.length;
-    if (!this.isLong) for (const row of rows) this.#bytes += row.key.length + valueBytesOf(row);
+    if (!this.isLarge) for (const row of rows) this.#bytes += row.key.length + valueBytesOf(row);
     return this;
   }
 
-  addRange({ kvs, hidesValues }: RangeResult): this {
-    if (hidesValues === true) this.#bytes = Number.POSITIVE_INFINITY;
+  addRange({ kvs, mustOmitValues }: RangeResult): this {
+    if (mustOmitValues === true) this.#bytes = Number.POSITIVE_INFINITY;
     return this.add(kvs);
   }
 

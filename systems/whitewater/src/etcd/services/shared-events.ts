@@ -19,16 +19,16 @@ export class SharedEvents {
     this.#maxBytes = Math.min(MAX_SMALL_BYTES, fragmentBytes);
   }
 
-  /** Returns an answer that has only the events. Undefined if they are long. */
+  /** Encodes a WatchResponse with only the events. Undefined if they are too large to encode at once. */
   encode(events: readonly WatchEvent[]): Buffer | undefined {
     if (this.#encoded !== undefined && isSame(events, this.#last)) return this.#encoded;
-    if (!this.#isShort(events)) return undefined;
+    if (!this.#isSmall(events)) return undefined;
     this.#last = events;
     this.#encoded = watchResponse.encode({ events: events.map(eventDraft) });
     return this.#encoded;
   }
 
-  #isShort(events: readonly WatchEvent[]): boolean {
+  #isSmall(events: readonly WatchEvent[]): boolean {
     if (events.length > MAX_SMALL_ROWS) return false;
     let bytes = 0;
     for (const event of events) {

@@ -162,7 +162,7 @@ class WatchStream implements CallHandler {
       this.#watches.get(watchId)?.isFragmented === true
         ? mapLazily(fragmentsOf(drafts, maxRequestBytes), (fragment) => ({ ...head, ...fragment }))
         : [{ ...head, events: drafts }];
-    return this.#call.sendLong(LargeResponse.of(watchResponse, messages, kv, 0));
+    return this.#call.sendLarge(LargeResponse.of(watchResponse, messages, kv, 0));
   }
 
   /** The fields of a response besides its events. Also sets `hasSent`, which skips the next progress report. */

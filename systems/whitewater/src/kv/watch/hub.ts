@@ -16,7 +16,7 @@ import { Change, WatchState } from "./watch-state.ts";
 /** How many changes are read for one watch before the next one gets its turn. */
 const HISTORY_PER_STEP = 1000;
 /** Maximum events buffered for all watches from one batch. Beyond it, watches catch up from the history. */
-const MAX_COLLECTED = 1_000_000;
+const MAX_PENDING_EVENTS = 1_000_000;
 /** Checking this many ranges takes about as long as reading one key. */
 const RANGE_CHECKS_PER_KEY = 32;
 
@@ -171,7 +171,7 @@ export class WatchHub {
     const watchesWithEvents = new Set<WatchState>();
     let workInKeys = 0;
     // Nothing is buffered for a very large batch: its watches fall behind, and read it from the history.
-    let eventsLeft = versions.length > LARGE_CHANGES ? 0 : MAX_COLLECTED;
+    let eventsLeft = versions.length > LARGE_CHANGES ? 0 : MAX_PENDING_EVENTS;
     for (const version of versions) {
       const change = new Change(version, version.previous, this.#store.compactRevision);
       const rangeChecks = this.#currentWatches.forEachCovering(version.key, (watch) => {
@@ -179,10 +179,10 @@ export class WatchHub {
         const event = version.modRevision < watch.nextRevision ? undefined : watch.eventOf(change);
         if (event === undefined) return;
         if (eventsLeft-- > 0) {
-          watch.collected.push(event);
+          watch.pendingEvents.push(event);
           watchesWithEvents.add(watch);
         } else {
-          watch.collected = [];
+          watch.pendingEvents = [];
           watch.nextRevision = Math.max(watch.nextRevision, versions[0]!.modRevision);
           this.#markBehind(watch);
         }
@@ -194,8 +194,8 @@ export class WatchHub {
     }
     const next = versions.at(-1)!.modRevision + 1;
     for (const watch of watchesWithEvents) {
-      const events = watch.collected;
-      watch.collected = [];
+      const events = watch.pendingEvents;
+      watch.pendingEvents = [];
       if (watch.state === "current" && watch.nextRevision < next) {
         watch.nextRevision = next;
         this.#send(watch, events);

@@ -1,5 +1,5 @@
 /** The state of one watch: its key range, and the next revision to send. */
-import { type KeyVersion, rowOf } from "../../store/version.ts";
+import { type KeyVersion, toKeyValue } from "../../store/version.ts";
 import type { WatchEvent, WatchOptions, WatchSink } from "../types.ts";
 
 /**
@@ -17,7 +17,7 @@ export class WatchState {
   state: "current" | "behind" | "paused" | "ended" = "behind";
   nextRevision: number;
   /** Events found in the current batch of changes. */
-  collected: WatchEvent[] = [];
+  pendingEvents: WatchEvent[] = [];
 
   constructor(options: WatchOptions, nextRevision: number, sink: WatchSink) {
     const { key, rangeEnd = "" } = options;
@@ -57,7 +57,7 @@ export class Change {
   }
 
   event(): WatchEvent {
-    this.#event ??= { type: this.version.isTombstone ? "delete" : "put", kv: rowOf(this.version) };
+    this.#event ??= { type: this.version.isTombstone ? "delete" : "put", kv: toKeyValue(this.version) };
     return this.#event;
   }
 
@@ -67,7 +67,7 @@ export class Change {
     if (this.version.modRevision - 1 < this.#compactRevision) return this.event();
     this.#eventWithPrevious ??= {
       ...this.event(),
-      prevKv: previous?.isTombstone === false ? rowOf(previous) : undefined,
+      prevKv: previous?.isTombstone === false ? toKeyValue(previous) : undefined,
     };
     return this.#eventWithPrevious;
   }
