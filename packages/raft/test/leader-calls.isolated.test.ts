@@ -31,7 +31,7 @@ it("a read stops waiting for a silent leader as soon as another one leads", asyn
   const failed = vi.fn();
   calls.readIndex().catch(({ code }) => failed(code));
   group.say("b", "c", { type: "heartbeat", term: 3, commit: 0, round: 0 });
-  calls.changed();
+  calls.onStatusChanged();
   await vi.advanceTimersByTimeAsync(0);
   expect(failed).toHaveBeenCalledWith("no-leader");
 });

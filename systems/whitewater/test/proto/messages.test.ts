@@ -12,7 +12,7 @@ import type { Message } from "../../src/proto/message.ts";
 import * as watch from "../../src/proto/watch.ts";
 
 const isMessage = (value: unknown): value is Message<unknown> =>
-  typeof value === "object" && value !== null && "rows" in value;
+  typeof value === "object" && value !== null && "fieldsByNumber" in value;
 const tables = [auth, kv, lease, watch, cluster, maintenance, concurrency]
   .flatMap((module) => Object.values(module))
   .filter(isMessage);
