@@ -31,7 +31,9 @@ async function dryRun(deployment: SystemDeployment): Promise<void> {
   const created = new Set(
     deployment.items.filter(({ object }) => object.kind === "Namespace").map(({ object }) => object.metadata.name),
   );
-  const checkable = deployment.items.filter((item) => !created.has(item.namespace) && !isDefinedHere(deployment, item));
+  const checkable = deployment.items.filter(
+    (item) => !created.has(item.namespace) && !hasCrdInManifests(deployment, item),
+  );
   for (const item of checkable)
     await apply(deployment, item, true).catch((cause) => {
       throw new CliError(`${itemName(item)} would be refused: ${(cause as Error).message}\nNothing was applied.`, {
@@ -40,18 +42,18 @@ async function dryRun(deployment: SystemDeployment): Promise<void> {
     });
 }
 
-const isDefinedHere = ({ items }: SystemDeployment, { object }: DeployedObject): boolean =>
+const hasCrdInManifests = ({ items }: SystemDeployment, { object }: DeployedObject): boolean =>
   definedResource(
     items.map((item) => item.object),
     object,
   ) !== undefined;
 
-/** A server needs a moment until it serves a kind that was just defined. */
-const SERVE_WITHIN_MS = 30_000;
+/** The API server answers 404 for a moment after a CustomResourceDefinition was applied. */
+const CRD_TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
 
 async function applyWhenServed(deployment: SystemDeployment, item: DeployedObject): Promise<void> {
-  const deadline = performance.now() + (isDefinedHere(deployment, item) ? SERVE_WITHIN_MS : 0);
+  const deadline = performance.now() + (hasCrdInManifests(deployment, item) ? CRD_TIMEOUT_MS : 0);
   for (;;) {
     try {
       return await apply(deployment, item, false);

@@ -8,7 +8,7 @@ import { createClient, fromKubeconfig, type KubeClient, type KubeConnection } fr
 import type { KubeConfig } from "@kubernetes/client-node";
 import { runningDaemon } from "./daemon-record.ts";
 import { CliError } from "./errors.ts";
-import { type ClusterRef, isPrepared, userKubeconfig } from "./hints.ts";
+import { type ClusterRef, isCoracleShell, userKubeconfig } from "./hints.ts";
 import { coracleHome, type Home } from "./home.ts";
 
 /** `using` closes it. */
@@ -63,7 +63,7 @@ async function userConfig(context: string): Promise<KubeConfig> {
   config.loadFromDefault();
   // After `eval "$(coracle env)"`, KUBECONFIG has only the embedded cluster, so look in the user's own file.
   if (
-    isPrepared(coracleHome()) &&
+    isCoracleShell(coracleHome()) &&
     !config.getContexts().some(({ name }) => name === context) &&
     existsSync(userKubeconfig)
   )

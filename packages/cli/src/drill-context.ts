@@ -6,7 +6,7 @@ import { officialConfig } from "./connect.ts";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
-import { type ClusterRef, quoted, sameCluster } from "./hints.ts";
+import { type ClusterRef, contextFlag, quoted } from "./hints.ts";
 import { ignoring, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
@@ -54,7 +54,7 @@ export async function openDrillContext(
   };
 }
 
-/** The live StatefulSet or Deployment of the members: a built-in system's first StatefulSet, else by `workloadOf`. */
+/** The StatefulSet or Deployment whose pods the drill tests. For a built-in system, its first StatefulSet. */
 async function membersWorkload(
   deployment: SystemDeployment,
   { context }: ClusterRef,
@@ -66,7 +66,7 @@ async function membersWorkload(
   const item = first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as DeployedObject);
   const found = await getCurrent<StatefulSet>(deployment, item).catch(ignoring("not-found"));
   if (found) return found;
-  throw new CliError(`${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${sameCluster(context)}`);
+  throw new CliError(`${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${contextFlag(context)}`);
 }
 
 const roleOf = (leads: boolean | undefined): string =>

@@ -63,7 +63,7 @@ export class DrillRecord {
   }
 
   #write(changes: RowChanges): void {
-    const different = this.#rows.take(changes);
+    const different = this.#rows.apply(changes);
     if (different) ignoreErrors(() => appendFileSync(this.#file, `${JSON.stringify(different)}\n`));
   }
 }

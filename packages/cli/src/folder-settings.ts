@@ -27,7 +27,7 @@ const isLeaderRule = (rule: unknown): boolean =>
   Object.keys(rule).length === 1 &&
   (isText(rule.lease) || isText(rule.label) || isWords(rule.command));
 
-/** Each setting with what it must be. Those from `role` on are the ones that the five systems use. */
+/** Each setting's expected form, for errors, and its validator. `System` describes those from `role` on. */
 const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
   drill: ['"redis", "etcd", "http", or the file of a module', isText],
   leader: ['{ "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [WORDS] }', isLeaderRule],
@@ -44,7 +44,7 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
   tryElsewhere: ["a list of lines", isWords],
 };
 
-/** Names of protocols are single words, which files of modules are not. */
+/** Tells a protocol, such as `redis`, from the path of a module, such as `drill.mjs`. */
 export const isProtocol = (drill: string): boolean => /^\w+$/.test(drill);
 
 /** Undefined if the folder has no settings. Rejects with CliError if one is unknown or wrong. */
@@ -64,18 +64,18 @@ export async function folderSettings(folder: string): Promise<Partial<System> | 
 }
 
 async function settingsIn(file: string): Promise<object | undefined> {
-  const wrong = (what: string): CliError => usageError(`${file}: ${what}`);
+  const invalid = (problem: string): CliError => usageError(`${file}: ${problem}`);
   const { coracle } = await readText(file)
     .then((text) => (parseJson(text) ?? {}) as { readonly coracle?: unknown })
-    .catch((error: Error) => Promise.reject(wrong(error.message)));
+    .catch((error: Error) => Promise.reject(invalid(error.message)));
   if (coracle === undefined) return undefined;
-  if (!isObject(coracle)) throw wrong('"coracle" must be an object, such as { "drill": "redis" }.');
+  if (!isObject(coracle)) throw invalid('"coracle" must be an object, such as { "drill": "redis" }.');
   for (const [name, value] of Object.entries(coracle)) {
     const [form, isValid] = (Object.hasOwn(SETTINGS, name) && SETTINGS[name]) || [];
-    if (!isValid) throw wrong(`there is no setting coracle.${name}. Settings: ${Object.keys(SETTINGS).join(", ")}.`);
+    if (!isValid) throw invalid(`there is no setting coracle.${name}. Settings: ${Object.keys(SETTINGS).join(", ")}.`);
     // People write the password itself there, and messages end up in logs.
     const given = name === "password" ? "which names a Secret" : `not ${JSON.stringify(value)}`;
-    if (!isValid(value)) throw wrong(`coracle.${name} must be ${form}, ${given}.`);
+    if (!isValid(value)) throw invalid(`coracle.${name} must be ${form}, ${given}.`);
   }
   return coracle;
 }

@@ -27,11 +27,12 @@ function isOnPath({ PATH = "", npm_command }: Variables): boolean {
   const folders = PATH.split(delimiter);
   if (folders.includes(workspaceRoot)) return true;
   return (
-    npm_command === undefined && folders.some((folder) => folder.startsWith("/") && isOurs(join(folder, "coracle")))
+    npm_command === undefined &&
+    folders.some((folder) => folder.startsWith("/") && linksToThisInstall(join(folder, "coracle")))
   );
 }
 
-function isOurs(link: string): boolean {
+function linksToThisInstall(link: string): boolean {
   try {
     return isWithin(realpathSync(link), workspaceRoot);
   } catch {
@@ -48,14 +49,13 @@ function localCommand(cwd: string): string | undefined {
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
 
-/** The option that makes another command use the same cluster. */
-export const sameCluster = (context: string | undefined): string =>
+export const contextFlag = (context: string | undefined): string =>
   context === undefined ? "" : ` --context ${quoted(context)}`;
 
 /** The `kubectl` command for that cluster. Includes `$KUBECONFIG`, since it may only have been set for a single command. */
 export function kubectlCommand({ home, context }: ClusterRef, env: Variables = process.env): string {
   if (context === undefined) return `kubectl --kubeconfig ${quoted(home.kubeconfig)}`;
-  const files = isPrepared(home, env) ? filesWith(context, home, env) : env.KUBECONFIG;
+  const files = isCoracleShell(home, env) ? kubeconfigFor(context, home, env) : env.KUBECONFIG;
   return `${files ? `KUBECONFIG=${quoted(files)} ` : ""}kubectl --context ${quoted(context)}`;
 }
 
@@ -63,17 +63,17 @@ export function kubectlCommand({ home, context }: ClusterRef, env: Variables = p
  * The KUBECONFIG in which `context` is found. After `coracle env`, the variable has only the embedded cluster and its
  * aliases, such as `minikube`. Any other context is in the user's own file.
  */
-function filesWith(context: string, { contextsFile }: Home, { KUBECONFIG = "" }: Variables): string {
+function kubeconfigFor(context: string, { contextsFile }: Home, { KUBECONFIG = "" }: Variables): string {
   if (context === EMBEDDED_CONTEXT) return KUBECONFIG;
-  const hasNames = KUBECONFIG.startsWith(`${contextsFile}${delimiter}`);
-  return hasNames ? [KUBECONFIG, userKubeconfig].join(delimiter) : userKubeconfig;
+  const hasAliases = KUBECONFIG.startsWith(`${contextsFile}${delimiter}`);
+  return hasAliases ? [KUBECONFIG, userKubeconfig].join(delimiter) : userKubeconfig;
 }
 
 /** The only context of the embedded cluster's kubeconfig. */
 export const EMBEDDED_CONTEXT = "coracle";
 
 /** Whether `coracle env` prepared the shell. KUBECONFIG then only contains the embedded cluster. */
-export const isPrepared = ({ kubeconfig, contextsFile }: Home, env: Variables = process.env): boolean =>
+export const isCoracleShell = ({ kubeconfig, contextsFile }: Home, env: Variables = process.env): boolean =>
   env.KUBECONFIG === kubeconfig || env.KUBECONFIG === [contextsFile, kubeconfig].join(delimiter);
 
 /** The file that kubectl uses if KUBECONFIG is not set. */

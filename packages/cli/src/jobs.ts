@@ -14,8 +14,8 @@ export interface JobsState {
 }
 
 /**
- * Returns a function that looks at the Jobs. It remembers those that have succeeded, since `ttlSecondsAfterFinished` may
- * delete them. If one is gone before its result was seen, `report` is told.
+ * Returns a function that polls the Jobs. It remembers those that have succeeded, since `ttlSecondsAfterFinished` may
+ * delete them.
  */
 export function followJobs(deployment: SystemDeployment, report: (text: string) => void): () => Promise<JobsState> {
   const unfinished = new Set(ofKind(deployment, "Job"));

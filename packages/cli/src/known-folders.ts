@@ -6,10 +6,10 @@ import { join } from "node:path";
 import type { Home } from "./home.ts";
 import type { System } from "./systems.ts";
 
-/** One file for each, so that commands that run at the same time lose none. */
+/** Has one file per remembered folder, so that concurrent commands need no lock. */
 const listDir = ({ dir }: Home): string => join(dir, "folders");
 
-/** Does nothing for the five systems. A home that can't be written is no reason to fail. */
+/** Does nothing for built-in systems. Ignores write errors. */
 export async function rememberFolder(home: Home, { folder }: System): Promise<void> {
   if (folder === undefined) return;
   const file = join(listDir(home), createHash("sha256").update(folder).digest("hex").slice(0, 16));

@@ -94,7 +94,7 @@ export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Pr
   socket.on("close", () => finish({ status: "Failure", details: KILLED }));
   output.on("drain", () => socket.resume());
   socket.on("message", () => output.writableNeedDrain && socket.pause());
-  if (input && stdin) void feed(input, stdin, socket);
+  if (input && stdin) void sendInput(input, stdin, socket);
   const code = exitCodeOf(await ended);
   stdin?.end();
   return { code, output: Buffer.concat(stderr).toString() };
@@ -107,7 +107,7 @@ type PausableSocket = Awaited<ReturnType<import("@kubernetes/client-node").Exec[
   resume(): void;
 };
 
-async function feed(input: Readable, stdin: PassThrough, socket: PausableSocket): Promise<void> {
+async function sendInput(input: Readable, stdin: PassThrough, socket: PausableSocket): Promise<void> {
   for await (const chunk of input) {
     while (socket.bufferedAmount > MAX_BUFFERED) await delay(10);
     if (socket.readyState !== socket.OPEN) return;

@@ -35,9 +35,9 @@ export function schedulingProblem({ metadata, status }: Pod): string | undefined
 }
 
 /** Whether a message of the scheduler says that nodes are too full. */
-export const lacksRoom = (message: string): boolean => /Insufficient (cpu|memory)|Too many pods/.test(message);
+export const lacksCapacity = (message: string): boolean => /Insufficient (cpu|memory)|Too many pods/.test(message);
 
-export const ROOM_ADVICE =
+export const CAPACITY_ADVICE =
   "stop another system with `coracle down <system>` (its data stays), add a node, or lower `replicas` and `requests` in the manifests";
 
 /** What the Service still waits for. Undefined once it has a ready endpoint, or if it has no selector. */

@@ -64,17 +64,17 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   const { lease, configMap, defaultMembersPerShard } = system.shards;
   const options = { namespace: set.namespace };
   const ifFound = ignoring("not-found");
-  const recorded = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
+  const annotations = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
   const planned = ofKind(deployment, "ConfigMap").find(({ object }) => object.metadata.name === configMap)?.object;
   const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);
   const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data };
-  const members = recorded["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
-  // A Lease that was made anew lacks the number until all shards have reported. The pods that run are kept meanwhile.
+  const members = annotations["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
+  // A recreated Lease lacks `min-replicas` until all shards have reported. Keep the current replicas until then.
   const currentReplicas = async () =>
     (await kube.get(resources.statefulSets, set.object.metadata.name, options).catch(ifFound))?.spec?.replicas;
-  const isSharded = recorded["coracle.dev/shards"] !== undefined;
+  const isSharded = annotations["coracle.dev/shards"] !== undefined;
   const minReplicas = Math.max(
-    Number(recorded["coracle.dev/min-replicas"] ?? (isSharded && (await currentReplicas()))) || 0,
+    Number(annotations["coracle.dev/min-replicas"] ?? (isSharded && (await currentReplicas()))) || 0,
     Number(settings.SHARDS) <= system.shards.maxShards ? Number(settings.SHARDS) * Number(members) || 0 : 0,
   );
   if (minReplicas === 0) return deployment;

@@ -92,7 +92,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     pods,
     addresses,
     tryNext: aligned(
-      usableHints(hints, hasLeader).map((line) => fillIn(line, { deployment, pods, addresses, clusterRef })),
+      usableHints(hints, hasLeader).map((line) => fillPlaceholders(line, { deployment, pods, addresses, clusterRef })),
     ),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
@@ -102,7 +102,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   };
 }
 
-/** Drops hints with `{leader}` while nobody leads: `fillIn` would name the first pod, even another program's. */
+/** Drops hints with `{leader}` while nobody leads, because `fillPlaceholders` would fall back to the first pod. */
 export const usableHints = (hints: readonly string[], hasLeader: boolean | undefined): readonly string[] =>
   hints.filter((line) => hasLeader !== false || !line.includes("{leader}"));
 
@@ -143,9 +143,11 @@ function firstOpenPort({ spec, status }: Pod): string {
 }
 
 /**
- * The addresses of load balancers. Their usual ports on 127.0.0.1 are never used, since another program or cluster may
- * listen there. With `onThisMachine`, addresses that the cluster could not open are omitted, and a system with neither
- * load balancer nor Ingress shows the cluster addresses of its Services, which this machine reaches too.
+ * The addresses to show to clients: those of Ingresses and load balancers. Never 127.0.0.1 with the Service's port,
+ * since another program or cluster may listen there.
+ *
+ * `onThisMachine` is for the embedded cluster. It drops addresses at which nothing listens, and falls back to cluster
+ * IPs for a system with neither Ingress nor load balancer.
  */
 async function serviceAddresses(deployment: SystemDeployment, onThisMachine: boolean): Promise<ServiceAddress[]> {
   const all = ofKind(deployment, "Service");
@@ -193,7 +195,7 @@ interface SummaryInputs {
   readonly clusterRef: ClusterRef;
 }
 
-function fillIn(line: string, { deployment, pods, addresses, clusterRef }: SummaryInputs): string {
+function fillPlaceholders(line: string, { deployment, pods, addresses, clusterRef }: SummaryInputs): string {
   const { role } = deployment.system;
   const values: Record<string, string> = {
     coracle: coracleCommand(clusterRef.home),

@@ -10,12 +10,12 @@ import { diagnose } from "./diagnose.ts";
 import { CliError } from "./errors.ts";
 import { followJobs, podsOfJobs } from "./jobs.ts";
 import {
+  CAPACITY_ADVICE,
   containerStates,
-  lacksRoom,
+  lacksCapacity,
   optionalNote,
   podFatalReason,
   podPending,
-  ROOM_ADVICE,
   schedulingProblem,
   servicePending,
   statesWithoutProbe,
@@ -64,18 +64,19 @@ export async function waitUntilServing<T>(
   await waitFor(required, deadline, options, fail);
   const optionalDeadline = Math.min(deadline, performance.now() + OPTIONAL_TIMEOUT_MS);
   await waitFor(optionalPart(deployment), optionalDeadline, options, async () => undefined);
-  // A required pod may become unready at any time, even briefly, and its Service then has no address to show.
+  // If a pod is briefly unready, `inspect` finds no address for its Service. So repeat it until the endpoints are the
+  // same before and after.
   do {
     if (await firstPending(required)) await waitFor(required, deadline, options, fail);
-    const before = await servingVersion(required);
+    const before = await endpointsVersion(required);
     const found = await inspect();
-    if (before !== undefined && before === (await servingVersion(required))) return found;
+    if (before !== undefined && before === (await endpointsVersion(required))) return found;
   } while (performance.now() < deadline);
   return fail("the endpoints of its Services keep changing");
 }
 
 /** A text that changes with the endpoints of any Service. Undefined while a Service waits for one. */
-async function servingVersion(deployment: SystemDeployment): Promise<string | undefined> {
+async function endpointsVersion(deployment: SystemDeployment): Promise<string | undefined> {
   const slices: EndpointSlice[] = [];
   for (const item of ofKind(deployment, "Service")) {
     const own = await slicesOf(deployment, item);
@@ -102,16 +103,16 @@ async function waitFor(
   // The watched containers' states as one string, and when it last changed. It must hold still for SETTLE_MS.
   let settling = { containers: "", since: 0 };
   const checkJobs = followJobs(deployment, report);
-  const isUsersOwn = deployment.system.bin === undefined;
-  const mustSettle = isUsersOwn ? containerStates : statesWithoutProbe;
+  const isUserManifests = deployment.system.bin === undefined;
+  const watchedStatesOf = isUserManifests ? containerStates : statesWithoutProbe;
   for (let pauseMs = pollBackoff.firstMs; ; pauseMs = Math.min(pauseMs * pollBackoff.growth, pollBackoff.maxMs)) {
     const jobs = await checkJobs();
     if (jobs.failure) return giveUp(jobs.failure);
     const unready = (await firstPending(deployment)) ?? jobs.pending;
     const pods = await podsOf(deployment);
-    const sharedSocketProblem = isEmbedded && isUsersOwn && sharedSocket(pods, await socketTable());
+    const sharedSocketProblem = isEmbedded && isUserManifests && sharedSocket(pods, await socketTable());
     if (sharedSocketProblem) return giveUp(sharedSocketProblem);
-    const containers = pods.flatMap(mustSettle).join();
+    const containers = pods.flatMap(watchedStatesOf).join();
     if (containers !== settling.containers) settling = { containers, since: performance.now() };
     const isSettled = containers === "" || performance.now() - settling.since >= SETTLE_MS;
     const pending = unready ?? (isSettled ? undefined : "containers to stay up for a second");
@@ -132,8 +133,8 @@ async function waitFor(
 /** A pod without a node comes first, since the others often only wait for it. */
 function timeoutReason(pending: string, pods: readonly Pod[]): string {
   const problems = pods.flatMap((pod) => schedulingProblem(pod) ?? []);
-  const shortage = problems.find(lacksRoom);
-  const cause = shortage ? `${shortage}\nIt starts once there is room: ${ROOM_ADVICE}.` : problems[0];
+  const shortage = problems.find(lacksCapacity);
+  const cause = shortage ? `${shortage}\nIt starts once there is room: ${CAPACITY_ADVICE}.` : problems[0];
   return cause ? `${cause}\nStill waiting for ${pending}` : `still waiting for ${pending}`;
 }
 

@@ -6,7 +6,7 @@ import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { applyRules } from "../src/commands/doctor.ts";
 import type { DeployedObject } from "../src/deployment.ts";
-import { inspectRoom } from "../src/doctor/cluster-facts.ts";
+import { inspectCapacity } from "../src/doctor/cluster-facts.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
@@ -209,5 +209,5 @@ it.each([
 ])("up warns only of a new system that does not fit: %s cores, pods %j", async (cpu, pods, findings) => {
   const nodes = [{ status: { allocatable: { cpu, memory: "8Gi" } } }];
   const kube = { list: async (kind: unknown) => ({ items: kind === resources.pods ? pods : nodes }) };
-  expect(await inspectRoom({ kube, system, items: system.items } as never)).toMatchObject(findings);
+  expect(await inspectCapacity({ kube, system, items: system.items } as never)).toMatchObject(findings);
 });

@@ -11,7 +11,7 @@ import type { System } from "../systems.ts";
 import type { Backups } from "./backup.ts";
 import type { OptionValues } from "./types.ts";
 
-/** Says where a backup was taken: those of all clusters share one folder. Backups of earlier versions lack it. */
+/** Records a backup's cluster and namespace, since all clusters share one folder. Older backups lack it. */
 const ORIGIN_FILE = "coracle-origin";
 
 export async function folderBackups(system: System, home: Home, options: OptionValues): Promise<Backups> {
@@ -44,7 +44,10 @@ async function findBackup(parent: string, system: string, from: string, origin: 
   throw new CliError(`There is no backup ${from} in ${parent}. There are: ${names.join(", ") || "none"}.`);
 }
 
-/** Refuses a backup from elsewhere. An older one is no safe choice either, since a cluster's address may change. */
+/**
+ * The newest backup. Throws if it is from another cluster or namespace. It does not fall back to an older one: the
+ * newest may be from this same cluster under another address.
+ */
 async function latestOf(parent: string, names: readonly string[], origin: string): Promise<string | undefined> {
   const rows: string[][] = [];
   for (const name of names)

@@ -48,14 +48,17 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   if (options.yes !== true && !process.stdin.isTTY) throw refusal;
   await runBackupTask(call, name, async (backups, where, origin) => {
     const found = await backups.find((options.from as string | undefined) ?? "latest", origin);
-    const what = `${options.only ?? name} ${where}`;
-    if (options.yes !== true && !(await isConfirmed(`Replace all data of ${what} by the backup ${found.name}?`)))
+    const target = `${options.only ?? name} ${where}`;
+    if (options.yes !== true && !(await isConfirmed(`Replace all data of ${target} by the backup ${found.name}?`)))
       throw refusal;
-    return { title: `Restore ${what} from ${found.name}`, run: found.restore };
+    return { title: `Restore ${target} from ${found.name}`, run: found.restore };
   });
 }
 
-/** `where` names the namespace, since the system may have been found in another one than that of its manifests. */
+/**
+ * `plan` gets `where`, a phrase such as "in namespace x" for titles. Users need to see it, because the system may run
+ * in a different namespace from the one in its manifests.
+ */
 async function runBackupTask(
   call: CommandContext,
   name: string,

@@ -99,7 +99,7 @@ interface DrillRun extends ClusterRef {
 /** The system's name in reports, and in the names of their files. */
 const shortName = ({ name, folder }: System): string => basename(folder ?? name);
 
-/** Names the namespace, since the system may have been found in another one than that of its manifests. */
+/** Names the namespace, which may differ from the one in the system's manifests. */
 const titleOf = ({ system, drillContext }: DrillRun, faults: readonly string[], seed: number): string =>
   `Drill ${shortName(system)} in namespace ${drillContext.namespace}: ${faults.join(", ")} (seed ${seed})`;
 
@@ -154,7 +154,7 @@ function wipeNotice(usual: readonly string[]): string {
   return `This drill includes wipe, which deletes one member's data.${advice}`;
 }
 
-/** Runs `run` as one step, with its own error if interrupted. On a terminal, `show` adds details to the last line. */
+/** Runs the drill under a progress display. `log` prints a line; on a terminal, `show` appends details to it. */
 async function runInterruptibly<T>(
   { signal, record }: DrillRun,
   title: string,

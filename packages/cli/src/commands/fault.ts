@@ -6,7 +6,7 @@ import { kindOf } from "../fault-names.ts";
 import { parametersOf, readSettings } from "../fault-settings.ts";
 import { type FaultReport, faults, inject, removeFault, reportOf, unusedFaultName } from "../faults.ts";
 import { table } from "../format-table.ts";
-import { sameCluster } from "../hints.ts";
+import { contextFlag } from "../hints.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function add(
@@ -15,7 +15,7 @@ export async function add(
 ): Promise<void> {
   if (context !== undefined)
     throw new CliError(
-      `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${sameCluster(context)}`,
+      `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${contextFlag(context)}`,
     );
   const { kind, settings } = kindOf(name);
   const spec = { kind, ...settings, ...readSettings(kind, words), ...durationOf(options.for) };

@@ -76,9 +76,9 @@ function reportOf(node: Node, isNodeStopped: boolean, pods: readonly Pod[]): Nod
 const listText = (reports: readonly NodeReport[]): string =>
   table([
     ["NAME", "STATE", "STATUS", "PODS"],
-    ...reports.map(({ name, isStopped: isGone, isReady, isSchedulable, pods }) => [
+    ...reports.map(({ name, isStopped: isNodeStopped, isReady, isSchedulable, pods }) => [
       name,
-      isGone ? "stopped" : "running",
+      isNodeStopped ? "stopped" : "running",
       `${isReady ? "Ready" : "NotReady"}${isSchedulable ? "" : ",SchedulingDisabled"}`,
       String(pods),
     ]),

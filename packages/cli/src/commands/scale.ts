@@ -3,7 +3,7 @@ import { connect } from "../connect.ts";
 import { ofKind, podsOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { sameCluster } from "../hints.ts";
+import { contextFlag } from "../hints.ts";
 import { numberOption, timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { shardsState } from "../shards.ts";
@@ -27,7 +27,7 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
     const deployment = await findDeployment(kube, system);
     const [set] = ofKind(deployment, "StatefulSet");
     if (!set || (await podsOf(deployment)).length === 0)
-      throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${sameCluster(context)}`);
+      throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${contextFlag(context)}`);
     const { namespace, object } = set;
     const target = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
     const request = { shards, membersPerShard: members || undefined };
@@ -35,7 +35,7 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
     const report = await runStep(title, (log) =>
       scaleShards({ ...target, wait: waitAndLog(timeoutMs, log) }, rule, request),
     );
-    output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${sameCluster(context)}`);
+    output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${contextFlag(context)}`);
   } catch (error) {
     if (isDrillError(error, "impossible")) throw usageError(`${name}: ${error.message}\nNothing was changed.`);
     if (isDrillError(error, "not-settled"))
@@ -44,16 +44,15 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
   }
 }
 
-/** Says what it waits for whenever that changes. */
 const waitAndLog =
   (timeoutMs: number, log: (line: string) => void) =>
-  (missing: Parameters<typeof waitUntilNone>[0]): Promise<void> => {
-    let last: string | undefined;
+  (pendingReason: Parameters<typeof waitUntilNone>[0]): Promise<void> => {
+    let lastReason: string | undefined;
     const logged = async (): Promise<string | undefined> => {
-      const what = await missing();
-      if (what !== undefined && what !== last) log(`waiting for ${what}`);
-      last = what;
-      return what;
+      const reason = await pendingReason();
+      if (reason !== undefined && reason !== lastReason) log(`waiting for ${reason}`);
+      lastReason = reason;
+      return reason;
     };
     return waitUntilNone(logged, { timeoutMs, pollMs: POLL_MS });
   };

@@ -16,7 +16,7 @@ export async function kubeconfig({ home, output }: CommandContext): Promise<void
 
 export async function env({ home, output, options: { as } }: CommandContext): Promise<void> {
   const standIns = as === undefined ? [] : standInFolders(String(as));
-  // The systems' own commands. The first folder has the variants that find the running system.
+  // The systems' clients, such as `kvstore`. First come wrappers that look up the running system's address.
   const commands = ["packages/cli/shell", "bin"].map((path) => join(programsRoot, path));
   const folders = [...standIns, workspaceRoot, ...commands, programFolder(home.dir)].filter(existsSync);
   const advice = kubectlAdvice(home.dir);

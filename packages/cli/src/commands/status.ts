@@ -6,7 +6,7 @@ import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { type ClusterRef, sameCluster } from "../hints.ts";
+import { type ClusterRef, contextFlag } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, systemNames } from "../systems.ts";
@@ -27,7 +27,7 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
     const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
-      () => `${start}${statusText(summaries, name, sameCluster(context))}${activeFaults}`,
+      () => `${start}${statusText(summaries, name, contextFlag(context))}${activeFaults}`,
     );
     if (isWatching) await delay(PAUSE_MS);
   } while (isWatching);
@@ -43,7 +43,7 @@ async function activeFaultsText(kube: KubeClient): Promise<string> {
   return lines.length === 0 ? "" : `\n\nFaults in force\n${lines.join("\n")}`;
 }
 
-/** A folder is left out if its pods are shown already, as those of a changed copy of a system's manifests are. */
+/** Covers the built-in systems and the user's folders of manifests. Skips any whose pods are all listed already. */
 async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<Summary[]> {
   const systems = (await systemNames()).map((name) => summariesOf(kube, name, clusterRef));
   // One folder whose files are wrong must not hide the others.

@@ -2,7 +2,7 @@ import { applyAll } from "../apply.ts";
 import { connect } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
 import { planDeployment } from "../deployment.ts";
-import { inspectImages, inspectRoom } from "../doctor/cluster-facts.ts";
+import { inspectCapacity, inspectImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { createMissing } from "../generated-manifests.ts";
@@ -36,7 +36,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const objects = deployment.items.map(({ object }) => object);
   const warnings = [
     ...(daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment)),
-    ...(await inspectRoom(deployment)),
+    ...(await inspectCapacity(deployment)),
   ];
   if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
   await rememberFolder(home, system);

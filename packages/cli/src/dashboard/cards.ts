@@ -12,7 +12,7 @@ import { whyNotReady } from "../why-not-ready.ts";
 import { actions } from "./actions.ts";
 import type { FaultRow, PodRow } from "./protocol.ts";
 
-/** What only the pods themselves know. */
+/** What the pods report about themselves, as opposed to what the Kubernetes API knows. */
 export interface PodReports {
   readonly roles: Roles;
   readonly details: ReadonlyMap<string, Details>;

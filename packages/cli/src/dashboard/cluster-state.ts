@@ -62,8 +62,7 @@ export class ClusterState {
     return this.#events.all();
   }
 
-  /** The policies with which faults and drills separate pods from others. */
-  get cuts(): readonly NetworkPolicy[] {
+  get partitionPolicies(): readonly NetworkPolicy[] {
     return this.#policies.all().filter(isPartitionPolicy);
   }
 

@@ -8,7 +8,7 @@ import type { ClusterRef } from "../hints.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { DrillLauncher } from "./drill-launcher.ts";
-import { folderGroups, type Group, type GroupPods, membersOf, systemGroups, wantedPods } from "./groups.ts";
+import { folderGroups, type Group, type GroupPods, podsByGroup, systemGroups, wantedPods } from "./groups.ts";
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
 
@@ -64,7 +64,7 @@ export class Dashboard {
     const folders = await folderGroups(this.#kube, this.#clusterRef.home).catch(() => undefined);
     if (folders) this.#systems = [...this.#builtIn, ...folders];
     if (page.destroyed) return;
-    const all = membersOf(this.#state.pods, this.#systems);
+    const all = podsByGroup(this.#state.pods, this.#systems);
     const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: emptyGroup, pods: [] };
     const access = { kube: this.#kube, config: () => officialConfig(this.#clusterRef) };
     const view =
@@ -74,8 +74,8 @@ export class Dashboard {
     view.join(page, pods, this.#rowsOf(all));
   }
 
-  /** Injects the fault of an action. Resolves with its name when it is in effect. */
-  async act(id: string, namespace: string, pod: string, seconds: number): Promise<string> {
+  /** `id` is that of an action, a button on a pod's card. Resolves with the fault's name once it is in effect. */
+  async injectFault(id: string, namespace: string, pod: string, seconds: number): Promise<string> {
     const action = actions.find((each) => each.id === id);
     if (!action) throw new CliError(`There is no action ${id}.`);
     if (this.#clusterRef.context !== undefined) return this.#deleteAtOnce(id, namespace, pod);
@@ -125,7 +125,7 @@ export class Dashboard {
     this.#timer = undefined;
     const open = [...this.#views.values()].filter(({ isOpen }) => isOpen);
     if (open.length === 0) return;
-    const all = membersOf(this.#state.pods, this.#systems);
+    const all = podsByGroup(this.#state.pods, this.#systems);
     for (const view of open) view.update(all.get(view.group.id)?.pods ?? [], this.#rowsOf(all));
   }
 

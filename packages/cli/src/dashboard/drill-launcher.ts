@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, coracleCommand, quoted, sameCluster } from "../hints.ts";
+import { type ClusterRef, contextFlag, coracleCommand, quoted } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
@@ -29,7 +29,7 @@ export async function drillChoice(system: System, clusterRef: ClusterRef): Promi
         .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
         .map((name) => ({ name, summary: faults[name].summary }));
   const words = [coracleCommand(clusterRef.home), ...drillArguments(quoted(system.name), "{fault}")];
-  return { faults: availableFaults, command: `${words.join(" ")}${sameCluster(clusterRef.context)}` };
+  return { faults: availableFaults, command: `${words.join(" ")}${contextFlag(clusterRef.context)}` };
 }
 
 export class DrillLauncher {

@@ -70,7 +70,7 @@ export interface GroupPods {
 }
 
 /** The groups that have pods, by id, systems first. Succeeded pods are left out. */
-export function membersOf(pods: readonly Pod[], systems: readonly Group[]): ReadonlyMap<string, GroupPods> {
+export function podsByGroup(pods: readonly Pod[], systems: readonly Group[]): ReadonlyMap<string, GroupPods> {
   const found = new Map<string, { readonly group: Group; readonly pods: Pod[] }>();
   for (const group of systems) found.set(group.id, { group, pods: [] });
   for (const pod of pods.filter(({ status }) => status?.phase !== "Succeeded").sort(byName)) {

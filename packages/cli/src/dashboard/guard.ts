@@ -10,27 +10,28 @@ export interface Refusal {
   readonly message: string;
 }
 
-/** Nobody can point these names at another machine, nor another name's page at this server (DNS rebinding). */
-const OWN_NAME = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
+/** Accepting only these Host headers prevents DNS rebinding. */
+const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 
 export const createToken = (): string => randomBytes(24).toString("base64url");
 
-/** Why a request under this name is not served at all. */
+/** For all requests. Undefined if the request may pass. */
 export const checkHost = ({ host = "" }: IncomingHttpHeaders): Refusal | undefined =>
-  OWN_NAME.test(host) ? undefined : { status: 421, message: "The dashboard only answers to 127.0.0.1 and localhost." };
+  LOOPBACK_HOST.test(host)
+    ? undefined
+    : { status: 421, message: "The dashboard only answers to 127.0.0.1 and localhost." };
 
-/** Why a request may not read or change anything. */
+/** For all requests except those for the page's static files. */
 export function checkOriginAndToken(headers: IncomingHttpHeaders, token: string): Refusal | undefined {
   const { origin, host, authorization = "", "sec-fetch-site": site = "same-origin" } = headers;
   if (site !== "same-origin" || (origin !== undefined && origin !== `http://${host}`))
     return { status: 403, message: "Only the dashboard's own page may do this." };
-  if (!isSame(authorization, `Bearer ${token}`))
+  if (!equalsInConstantTime(authorization, `Bearer ${token}`))
     return { status: 401, message: "Open the address that the coracle command has printed: it contains the key." };
   return undefined;
 }
 
-/** Takes the same time for every wrong token. */
-function isSame(one: string, other: string): boolean {
+function equalsInConstantTime(one: string, other: string): boolean {
   const digest = (text: string): Buffer => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(one), digest(other));
 }

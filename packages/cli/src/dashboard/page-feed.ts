@@ -8,7 +8,7 @@ const BATCH_MS = 100;
 /** How many lines a new page gets, and how many are sent at once. If there are more, the older ones are left out. */
 const KEPT_LINES = 400;
 /** A page that has not read this much is disconnected. It connects again and gets the newest state. */
-const MAX_BEHIND_BYTES = 4 << 20;
+const MAX_BACKLOG_BYTES = 4 << 20;
 
 export class PageFeed {
   readonly #rows = new Rows();
@@ -27,7 +27,7 @@ export class PageFeed {
   }
 
   put(changes: RowChanges): void {
-    const different = this.#rows.take(changes);
+    const different = this.#rows.apply(changes);
     if (!different) return;
     Object.assign(this.#changes, different);
     this.#schedule();
@@ -58,7 +58,7 @@ export class PageFeed {
     this.#changes = {};
     this.#unsentLines = [];
     for (const page of this.#pages)
-      if (page.writableLength > MAX_BEHIND_BYTES) page.destroy();
+      if (page.writableLength > MAX_BACKLOG_BYTES) page.destroy();
       else page.write(text);
   }
 }

@@ -11,7 +11,7 @@ export interface Message {
   readonly lines?: readonly FeedLine[];
 }
 
-/** The rows that exist once. */
+/** Rows with a fixed key: the name of the field. */
 export interface SingleRows {
   /** The id of the group that this page shows. */
   readonly view: string;
@@ -23,7 +23,7 @@ export interface SingleRows {
   readonly drill: DrillRow;
 }
 
-/** The rows of which there can be many. Their keys begin with the name here and a slash. */
+/** Collections of rows. Their keys have the form `field/id`, such as `pod/kvstore/kvstore-0`. */
 export interface ManyRows {
   readonly pod: PodRow;
   readonly fault: FaultRow;
@@ -58,7 +58,7 @@ export interface PodRow {
   readonly role: string;
   readonly leads: boolean;
   readonly restarts: number;
-  /** Title and value of what the system itself tells, such as lag or height. */
+  /** Title and value of each detail that the pod reports, such as lag or block height. */
   readonly facts: readonly (readonly [string, string])[];
   /** Whether a fault separates it from other pods. */
   readonly isCut: boolean;
@@ -97,7 +97,7 @@ export interface DrillRow {
   readonly title: string;
   /** ISO 8601. */
   readonly startedAt: string;
-  /** `ended` means that there is no verdict. */
+  /** `held`: all guarantees held. `broken`: one was violated. `ended`: there is no verdict. */
   readonly state: "running" | "held" | "broken" | "ended";
   /** What it is doing, or the verdict. */
   readonly text: string;

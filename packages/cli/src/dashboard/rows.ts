@@ -10,7 +10,7 @@ export class Rows {
   readonly #rows = new Map<string, string>();
 
   /** Applies changes. Returns those that make a difference, or undefined if none does. */
-  take(changes: RowChanges): RowChanges | undefined {
+  apply(changes: RowChanges): RowChanges | undefined {
     const different = Object.entries(changes).filter(([key, value]) => this.#put(key, value));
     return different.length === 0 ? undefined : Object.fromEntries(different);
   }

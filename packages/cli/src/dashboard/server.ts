@@ -13,7 +13,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_BODY_BYTES = 4_096;
 
 /** What the server needs of the dashboard. */
-export type DashboardApi = Pick<Dashboard, "show" | "act" | "endFault" | "startDrill" | "endDrill" | "stop">;
+export type DashboardApi = Pick<Dashboard, "show" | "injectFault" | "endFault" | "startDrill" | "endDrill" | "stop">;
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -26,7 +26,7 @@ function requireName(value: unknown): string {
 /** The POST handlers by path. Each gets the request's body and resolves with the response. */
 const postHandlers: Readonly<Record<string, (dashboard: DashboardApi, body: Body) => unknown>> = {
   "/api/faults": async (dashboard, { action, namespace, pod, seconds }) => ({
-    name: await dashboard.act(String(action), requireName(namespace), requireName(pod), Number(seconds)),
+    name: await dashboard.injectFault(String(action), requireName(namespace), requireName(pod), Number(seconds)),
   }),
   "/api/faults/end": (dashboard, { name }) => dashboard.endFault(requireName(name)),
   "/api/drills": (dashboard, { system, fault }) => dashboard.startDrill(String(system), String(fault)),

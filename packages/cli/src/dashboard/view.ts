@@ -59,7 +59,7 @@ export class View {
         () => this.#pods,
         (reports) => {
           this.#reports = reports;
-          void this.#show();
+          void this.#publishRows();
         },
       );
       this.#drills = new DrillRecordWatcher(recordFile(clusterRef, deployment.system), (rows) => this.#feed.put(rows));
@@ -96,11 +96,11 @@ export class View {
     this.#feed.put({ view: this.group.id, groups });
     this.#logs.follow(pods);
     this.#poller?.pollSoon();
-    void this.#show();
+    void this.#publishRows();
   }
 
   publish(event: Event): void {
-    if (this.#isOurs(event)) this.#feed.publish(eventLine(event));
+    if (this.#isAboutGroup(event)) this.#feed.publish(eventLine(event));
   }
 
   stop(): void {
@@ -116,26 +116,29 @@ export class View {
 
   #publishEarlierEvents(): void {
     this.#hasPublishedEarlier = true;
-    const earlier = this.#state.events.filter((event) => this.#isOurs(event));
+    const earlier = this.#state.events.filter((event) => this.#isAboutGroup(event));
     const sorted = earlier.sort((a, b) => timeOf(a).localeCompare(timeOf(b)));
     for (const event of sorted.slice(-EARLIER_EVENTS)) this.#feed.publish(eventLine(event));
   }
 
-  #isOurs(event: Event): boolean {
+  #isAboutGroup(event: Event): boolean {
     const names = this.#pods.map(({ metadata: { name = "", namespace = "" } = {} }) => ({ name, namespace }));
     return isAbout(event, names, this.group.workloads);
   }
 
-  async #show(): Promise<void> {
+  async #publishRows(): Promise<void> {
     const { deployment } = this.group;
     const system = deployment?.system;
     // Roles from labels are always current. Other roles come from the last poll of the pods.
-    const isLabel = system?.role !== undefined && "label" in system.role;
-    const roles = deployment && isLabel ? await rolesOf(deployment, this.#pods, this.#clusterRef) : this.#reports.roles;
-    const pods = this.#pods.map((pod) => podRow(pod, system, { ...this.#reports, roles }, this.#state.cuts));
+    const hasRoleLabel = system?.role !== undefined && "label" in system.role;
+    const roles =
+      deployment && hasRoleLabel ? await rolesOf(deployment, this.#pods, this.#clusterRef) : this.#reports.roles;
+    const pods = this.#pods.map((pod) =>
+      podRow(pod, system, { ...this.#reports, roles }, this.#state.partitionPolicies),
+    );
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
     const { problem } = this.#state;
-    const hasReports = isLabel || this.#reports.roles.size > 0;
+    const hasReports = hasRoleLabel || this.#reports.roles.size > 0;
     const health = healthOf(
       pods,
       this.#desiredPods,

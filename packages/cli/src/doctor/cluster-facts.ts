@@ -10,7 +10,7 @@ import { publicImages } from "./public-images.ts";
 import { missingRights } from "./rights.ts";
 import { inspectSystem } from "./system-facts.ts";
 import type { ClusterFacts, Finding, NodeFacts } from "./types.ts";
-import { missingRoom, requestedBy } from "./workload-rules.ts";
+import { capacityShortfall, requestedBy } from "./workload-rules.ts";
 
 const EVERYWHERE = { namespace: "*" };
 /** Only the embedded cluster serves this. */
@@ -85,13 +85,13 @@ export async function inspectImages({ kube, items }: SystemDeployment): Promise<
  * Whether a system that is not up yet fits, for `coracle up`. Only a warning: an autoscaler may add nodes, and other pods
  * may end or be preempted. Nodes that are not ready count, since the cluster may just have started.
  */
-export async function inspectRoom(deployment: SystemDeployment): Promise<readonly Finding[]> {
+export async function inspectCapacity(deployment: SystemDeployment): Promise<readonly Finding[]> {
   const { kube, system, items } = deployment;
   const nodes = await ifAllowed(kube.list(nodeResource));
   if (!nodes || (await ifAllowed(podsOf(deployment)))?.length) return [];
   const pods = (await ifAllowed(kube.list(resources.pods, EVERYWHERE)))?.items ?? [];
   const usable = nodes.items.map((node) => nodeFacts(node, pods)).filter((node) => node.isSchedulable || !node.isReady);
-  return missingRoom({ name: system.name, items }, usable).map((finding) => ({ ...finding, level: "warning" }));
+  return capacityShortfall({ name: system.name, items }, usable).map((finding) => ({ ...finding, level: "warning" }));
 }
 
 const isServed = (kube: KubeClient, path: string): Promise<boolean> =>

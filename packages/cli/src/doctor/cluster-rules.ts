@@ -12,21 +12,21 @@ import { workloadRules } from "./workload-rules.ts";
 /** The first version that has everything the manifests use, such as `unhealthyPodEvictionPolicy`. */
 const MIN_MINOR_VERSION = 26;
 const ARCHITECTURES = ["amd64", "arm64"];
-/** Match the names of network plug-ins that enforce policies, and of load balancer controllers. */
-const ENFORCERS = /calico|canal|cilium|antrea|weave-net|kube-router|ovn|azure-npm|aws-node|netd|romana/;
-const BALANCERS = /metallb|svclb|kube-vip|cloud-controller|load-balancer-controller|cilium-operator|purelb|openelb/;
+const POLICY_ENFORCING_PLUGINS = /calico|canal|cilium|antrea|weave-net|kube-router|ovn|azure-npm|aws-node|netd|romana/;
+const LOAD_BALANCER_CONTROLLERS =
+  /metallb|svclb|kube-vip|cloud-controller|load-balancer-controller|cilium-operator|purelb|openelb/;
 
 const ofKindIn = ({ items }: Pick<SystemFacts, "items">, kind: string): readonly DeployedObject[] =>
   items.filter(({ object }) => object.kind === kind);
 
-/** The names of the systems with an object of that kind for which `fits` holds, joined by commas; "" if none. */
+/** The names of the systems with an object of that kind for which `matches` holds, joined by commas; "" if none. */
 const systemsWith = (
   { systems }: ClusterFacts,
   kind: string,
-  fits: (item: DeployedObject) => boolean = () => true,
+  matches: (item: DeployedObject) => boolean = () => true,
 ): string =>
   systems
-    .filter((system) => ofKindIn(system, kind).some(fits))
+    .filter((system) => ofKindIn(system, kind).some(matches))
     .map(({ name }) => name)
     .join(", ");
 
@@ -77,13 +77,14 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
   policies: ({ controllers, isEmbedded }) =>
     !isEmbedded &&
     controllers !== undefined &&
-    !controllers.some((name) => ENFORCERS.test(name)) && {
+    !controllers.some((name) => POLICY_ENFORCING_PLUGINS.test(name)) && {
       level: "warning",
       what: "no network plug-in is known here that enforces NetworkPolicies",
       means: "whoever reaches a pod reaches all its ports, and the drills partition, minority and one-way cut nothing",
       fix: "install one that does, such as Calico or Cilium",
     },
   apiPort(facts) {
+    // A policy that allows 6443, the API's usual port, is meant to let pods reach the API.
     const blocksApi = ({ object }: DeployedObject): boolean =>
       facts.apiPorts.some((port) => !reachesApi(object as NetworkPolicy, port)) &&
       reachesApi(object as NetworkPolicy, 6443);
@@ -99,7 +100,8 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
   balancers(facts) {
     const { hasLoadBalancer, controllers, isEmbedded, kubectl } = facts;
     const systems = systemsWith(facts, "Service", ({ object }) => (object as Service).spec?.type === "LoadBalancer");
-    const isKnown = isEmbedded || hasLoadBalancer !== false || controllers?.some((name) => BALANCERS.test(name));
+    const isKnown =
+      isEmbedded || hasLoadBalancer !== false || controllers?.some((name) => LOAD_BALANCER_CONTROLLERS.test(name));
     if (isKnown || systems === "") return [];
     return {
       level: "warning",

@@ -26,7 +26,7 @@ export async function inspectMachine(
   const [kubectl, freeBytes, isSingle, hasLoopback, hasNamespaces, taken] = await Promise.all([
     outputOf("kubectl", "version", "--client"),
     freeBytesOf(dir),
-    running ? running.isSingleAddress : isSingleAddress().catch(refuse),
+    running ? running.isSingleAddress : isSingleAddress().catch(throwAsCliError),
     canListen("127.0.0.1", 0),
     outputOf("unshare", "--user", "--map-root-user", "--mount", "true").then((text) => text !== undefined),
     Promise.all(balancerPorts.map(async (port) => ((await canListen("127.0.0.1", port)) ? [] : [port]))),
@@ -37,7 +37,7 @@ export async function inspectMachine(
     kubectl,
     home: dir,
     freeBytes,
-    // The first is 0 without /proc.
+    // `availableMemory` returns 0 without /proc.
     freeMemoryBytes: process.availableMemory() || freemem(),
     hasLoopbackRange: !isSingle,
     hasLoopback,
@@ -47,7 +47,7 @@ export async function inspectMachine(
   };
 }
 
-function refuse(cause: Error): never {
+function throwAsCliError(cause: Error): never {
   throw new CliError(cause.message, { cause });
 }
 

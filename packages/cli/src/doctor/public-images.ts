@@ -8,7 +8,7 @@ import { podSpecOf } from "./pod-spec.ts";
 import type { Finding, NodeFacts } from "./types.ts";
 
 /** The image names in our manifests, including mojave's former ones. */
-const SHIPPED = /^(coracle\/[^/]+|(starkgiwook|1sixtech)\/mojave-[^/]+|(whitewater|blockchain-node)([:@].*)?)$/;
+const OUR_IMAGES = /^(coracle\/[^/]+|(starkgiwook|1sixtech)\/mojave-[^/]+|(whitewater|blockchain-node)([:@].*)?)$/;
 
 /** A kubelet lists only this many of its images, the largest. */
 const MAX_LISTED_IMAGES = 50;
@@ -23,18 +23,18 @@ export function publicImages(items: readonly DeployedObject[], nodes: readonly N
     .flatMap((pod) => [...(pod.initContainers ?? []), ...pod.containers])
     .map(({ image = "", imagePullPolicy }) => ({ image: shortName(image), isPulled: imagePullPolicy !== "Never" }));
   const images = new Set(
-    containers.filter((each) => !each.isPulled || SHIPPED.test(each.image)).map(({ image }) => image),
+    containers.filter((each) => !each.isPulled || OUR_IMAGES.test(each.image)).map(({ image }) => image),
   );
   const schedulable = nodes?.filter(({ isSchedulable }) => isSchedulable);
   return [...images].flatMap((image): Finding[] => {
     const lacking = schedulable?.filter((node) => !node.images.some((name) => isNamed(name, image)));
     if (lacking?.length === 0) return [];
-    const isNowhere =
+    const isOnNoNode =
       lacking?.length === schedulable?.length && lacking?.every((node) => node.images.length < MAX_LISTED_IMAGES);
     return [
       {
-        level: isNowhere ? "fault" : "warning",
-        what: `${lacking ? `${listed(lacking)} not list` : "the nodes may lack"} the image ${image}`,
+        level: isOnNoNode ? "fault" : "warning",
+        what: `${lacking ? `${nodesDoPhrase(lacking)} not list` : "the nodes may lack"} the image ${image}`,
         means: containers.some((each) => each.image === image && each.isPulled)
           ? "it would be pulled from Docker Hub, where this name is not yours: the pull fails, or somebody else's program gets the pod's secrets"
           : "its pods don't start there, because their imagePullPolicy is Never",
@@ -50,5 +50,5 @@ const isNamed = (listedName: string, image: string): boolean =>
 /** Container runtimes report `whitewater:1` as `docker.io/library/whitewater:1`. */
 const shortName = (image: string): string => image.replace(/^docker\.io\/(library\/)?/, "");
 
-const listed = ([first, ...others]: readonly NodeFacts[]): string =>
+const nodesDoPhrase = ([first, ...others]: readonly NodeFacts[]): string =>
   others.length === 0 ? `node ${first?.name} does` : `${others.length + 1} nodes, such as ${first?.name}, do`;

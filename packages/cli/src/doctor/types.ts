@@ -5,7 +5,9 @@ import type { DeployedObject } from "../deployment.ts";
 export interface Finding {
   /** `fault`: something will not work. `warning`: it works, but with limitations. */
   readonly level: "fault" | "warning";
+  /** What was found, such as "there is no storage class". */
   readonly what: string;
+  /** Its consequence for the user. */
   readonly means: string;
   /** The command that solves the problem, or what to change. */
   readonly fix: string;

@@ -1,7 +1,7 @@
 /** Checks whether the systems' pods are accepted, have enough resources, and are ready. */
 import { quantity } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { lacksRoom, ROOM_ADVICE } from "../readiness.ts";
+import { CAPACITY_ADVICE, lacksCapacity } from "../readiness.ts";
 import type { ClusterFacts, Finding, NodeFacts, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
 
 /** How to solve the problem if the server refuses a pod with a matching message. */
@@ -29,7 +29,7 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
     if (usable === undefined) return [];
     if (usable.length === 0)
       return { level: "fault", what: "no node takes pods", means: "nothing starts", fix: `${kubectl} describe nodes` };
-    return systems.filter(({ isUp }) => !isUp).flatMap((system) => missingRoom(system, usable));
+    return systems.filter(({ isUp }) => !isUp).flatMap((system) => capacityShortfall(system, usable));
   },
   ready: ({ systems, kubectl }) =>
     systems.flatMap(({ name, unready }) =>
@@ -37,15 +37,15 @@ export const workloadRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
         level: "fault",
         what,
         means: `${name} is up, but not whole`,
-        fix: lacksRoom(what)
-          ? ROOM_ADVICE
+        fix: lacksCapacity(what)
+          ? CAPACITY_ADVICE
           : `look at its events: ${kubectl} get events -A --field-selector type=Warning`,
       })),
     ),
 };
 
 /** A fault if the system requests more than these nodes have left. */
-export function missingRoom(system: Pick<SystemFacts, "name" | "items">, nodes: readonly NodeFacts[]): Finding[] {
+export function capacityShortfall(system: Pick<SystemFacts, "name" | "items">, nodes: readonly NodeFacts[]): Finding[] {
   const free = nodes.map((node) => node.free).reduce(add, { cpu: 0, memoryBytes: 0 });
   const wanted = totalRequests(system);
   if (wanted.cpu <= free.cpu && wanted.memoryBytes <= free.memoryBytes) return [];
@@ -54,7 +54,7 @@ export function missingRoom(system: Pick<SystemFacts, "name" | "items">, nodes: 
       level: "fault",
       what: `${system.name} asks for ${format(wanted)}; the nodes have ${format(free)} left`,
       means: "some of its pods stay Pending until there is room",
-      fix: ROOM_ADVICE,
+      fix: CAPACITY_ADVICE,
     },
   ];
 }

@@ -14,8 +14,8 @@ const builtIn: Readonly<Record<string, string>> = {
 };
 
 export function enableAddon(name = ""): string {
-  const what = Object.hasOwn(builtIn, name) ? builtIn[name] : undefined;
-  if (what !== undefined) return `The '${name}' addon is enabled: the cluster always has ${what}.`;
+  const feature = Object.hasOwn(builtIn, name) ? builtIn[name] : undefined;
+  if (feature !== undefined) return `The '${name}' addon is enabled: the cluster always has ${feature}.`;
   throw new CliError(
     `the addon '${name}' does not exist here. If it has a Helm chart or manifests, install those. There are: ${Object.keys(builtIn).join(", ")}.`,
     { exitCode: FAILED },
@@ -34,6 +34,6 @@ export function listAddons(format: unknown): string {
   }
   const width = Math.max(...Object.keys(builtIn).map(({ length }) => length));
   return Object.entries(builtIn)
-    .map(([name, what]) => `${name.padEnd(width)}   enabled   ${what}`)
+    .map(([name, feature]) => `${name.padEnd(width)}   enabled   ${feature}`)
     .join("\n");
 }

@@ -32,11 +32,11 @@ export async function startWithContext(
 export async function deleteWithContext(
   { home }: Invocation,
   context: string,
-  isMeant = (name: string): boolean => name === context,
+  shouldDelete = (name: string): boolean => name === context,
 ): Promise<string> {
   const advice = `To delete the embedded cluster: ${coracleCommand(home)} cluster delete --yes`;
   const names = await namesOf(home);
-  const others = names.filter((name) => !isMeant(name));
+  const others = names.filter((name) => !shouldDelete(name));
   if (others.length === names.length) return `No cluster is called ${context} here, so nothing was deleted. ${advice}`;
   if (others.length > 0) {
     await keepContextNames(home, others);

@@ -8,7 +8,7 @@ import type { Invocation, StandIn } from "./types.ts";
 const text = { type: "string" } as const;
 const locationOptions = ["project", "zone", "region", "location"];
 
-/** As gcloud names it. */
+/** The name of the kubectl context, in gcloud's format. */
 function contextOf({ words, options }: Invocation): string {
   const [name] = words;
   if (!name) throw usageError("argument NAME: Must be specified.");

@@ -19,24 +19,24 @@ const NO_SERVER = 3;
 const [name = "", ...words] = process.argv.slice(2);
 try {
   const system = await findSystem(name);
-  if (system.shell === undefined || !ruleApplies(system.shell, words, process.env)) await runHere(system);
-  else await runFor(system, system.shell);
+  if (system.shell === undefined || !ruleApplies(system.shell, words, process.env)) await runClient(system);
+  else await runClientAgainstCluster(system, system.shell);
 } catch (error) {
   const { message, stack } = error as Error;
   process.stderr.write(`${name}: ${error instanceof CliError ? message : stack}\n`);
   process.exitCode = NO_SERVER;
 }
 
-async function runHere({ bin }: System): Promise<void> {
+async function runClient({ bin }: System): Promise<void> {
   if (bin === undefined) throw new CliError(`There is no command ${name}.`);
   process.argv = [process.execPath, bin, ...words];
   await import(pathToFileURL(bin).href);
 }
 
-async function runFor(system: System, rule: ShellRule): Promise<void> {
+async function runClientAgainstCluster(system: System, rule: ShellRule): Promise<void> {
   const problem = await prepareCommand(rule, basename(system.bin ?? name, ".js"));
   if (problem === "done") return;
-  await runHere(system);
+  await runClient(system);
   // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
   if (problem !== undefined && process.exitCode === NO_SERVER) process.stderr.write(`${problem}\n`);
 }
@@ -49,11 +49,11 @@ async function prepareCommand({ namespace, ...rule }: ShellRule, command: string
   const home = coracleHome();
   const kube = await connectEmbedded(home).catch((error: Error) => error);
   if (kube instanceof Error) return blockDefaultAddresses(rule, kube.message);
-  const absent = `No pod of ${name} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
+  const noPodText = `No pod of ${name} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
   try {
     if ("selector" in rule) {
       const code = await runInPod(home, kube, namespace, rule, [command, ...words]);
-      if (code === undefined) throw new CliError(absent);
+      if (code === undefined) throw new CliError(noPodText);
       process.exitCode = code;
       return "done";
     }
@@ -63,7 +63,7 @@ async function prepareCommand({ namespace, ...rule }: ShellRule, command: string
         ...process.env,
       });
     const variables = await variablesOf(kube, namespace, rule);
-    if (variables === undefined) return blockDefaultAddresses(rule, absent);
+    if (variables === undefined) return blockDefaultAddresses(rule, noPodText);
     Object.assign(process.env, { ...variables, ...process.env });
     return undefined;
   } finally {

@@ -31,7 +31,7 @@ export async function startFake(rows = {}) {
   channel.put({ view: "store", groups: [{ id: "store", title: "store", ready: 1, pods: 1 }], actions, ...rows });
   const dashboard = {
     show: (_, page) => channel.join(page),
-    act: async (...call) => {
+    injectFault: async (...call) => {
       if (call[2] === "gone") throw new TypeError("There is no such pod.");
       calls.push(call);
       return "pause-1";

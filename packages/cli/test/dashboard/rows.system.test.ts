@@ -1,7 +1,7 @@
 /** What the pages show of pods, faults and drills, from the objects of the API. */
 import { describe, expect, it } from "vitest";
 import { faultRow, podRow } from "../../src/dashboard/cards.ts";
-import { membersOf, wantedPods } from "../../src/dashboard/groups.ts";
+import { podsByGroup, wantedPods } from "../../src/dashboard/groups.ts";
 import { healthOf } from "../../src/dashboard/health.ts";
 import { formatLogLine } from "../../src/dashboard/log-line.ts";
 import { Rows } from "../../src/dashboard/rows.ts";
@@ -65,7 +65,7 @@ describe("the dashboard's groups of pods", () => {
     const others = [pod("web-10", ready, { app: "web" }), pod("web-9", ready, { app: "web" })];
     const elsewhere = pod("store-0", ready, { app: "store" }, "test");
     const done = pod("backup-1", { phase: "Succeeded" }, { app: "backup" });
-    const members = membersOf([...others, done, elsewhere, pod("store-0")], [store]);
+    const members = podsByGroup([...others, done, elsewhere, pod("store-0")], [store]);
     const names = [...members].map(([id, { pods }]) => [id, ...pods.map(({ metadata }) => metadata.name)]);
     expect(names).toEqual([
       ["store", "store-0"],
@@ -84,7 +84,7 @@ describe("the dashboard's groups of pods", () => {
   });
 
   it("are omitted if they have no pods", () => {
-    expect(membersOf([], [store]).size).toBe(0);
+    expect(podsByGroup([], [store]).size).toBe(0);
   });
 });
 
@@ -173,9 +173,9 @@ it("metrics are read by name, with their labels", () => {
 
 it("only state entries that have changed are sent to the dashboard's pages", () => {
   const rows = new Rows();
-  expect(rows.take({ a: [1], b: 2 })).toEqual({ a: [1], b: 2 });
-  expect(rows.take({ a: [1], b: 3, c: null })).toEqual({ b: 3 });
-  expect(rows.take({ a: [1] })).toBeUndefined();
-  expect(rows.take({ a: null })).toEqual({ a: null });
+  expect(rows.apply({ a: [1], b: 2 })).toEqual({ a: [1], b: 2 });
+  expect(rows.apply({ a: [1], b: 3, c: null })).toEqual({ b: 3 });
+  expect(rows.apply({ a: [1] })).toBeUndefined();
+  expect(rows.apply({ a: null })).toEqual({ a: null });
   expect(rows.all()).toEqual({ b: 3 });
 });
