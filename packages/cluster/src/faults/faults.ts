@@ -33,7 +33,7 @@ export interface Faults {
   clear(id?: string): Promise<void>;
 }
 
-/** Tells when the injector has handled a fault. */
+/** The part of `FaultInjector`, the controller of Fault objects, that is needed to wait for its work. */
 export interface InjectorProgress {
   /** Resolves when everything that was requested for the fault has been done. */
   settled(uid: string): Promise<void>;

@@ -3,7 +3,7 @@ import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts"
 import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";
 import * as dns from "./effects/dns.ts";
-import * as live from "./effects/in-process.ts";
+import * as inProcess from "./effects/in-process.ts";
 import { partition } from "./effects/partition.ts";
 import { kill, pause, stopNode } from "./effects/processes.ts";
 import type { ActiveFault, FaultEnvironment, FaultRef } from "./types.ts";
@@ -23,7 +23,7 @@ const effects: { readonly [K in FaultKind]: FaultTable[K]["inject"] } = {
   kill: kill,
   pause: pause,
   partition: partition,
-  "network-delay": live.delayNetwork,
+  "network-delay": inProcess.delayNetwork,
   "api-hang": api.hang,
   "api-error": api.refuse,
   "api-lose-answer": api.loseAnswers,
@@ -33,10 +33,10 @@ const effects: { readonly [K in FaultKind]: FaultTable[K]["inject"] } = {
   "dns-error": dns.refuseNames,
   "dns-stale": dns.staleAnswers,
   "dns-negative-cache": dns.cacheNegatives,
-  "clock-skew": live.skewClock,
-  "volume-full": live.fillVolume,
-  "fsync-delay": live.slowSync,
-  "fsync-error": live.failSync,
+  "clock-skew": inProcess.skewClock,
+  "volume-full": inProcess.fillVolume,
+  "fsync-delay": inProcess.slowSync,
+  "fsync-error": inProcess.failSync,
   "node-stop": stopNode,
 };
 

@@ -98,9 +98,9 @@ const checkVolumeAndContainerExist: Check = (settings, { registry }) =>
     ),
   ]);
 
-function whyMissing(pod: Stored<Pod>, what: string, name: string | undefined, names: readonly string[]): string[] {
+function whyMissing(pod: Stored<Pod>, noun: string, name: string | undefined, names: readonly string[]): string[] {
   if (name === undefined || names.includes(name)) return [];
-  return [`${qualifiedNameOf(pod)} has no ${what} ${name}; it has ${[...new Set(names)].join(", ") || "none"}.`];
+  return [`${qualifiedNameOf(pod)} has no ${noun} ${name}; it has ${[...new Set(names)].join(", ") || "none"}.`];
 }
 
 /** Checks both sides of a network fault, since only a Node.js program connects from its pod's address. */

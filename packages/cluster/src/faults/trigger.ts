@@ -12,17 +12,17 @@ export function createTrigger({
   probability = 1,
   seed = 1,
 }: TriggerLimits): () => boolean {
-  const random = generator(seed);
-  let left = count;
+  const random = mulberry32(seed);
+  let remaining = count;
   return () => {
-    if (left <= 0 || random() >= probability) return false;
-    left--;
+    if (remaining <= 0 || random() >= probability) return false;
+    remaining--;
     return true;
   };
 }
 
-/** The Mulberry32 generator: uniform numbers in [0, 1). The same seed gives the same sequence. */
-function generator(seed: number): () => number {
+/** Seeded uniform numbers in [0, 1). */
+function mulberry32(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
     state = (state + 0x6d2b79f5) >>> 0;

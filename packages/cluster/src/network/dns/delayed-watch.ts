@@ -11,15 +11,15 @@ export function delayedWatch(
 ): Pick<Registry, "subscribe"> {
   return {
     subscribe(resource, listener) {
-      let isLive = false;
-      let isOver = false;
+      let hasListedExisting = false;
+      let isUnsubscribed = false;
       const unsubscribe = registry.subscribe(resource, (change) => {
-        if (isLive) clock.after(ageMs, () => isOver || listener(change));
+        if (hasListedExisting) clock.after(ageMs, () => isUnsubscribed || listener(change));
         else listener(change);
       });
-      isLive = true;
+      hasListedExisting = true;
       return () => {
-        isOver = true;
+        isUnsubscribed = true;
         unsubscribe();
       };
     },

@@ -10,7 +10,7 @@ const MAX_UNSENT_BYTES = 1 << 20;
 /** Answers the queries on `socket` one after the other, until it is closed or idle for too long. */
 export function serveConnection(socket: Socket, respond: Responder): void {
   let pending = Buffer.alloc(0);
-  let turn = Promise.resolve();
+  let answerQueue = Promise.resolve();
   const answer = async (query: Buffer): Promise<void> => {
     const reply = await respond(query, "tcp", socket.remoteAddress ?? "");
     if (reply && socket.writable) socket.write(frame(reply));
@@ -23,7 +23,7 @@ export function serveConnection(socket: Socket, respond: Responder): void {
     const { messages, rest } = split(pending);
     pending = rest;
     socket.pause();
-    for (const message of messages) turn = turn.then(() => answer(message));
-    turn = turn.then(() => void socket.resume());
+    for (const message of messages) answerQueue = answerQueue.then(() => answer(message));
+    answerQueue = answerQueue.then(() => void socket.resume());
   });
 }

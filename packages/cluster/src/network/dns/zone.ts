@@ -25,13 +25,13 @@ export interface ZoneEntry {
 
 /**
  * Invariants: a name is in `#records` exactly while some owner has an entry for it. For every ancestor of those names,
- * `#below` counts the entries under it. This distinguishes an empty non-terminal (RFC 8020) from a name that does not
- * exist.
+ * `#descendantCounts` counts the entries under it. This distinguishes an empty non-terminal (RFC 8020) from a name that
+ * does not exist.
  */
 export class Zone {
-  readonly #owned = new Map<string, readonly ZoneEntry[]>();
+  readonly #entriesByOwner = new Map<string, readonly ZoneEntry[]>();
   readonly #records = new Map<string, ZoneEntry[]>();
-  readonly #below = new Map<string, number>();
+  readonly #descendantCounts = new Map<string, number>();
   /** Increases with every change. Used as the SOA serial. */
   #serial = 1;
 
@@ -41,10 +41,10 @@ export class Zone {
 
   /** Replaces all entries of `owner`. An empty list removes the owner. */
   replace(owner: string, entries: readonly ZoneEntry[]): void {
-    for (const entry of this.#owned.get(owner) ?? []) this.#remove(entry);
+    for (const entry of this.#entriesByOwner.get(owner) ?? []) this.#remove(entry);
     for (const entry of entries) this.#add(entry);
-    if (entries.length > 0) this.#owned.set(owner, entries);
-    else this.#owned.delete(owner);
+    if (entries.length > 0) this.#entriesByOwner.set(owner, entries);
+    else this.#entriesByOwner.delete(owner);
     this.#serial = (this.#serial + 1) >>> 0;
   }
 
@@ -52,14 +52,15 @@ export class Zone {
   at(name: string): readonly RecordData[] | undefined {
     const entries = this.#records.get(name);
     if (entries) return entries.flatMap((entry) => (entry.record ? [entry.record] : []));
-    return this.#below.has(name) ? [] : undefined;
+    return this.#descendantCounts.has(name) ? [] : undefined;
   }
 
   #add(entry: ZoneEntry): void {
     const entries = this.#records.get(entry.name);
     if (entries) entries.push(entry);
     else this.#records.set(entry.name, [entry]);
-    for (const parent of ancestors(entry.name)) this.#below.set(parent, (this.#below.get(parent) ?? 0) + 1);
+    for (const parent of ancestors(entry.name))
+      this.#descendantCounts.set(parent, (this.#descendantCounts.get(parent) ?? 0) + 1);
   }
 
   #remove(entry: ZoneEntry): void {
@@ -67,9 +68,9 @@ export class Zone {
     if (left.length > 0) this.#records.set(entry.name, left);
     else this.#records.delete(entry.name);
     for (const parent of ancestors(entry.name)) {
-      const count = (this.#below.get(parent) ?? 0) - 1;
-      if (count > 0) this.#below.set(parent, count);
-      else this.#below.delete(parent);
+      const count = (this.#descendantCounts.get(parent) ?? 0) - 1;
+      if (count > 0) this.#descendantCounts.set(parent, count);
+      else this.#descendantCounts.delete(parent);
     }
   }
 }

@@ -28,12 +28,12 @@ export function assignAddresses(
   const formerAddressOf = (group: readonly Stored<Ingress>[]): string | undefined =>
     others.find((address) => address === group[0]?.status?.loadBalancer?.ingress?.[0]?.ip);
   const isTaken = (address: string): boolean => assigned.has(address);
-  const newcomers = alone.filter((group) => {
-    const kept = formerAddressOf(group);
-    if (kept && !isTaken(kept)) assigned.set(kept, group);
-    return !kept || assigned.get(kept) !== group;
+  const unassigned = alone.filter((group) => {
+    const formerAddress = formerAddressOf(group);
+    if (formerAddress && !isTaken(formerAddress)) assigned.set(formerAddress, group);
+    return !formerAddress || assigned.get(formerAddress) !== group;
   });
-  for (const group of newcomers) {
+  for (const group of unassigned) {
     const free = others.find((address) => !isTaken(address));
     if (free) assigned.set(free, group);
   }

@@ -35,18 +35,18 @@ function frontendOf(
   ingresses: readonly Ingress[],
   { secret, fallback, onLoopback }: TableInputs,
 ): IngressFrontend {
-  const named = tlsEntries(ingresses).flatMap(({ entry, secret: key }) => certificateOf(entry, secret(key)) ?? []);
+  const provided = tlsEntries(ingresses).flatMap(({ entry, secret: key }) => certificateOf(entry, secret(key)) ?? []);
   const hosts = hostsOf(ingresses);
   const isOnLoopback = address === onLoopback;
-  const reached = [...hosts, "localhost", address, ...(isOnLoopback ? ["127.0.0.1"] : [])];
-  const fallbackCertificate = { names: uncoveredHosts(hosts, named), ...fallback(reached) };
-  return { address, isOnLoopback, routes: mergeRoutes(ingresses), certificates: [...named, fallbackCertificate] };
+  const subjectAltNames = [...hosts, "localhost", address, ...(isOnLoopback ? ["127.0.0.1"] : [])];
+  const fallbackCertificate = { names: uncoveredHosts(hosts, provided), ...fallback(subjectAltNames) };
+  return { address, isOnLoopback, routes: mergeRoutes(ingresses), certificates: [...provided, fallbackCertificate] };
 }
 
 /** Hosts that no certificate covers. Never empty, since an empty list would mean any name. */
 function uncoveredHosts(hosts: readonly string[], certificates: readonly IngressCertificate[]): string[] {
-  const named = new Set(certificates.flatMap(({ names }) => names));
-  return ["localhost", ...hosts.filter((host) => !named.has(host))];
+  const covered = new Set(certificates.flatMap(({ names }) => names));
+  return ["localhost", ...hosts.filter((host) => !covered.has(host))];
 }
 
 /** The other objects on which the table depends, as `services/namespace/name` and `secrets/namespace/name`. */

@@ -1,7 +1,7 @@
 /**
- * Some servers tell their clients the addresses of other pods, as Redis Cluster does. If those are virtual (see
- * port-map.ts), the user's programs can't connect to them. So a pod may name a port in an annotation, and gets another
- * annotation with the address that works for everybody.
+ * Some servers tell their clients the addresses of other pods, as Redis Cluster does. Where pod addresses are virtual
+ * and mapped to ports of 127.0.0.1 (port-map.ts), programs outside the cluster can't connect to them. So a pod may name
+ * one of its ports in an annotation, and gets the real `127.0.0.1:PORT` in a second one.
  */
 import type { Registry } from "../../machinery/types.ts";
 import { LOCALHOST, type PortMap } from "./port-map.ts";
@@ -13,8 +13,9 @@ const ADDRESS_ANNOTATION = "coracle.dev/announce-address";
 export async function announceAddresses(map: PortMap, registry: Pick<Registry, "list" | "modify">): Promise<void> {
   for (const { metadata, status } of registry.list("pods")) {
     const { name = "", namespace = "", annotations = {} } = metadata;
-    const named = annotations[PORT_ANNOTATION];
-    const port = named && status?.podIP && map.portOf("tcp", { address: status.podIP, port: Number(named) });
+    const virtualPort = annotations[PORT_ANNOTATION];
+    const port =
+      virtualPort && status?.podIP && map.portOf("tcp", { address: status.podIP, port: Number(virtualPort) });
     const address = `${LOCALHOST}:${port}`;
     if (!port || annotations[ADDRESS_ANNOTATION] === address) continue;
     await registry

@@ -84,13 +84,13 @@ export interface UdpHandle extends Handle {
 const unspecified = new Set(["", "0.0.0.0", "::"]);
 const localhost = new Set(["127.0.0.1", "::1", "::ffff:127.0.0.1"]);
 
-/** The address to use instead of `address`. Undefined if it should stay. */
-export function ownAddress(address: string, podIp: string): string | undefined {
+/** The pod's IP if `address` is a wildcard or localhost; otherwise undefined. */
+export function podIpIfLocal(address: string, podIp: string): string | undefined {
   return unspecified.has(address) || localhost.has(address) ? podIp : undefined;
 }
 
 /** On Linux, connecting to the unspecified address means localhost. */
-export const ownTarget = (address: string, podIp: string): string => ownAddress(address, podIp) ?? address;
+export const localToPodIp = (address: string, podIp: string): string => podIpIfLocal(address, podIp) ?? address;
 
 /** Makes `bind` and `bind6` use the pod's IPv4 address for wildcards and localhost. Returns the bound handles. */
 export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
@@ -99,11 +99,11 @@ export function patchBind(prototype: Handle, podIp: string): WeakSet<Handle> {
   Object.assign(prototype, {
     bind(this: Handle, address: string, port: number, flags?: number): number {
       bound.add(this);
-      return bind.call(this, ownAddress(address, podIp) ?? address, port, flags);
+      return bind.call(this, podIpIfLocal(address, podIp) ?? address, port, flags);
     },
     bind6(this: Handle, address: string, port: number, flags?: number): number {
       bound.add(this);
-      const own = ownAddress(address, podIp);
+      const own = podIpIfLocal(address, podIp);
       return own ? bind.call(this, own, port, 0) : bind6.call(this, address, port, flags);
     },
   });

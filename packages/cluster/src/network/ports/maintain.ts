@@ -24,15 +24,15 @@ export async function maintainPortMap(
   const dns = { address: plan.dns, port: plan.dnsPort };
   const dnsPort = await freePort(map.listener("udp", dns)?.port);
   for (const protocol of ["udp", "tcp"] as const) map.prefer(protocol, dns, dnsPort);
-  const sweeping = setInterval(() => {
-    const ofPods = new Set(registry.list("pods").map(({ status }) => status?.podIP));
-    map.sweep((address) => ofPods.has(address) || !plan.pods.contains(address));
+  const sweepTimer = setInterval(() => {
+    const podIps = new Set(registry.list("pods").map(({ status }) => status?.podIP));
+    map.sweep((address) => podIps.has(address) || !plan.pods.contains(address));
   }, SWEEP_MS).unref();
-  const announcing = setInterval(() => void announceAddresses(map, registry), ANNOUNCE_MS).unref();
-  const leave = translate(location);
+  const announceTimer = setInterval(() => void announceAddresses(map, registry), ANNOUNCE_MS).unref();
+  const stopTranslating = translate(location);
   return () => {
-    clearInterval(sweeping);
-    clearInterval(announcing);
-    leave();
+    clearInterval(sweepTimer);
+    clearInterval(announceTimer);
+    stopTranslating();
   };
 }

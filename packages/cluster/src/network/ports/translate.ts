@@ -46,8 +46,9 @@ export function actualAddress(target: Address, protocol: Protocol = "tcp"): Addr
 }
 
 /**
- * In a pod, 127.0.0.1 means the pod itself. But a port that the pod does not have may be one that another pod has
- * announced (announce.ts). Returns the virtual address behind that port; undefined in all other cases.
+ * Resolves a pod's connection to 127.0.0.1:PORT, given as `own`, the pod's IP with that port. Normally it goes to the
+ * pod itself, and this returns undefined. But if the pod does not listen there, PORT may be the real port of another
+ * pod, which advertises it to clients (announce.ts). Then this returns that pod's virtual address.
  */
 export function announcedAddress(own: Address): Address | undefined {
   const map = findMap(own.address);

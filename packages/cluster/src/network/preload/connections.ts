@@ -1,4 +1,7 @@
-/** Tracks the open TCP connections of this process, so that changes of NetworkPolicies apply to them. */
+/**
+ * Tracks the open TCP connections of this process, so that changes of NetworkPolicies apply to them. One that becomes
+ * forbidden is either reset or blackholed: stalled, as if all its packets were lost.
+ */
 import { constants } from "node:os";
 import { SystemError } from "../errors.ts";
 import type { Flow } from "../policy/decide.ts";
@@ -8,8 +11,7 @@ import type { PolicyGuard } from "./guard.ts";
 
 interface Connection {
   readonly flow: Flow;
-  /** Whether the policies have ever known the peer as a pod. */
-  isWithPod: boolean;
+  wasPeerEverPod: boolean;
 }
 
 /** After this many new connections, entries of closed sockets are removed. */
@@ -32,7 +34,7 @@ export class Connections {
 
   add(handle: TcpHandle, flow: Flow): void {
     if (++this.#sinceSweep >= SWEEP_EVERY) this.#sweep();
-    this.#connections.set(new WeakRef(handle), { flow, isWithPod: this.#guard.isPod(flow.peer) });
+    this.#connections.set(new WeakRef(handle), { flow, wasPeerEverPod: this.#guard.isPod(flow.peer) });
   }
 
   /**
@@ -61,11 +63,11 @@ export class Connections {
   #enforce(handle: TcpHandle, connection: Connection): void {
     const { flow } = connection;
     const isPod = this.#guard.isPod(flow.peer);
-    // Policies forget a deleted pod within milliseconds. A blackhole would then hide that its programs have ended.
-    const isPeerGone = connection.isWithPod && !isPod;
-    connection.isWithPod ||= isPod;
+    // A deleted pod drops out of the policies' allow lists. Reset then: a stall would hide that the peer is dead.
+    const isPeerGone = connection.wasPeerEverPod && !isPod;
+    connection.wasPeerEverPod ||= isPod;
     if (this.#guard.permits(flow)) this.#blackholes.of(handle)?.end();
-    else if (isPeerGone || this.#guard.resets(flow)) this.#cut(handle);
+    else if (isPeerGone || this.#guard.resets(flow)) this.#reset(handle);
     else if (ownerOf(handle)) this.#blackholes.begin(handle);
   }
 
@@ -73,7 +75,7 @@ export class Connections {
    * Closes a connection so that both sides see an error. Closing it normally would send FIN, which means success. The
    * handle of a TLS socket can't be reset; there, the peer notices that the closing alert is missing.
    */
-  #cut(handle: TcpHandle): void {
+  #reset(handle: TcpHandle): void {
     this.#blackholes.of(handle)?.abandon();
     const owner = ownerOf(handle);
     if (owner === undefined) return;

@@ -36,7 +36,7 @@ export function createLookup(settings: Settings, resolver: () => dns.promises.Re
     const family = familyOf(options.family);
     const literal = net.isIP(hostname);
     if (literal !== 0) return [{ address: hostname, family: literal === 6 ? 6 : 4 }];
-    const known = ownAddress(settings, hostname.toLowerCase());
+    const known = hostsFileAddress(settings, hostname.toLowerCase());
     if (known && family !== 6) return [{ address: known, family: 4 }];
     for (const name of known ? [] : candidates(hostname, settings.search)) {
       const addresses = await query(resolver(), name, family, hostname);
@@ -46,7 +46,7 @@ export function createLookup(settings: Settings, resolver: () => dns.promises.Re
   };
 }
 
-function ownAddress({ podIp, hostname, hosts }: Settings, name: string): string | undefined {
+function hostsFileAddress({ podIp, hostname, hosts }: Settings, name: string): string | undefined {
   if (name === "localhost" || name.endsWith(".localhost") || name === hostname) return podIp;
   return hosts.get(name);
 }

@@ -1,7 +1,14 @@
 /** Patches Node's TCP handles to use the pod's address and to obey NetworkPolicies; see ../ports/handles.ts. */
 import { constants } from "node:os";
 import type { Flow } from "../policy/decide.ts";
-import { type ConnectRequest, ownerOf, ownTarget, patchBind, type TcpHandle, tcpPrototype } from "../ports/handles.ts";
+import {
+  type ConnectRequest,
+  localToPodIp,
+  ownerOf,
+  patchBind,
+  type TcpHandle,
+  tcpPrototype,
+} from "../ports/handles.ts";
 import { announcedAddress } from "../ports/translate.ts";
 import { Blackholes } from "./blackholes.ts";
 import { Connections } from "./connections.ts";
@@ -23,16 +30,16 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
       connections.add(this, flow);
       return connect.call(this, request, peer, port);
     };
-    return attempt() ?? retry(this, request, attempt);
+    return attempt() ?? retryUntilPermitted(this, request, attempt);
   };
   Object.assign(prototype, {
     connect(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
       // With virtual addresses, a port of 127.0.0.1 may belong to another pod (../ports/announce.ts).
       const announced = address === "127.0.0.1" ? announcedAddress({ address: podIp, port }) : undefined;
-      return connectTo.call(this, request, announced?.address ?? ownTarget(address, podIp), announced?.port ?? port);
+      return connectTo.call(this, request, announced?.address ?? localToPodIp(address, podIp), announced?.port ?? port);
     },
     connect6(this: TcpHandle, request: ConnectRequest, address: string, port: number): number {
-      const target = ownTarget(address, podIp);
+      const target = localToPodIp(address, podIp);
       return target === podIp
         ? connectTo.call(this, request, target, port)
         : connect6.call(this, request, address, port);
@@ -61,18 +68,17 @@ function incoming(client: TcpHandle): Flow | undefined {
 }
 
 /** How long a connection attempt hangs if its packets are dropped: about two minutes, as on Linux. */
-const DROP_MS = 120_000;
-/** The interval between its retries. */
+const CONNECT_TIMEOUT_MS = 120_000;
 const RETRY_MS = 250;
 
 /**
  * Behaves as if packets were lost: the attempt is not refused, but repeated until it is permitted or times out. As with
  * a real attempt, this keeps the process alive. `attempt` returns libuv's status, or undefined while it is forbidden.
  */
-function retry(handle: TcpHandle, request: ConnectRequest, attempt: () => number | undefined): number {
-  const until = performance.now() + DROP_MS;
+function retryUntilPermitted(handle: TcpHandle, request: ConnectRequest, attempt: () => number | undefined): number {
+  const until = performance.now() + CONNECT_TIMEOUT_MS;
   const timer = setInterval(() => {
-    // Without an owner, the program has given up.
+    // The handle has no owning socket once the program has destroyed it.
     const status = ownerOf(handle) ? (attempt() ?? (performance.now() >= until ? timedOut : undefined)) : 0;
     if (status !== undefined) clearInterval(timer);
     if (status) request.oncomplete(status, handle, request, true, true);

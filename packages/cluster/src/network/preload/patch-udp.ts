@@ -1,6 +1,6 @@
 /** Patches Node's UDP handles to use the pod's address and to obey NetworkPolicies; see ../ports/handles.ts. */
 
-import { ownAddress, ownTarget, patchBind, pretendSent, type UdpHandle, udpPrototype } from "../ports/handles.ts";
+import { localToPodIp, patchBind, podIpIfLocal, pretendSent, type UdpHandle, udpPrototype } from "../ports/handles.ts";
 import type { Address } from "../socket-address.ts";
 import type { PolicyGuard } from "./guard.ts";
 import { UdpConntrack } from "./udp-conntrack.ts";
@@ -23,11 +23,11 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
   };
   Object.assign(prototype, {
     connect(this: UdpHandle, address: string, port: number): number {
-      connected.set(this, { address: ownTarget(address, podIp), port });
-      return connect.call(this, ownTarget(address, podIp), port);
+      connected.set(this, { address: localToPodIp(address, podIp), port });
+      return connect.call(this, localToPodIp(address, podIp), port);
     },
     connect6(this: UdpHandle, address: string, port: number): number {
-      const target = ownTarget(address, podIp);
+      const target = localToPodIp(address, podIp);
       return target === podIp ? connect.call(this, target, port) : connect6.call(this, address, port);
     },
     send(this: UdpHandle, ...args: unknown[]): number {
@@ -53,6 +53,6 @@ export function patchUdp(podIp: string, guard: PolicyGuard): void {
 
 function withPodAddress(args: unknown[], podIp: string): unknown[] {
   const address = args[SEND_ADDRESS];
-  const own = typeof address === "string" ? ownAddress(address, podIp) : undefined;
+  const own = typeof address === "string" ? podIpIfLocal(address, podIp) : undefined;
   return own ? args.with(SEND_ADDRESS, own) : args;
 }

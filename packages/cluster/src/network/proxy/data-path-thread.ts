@@ -40,7 +40,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   let isStopping = false;
   const markApplied = (upTo: number): void => {
     lastApplied = Math.max(lastApplied, upTo);
-    release(waiting, upTo);
+    resolveWaitersUpTo(waiting, upTo);
   };
   worker.on("message", (message: FromWorker) => {
     if (message.type === "refused") onRefused(message);
@@ -76,7 +76,7 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
   };
 }
 
-function release(waiting: Map<number, () => void>, sequence: number): void {
+function resolveWaitersUpTo(waiting: Map<number, () => void>, sequence: number): void {
   for (const [waitsFor, resolve] of waiting) {
     if (waitsFor > sequence) continue;
     waiting.delete(waitsFor);

@@ -32,7 +32,7 @@ export class LoadBalancers {
     const key = `${object.metadata.namespace}/${object.metadata.name}`;
     const isGone = type === "DELETED";
     const address = isGone ? undefined : ipOf(object);
-    for (const [held, holder] of this.#owners) if (holder === key && held !== address) this.#owners.delete(held);
+    for (const [ip, owner] of this.#owners) if (owner === key && ip !== address) this.#owners.delete(ip);
     if (address && !this.#owners.has(address)) this.#owners.set(address, key);
     if (!isGone && this.#needsWrite(key, object)) this.#enqueue(key);
   }

@@ -40,16 +40,16 @@ export class TcpPort {
   update(row: ProxyRow): void {
     this.#row = row;
     for (const endpoint of this.#abortsByEndpoint.keys())
-      if (!this.#hasEndpoint(endpoint)) setTimeout(() => this.#cutOff(endpoint), DRAIN_MS).unref();
+      if (!this.#hasEndpoint(endpoint)) setTimeout(() => this.#resetIfRemoved(endpoint), DRAIN_MS).unref();
   }
 
   /** Must be called when the Service is gone. */
   end(): void {
     this.#row = { ...this.#row, endpoints: [], draining: [] };
-    for (const endpoint of [...this.#abortsByEndpoint.keys()]) this.#cutOff(endpoint);
+    for (const endpoint of [...this.#abortsByEndpoint.keys()]) this.#resetIfRemoved(endpoint);
   }
 
-  #cutOff(endpoint: string): void {
+  #resetIfRemoved(endpoint: string): void {
     if (this.#hasEndpoint(endpoint)) return;
     for (const abort of [...(this.#abortsByEndpoint.get(endpoint) ?? [])]) abort();
   }

@@ -20,7 +20,7 @@ export class Gateway {
     this.#upstreams.update(backends);
     const wanted = new Map(frontends.map((frontend) => [frontend.address, frontend]));
     for (const [address, frontend] of this.#frontends) if (!wanted.has(address)) this.#close(address, frontend);
-    await Promise.all(frontends.map((frontend) => this.#put(frontend)));
+    await Promise.all(frontends.map((frontend) => this.#addOrUpdate(frontend)));
   }
 
   stop(): void {
@@ -28,13 +28,13 @@ export class Gateway {
     this.#upstreams.stop();
   }
 
-  async #put(row: IngressTable["frontends"][number]): Promise<void> {
-    const known = this.#frontends.get(row.address);
-    if (known) return known.update(row);
-    const frontend = new Frontend(row, this.#upstreams);
-    this.#frontends.set(row.address, frontend);
+  async #addOrUpdate(config: IngressTable["frontends"][number]): Promise<void> {
+    const known = this.#frontends.get(config.address);
+    if (known) return known.update(config);
+    const frontend = new Frontend(config, this.#upstreams);
+    this.#frontends.set(config.address, frontend);
     const urls = await frontend.listen();
-    if (this.#frontends.get(row.address) === frontend) this.#report({ address: row.address, urls });
+    if (this.#frontends.get(config.address) === frontend) this.#report({ address: config.address, urls });
   }
 
   #close(address: string, frontend: Frontend): void {

@@ -41,7 +41,7 @@ function awaitUpgradeResponse(handshake: Handshake): void {
   client.once("close", abandon);
   upstream.once("upgrade", (answer, server, serverHead) => {
     client.off("close", abandon);
-    join(handshake, answer, server, serverHead);
+    startTunnel(handshake, answer, server, serverHead);
   });
   // The backend refuses the upgrade with an ordinary response. It is the last one on this connection.
   upstream.once("response", (answer) => {
@@ -52,7 +52,7 @@ function awaitUpgradeResponse(handshake: Handshake): void {
   upstream.end();
 }
 
-function join(
+function startTunnel(
   { listener, backend, endpoint, client, head }: Handshake,
   answer: IncomingMessage,
   server: Socket,
@@ -62,11 +62,11 @@ function join(
   if (serverHead.length > 0) client.write(serverHead);
   if (head.length > 0) server.write(head);
   for (const socket of [client, server]) socket.setTimeout(IDLE_MS, () => socket.destroy());
-  const forget = listener.upstreams.hold(backend, endpoint, () => {
+  const unregister = listener.upstreams.onEndpointRemoved(backend, endpoint, () => {
     reset(client);
     reset(server);
   });
-  server.once("close", forget);
+  server.once("close", unregister);
   splice(client, server);
 }
 

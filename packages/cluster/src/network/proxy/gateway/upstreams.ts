@@ -5,15 +5,15 @@ import { Balancer } from "../balancer.ts";
 import type { IngressBackend } from "../ingress-table.ts";
 import { addressKey } from "../messages.ts";
 
-/** The maximum number of parallel connections to one endpoint. Further requests wait until one is free. */
-const MAX_CONNECTIONS_EACH = 256;
+/** Further requests wait until a connection is free. */
+const MAX_CONNECTIONS_PER_ENDPOINT = 256;
 /** Shorter than the five seconds after which servers in Node.js close idle connections. */
 const IDLE_MS = 4_000;
 
 export class Upstreams {
   readonly agent = new Agent({
     keepAlive: true,
-    maxSockets: MAX_CONNECTIONS_EACH,
+    maxSockets: MAX_CONNECTIONS_PER_ENDPOINT,
     maxFreeSockets: 32,
     timeout: IDLE_MS,
   });
@@ -51,8 +51,8 @@ export class Upstreams {
     return known?.balancer.choose(known.backend.endpoints, client, Date.now(), known.backend.affinitySeconds, tried);
   }
 
-  /** Registers `close` to be called when the endpoint is removed. Returns a function that cancels this. */
-  hold(id: string, endpoint: Address, close: () => void): () => void {
+  /** Returns a function that unregisters `close`. */
+  onEndpointRemoved(id: string, endpoint: Address, close: () => void): () => void {
     const closers = this.#closersByEndpoint.get(key(id, endpoint)) ?? new Set();
     this.#closersByEndpoint.set(key(id, endpoint), closers.add(close));
     return () => {
