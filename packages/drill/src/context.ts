@@ -57,7 +57,7 @@ export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace"
   say(line: string): void;
 }
 
-/** Enough for the faults of pods. A context that was written for an earlier version has only `say`. */
+/** A `ScenarioContext` in which `log` is optional, because older callers provide only `say`. */
 export type PodFaultContext = Omit<ScenarioContext, "log"> & Partial<Pick<ScenarioContext, "log">>;
 
 /** Options that have `context` under its former name. */

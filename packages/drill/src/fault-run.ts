@@ -95,9 +95,9 @@ export class FaultRun {
       const missing = missingReadyPods(pods, this.#podCount);
       if (missing !== undefined) return missing;
       // The plug-in may probe the leader, so its answer counts only if the leader was known before it was asked.
-      const leaderPending = this.#terms.missing();
+      const leaderPending = this.#terms.pendingReason();
       const unsettled = await this.#options.plugin.unsettled(members, pods.length);
-      return leaderPending ?? unsettled ?? this.#terms.missing();
+      return leaderPending ?? unsettled ?? this.#terms.pendingReason();
     }, timeoutMs);
     this.#podCount = members.pods().length;
   }
@@ -106,8 +106,7 @@ export class FaultRun {
     return this.#reports;
   }
 
-  /** The reports until now, including that on a fault that is in force. */
-  soFar(): readonly FaultReport[] {
+  reportsWithCurrent(): readonly FaultReport[] {
     return this.#currentReport ? [...this.#reports, this.#currentReport()] : this.#reports;
   }
 

@@ -8,7 +8,7 @@ export class LeaderClaims {
   readonly #answered = new Set<string>();
 
   /** Records a member's answer. A member that does not answer keeps its previous state. */
-  note(member: string, isClaiming: boolean): void {
+  record(member: string, isClaiming: boolean): void {
     this.#answered.add(member);
     if (isClaiming) this.#claimants.add(member);
     else this.#claimants.delete(member);

@@ -44,7 +44,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         const { key, input } = plan(names, clientRandom);
         const calledAt = recorder.now();
         const outcome = await client.perform(key, input);
-        recorder.note({ client: id, key, input, calledAt }, isWrite, outcome);
+        recorder.record({ client: id, key, input, calledAt }, isWrite, outcome);
         await delay(outcome.kind === "done" ? THINK_MS : RETRY_MS);
       }
     } finally {

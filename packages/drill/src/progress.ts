@@ -28,7 +28,7 @@ export function followProgress(
   const report = (): void => {
     const slices = recorder.slices(nextSlice);
     nextSlice += slices.length - 1;
-    notify({ atMs: recorder.now(), slices, faults: run.soFar(), leader: terms.leader() });
+    notify({ atMs: recorder.now(), slices, faults: run.reportsWithCurrent(), leader: terms.leader() });
   };
   const timer = setInterval(report, PERIOD_MS);
   return () => {

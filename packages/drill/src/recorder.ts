@@ -46,7 +46,7 @@ export class HistoryRecorder<In, Out> {
   /**
    * Records an operation that began at `calledAt` and has ended now. Refused operations don't belong in the history.
    */
-  note(
+  record(
     call: Pick<Operation<In, Out>, "client" | "key" | "input" | "calledAt">,
     isWrite: boolean,
     outcome: Outcome<Out>,

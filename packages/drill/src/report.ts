@@ -92,7 +92,7 @@ export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string
     ({ fault, target, newLeader = target }) => (fault === "kill" || fault === "kill-pod") && newLeader === target,
   );
   return [...new Set(withSameLeader.map(({ fault, target }) => `${fault} of ${target}`))].map(
-    (what) => `After ${what}, no other member took over: that tested a restart. For a failover, use --fault pause.`,
+    (kill) => `After ${kill}, no other member took over: that tested a restart. For a failover, use --fault pause.`,
   );
 }
 

@@ -26,7 +26,7 @@ export interface TermTracker {
   /** Whether this member is said to lead, which may be true of several. Undefined if it has not answered. */
   leads(member: string): boolean | undefined;
   /** What must happen until exactly one member leads, in words that follow "waiting for"; undefined if one does. */
-  missing(): string | undefined;
+  pendingReason(): string | undefined;
   /** Number of the newest term seen; rises with every election. */
   newest(): number;
   /** The first term after the one with that number. */
@@ -43,7 +43,7 @@ class TermLog implements TermTracker {
   readonly #end = new AbortController();
   #renewedAtMs = Infinity;
   holder: string | undefined;
-  missing = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
+  pendingReason = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
   leads = (member: string): boolean | undefined => member === this.holder;
 
   constructor(now: () => number) {
@@ -89,7 +89,7 @@ export async function followTerms(
 ): Promise<TermTracker> {
   const log = new TermLog(now);
   const { leader } = plugin;
-  if (typeof leader === "function") await followNumbered(log, () => leader(members));
+  if (typeof leader === "function") await followTermNumbers(log, () => leader(members));
   else if (typeof leader === "string") await followLease(log, context, leader, members);
   else if ("lease" in leader) await followLease(log, context, leader.lease, members);
   else await followClaims(log, members, leaderQueryOf(leader, context, plugin.container, members));
@@ -123,7 +123,7 @@ export async function findLeader(
 const POLL_MS = 25;
 
 /** A former leader may not know yet that it was replaced, so only a newer term counts. */
-async function followNumbered(log: TermLog, query: () => Promise<Leader | undefined>): Promise<void> {
+async function followTermNumbers(log: TermLog, query: () => Promise<Leader | undefined>): Promise<void> {
   const check = async (): Promise<void> => {
     const found = await query().catch(() => undefined);
     if (found && found.term > log.newest()) log.begin(found.name, found.term);
@@ -145,7 +145,7 @@ async function followLease(log: TermLog, context: DrillContext, name: string, ac
     last = term;
     log.begin(holder);
   };
-  log.missing = () =>
+  log.pendingReason = () =>
     access.members().some((member) => member.name === log.holder)
       ? undefined
       : `a member to hold the Lease ${name}${log.holder ? ` in place of ${log.holder}` : ""}`;
@@ -165,8 +165,7 @@ interface LeaderQuery {
   isLeader(member: Member): Promise<boolean>;
 }
 
-/** The exit codes for a program that can't be executed, or is not found. */
-const NOT_RUN = [126, 127];
+const CANNOT_EXECUTE_CODES = [126, 127];
 
 function leaderQueryOf(
   rule: Exclude<LeaderRule, { lease: string }>,
@@ -179,7 +178,7 @@ function leaderQueryOf(
   if ("command" in rule) {
     const isLeader = async ({ name }: Member) => {
       const { code, output } = await context.exec(name, container, rule.command);
-      if (!NOT_RUN.includes(code)) return code === 0;
+      if (!CANNOT_EXECUTE_CODES.includes(code)) return code === 0;
       // Keep only the end of the message: container runtimes put a long chain of causes first.
       throw new DrillError("bad-plan", `it could not be run: ${output.split("exec: ").at(-1)?.trim() || code}`);
     };
@@ -196,7 +195,7 @@ function leaderQueryOf(
 /** How long the first answers are awaited. A frozen member gives none. */
 const FIRST_ANSWERS_MS = 3000;
 
-/** Asks each member by itself, so that one that hangs does not delay the news from the others. */
+/** Polls the members independently, so that one that hangs does not delay the answers of the others. */
 async function followClaims(
   log: TermLog,
   access: Access,
@@ -206,7 +205,7 @@ async function followClaims(
   const inFlight = new Set<string>();
   let failure = "";
   const recordClaim = (name: string, isClaiming: boolean): void => {
-    claims.note(name, isClaiming);
+    claims.record(name, isClaiming);
     if (claims.leader === undefined) log.holder = undefined;
     else if (claims.leader !== log.holder) log.begin(claims.leader);
   };
@@ -224,7 +223,7 @@ async function followClaims(
     return Promise.all(all.filter(({ name }) => !inFlight.has(name)).map(query));
   };
   log.leads = (member) => claims.answerOf(member);
-  log.missing = () => {
+  log.pendingReason = () => {
     if (claims.all.length === 0) return `a member ${description}${failure}`;
     return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;
   };

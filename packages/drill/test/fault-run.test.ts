@@ -28,7 +28,7 @@ async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behavio
   const terms = {
     isRenewedSince: () => isRenewed,
     leader: () => "kv-0",
-    missing: () => undefined,
+    pendingReason: () => undefined,
     newest: () => 0,
     after: (transitions: number) => (transitions === 0 ? term : undefined),
   };

@@ -109,11 +109,11 @@ it("the recorder counts writes and failures per time slice, including empty slic
   const recorder = new HistoryRecorder<string, string>(() => now);
   const call = { client: "c", key: "k", input: "i", calledAt: 0 };
   now = 50;
-  recorder.note(call, true, { kind: "done", output: "o" });
+  recorder.record(call, true, { kind: "done", output: "o" });
   now = 250;
-  recorder.note(call, false, { kind: "unknown", reason: "" });
-  recorder.note(call, true, { kind: "unknown", reason: "" });
-  recorder.note(call, true, { kind: "refused", reason: "" });
+  recorder.record(call, false, { kind: "unknown", reason: "" });
+  recorder.record(call, true, { kind: "unknown", reason: "" });
+  recorder.record(call, true, { kind: "refused", reason: "" });
   now = 390;
   expect(recorder.slices().map(({ writes, failures }) => [writes, failures])).toEqual([
     [1, 0],

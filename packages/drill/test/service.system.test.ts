@@ -89,7 +89,7 @@ it("the RESP parser returns only complete replies, and rejects errors and other 
 it("the member that began to claim leadership last is the leader, even if a deposed one still claims it", () => {
   const claims = new LeaderClaims();
   const after = (member: string, isClaiming: boolean) => {
-    claims.note(member, isClaiming);
+    claims.record(member, isClaiming);
     return claims.leader;
   };
   const leaders = [after("a", true), after("b", true), after("a", true), after("b", false), after("a", false)];
@@ -112,7 +112,7 @@ describe("a command that reports whether a member leads", () => {
   });
 
   it("is reported with the reason if it can't be run", async () => {
-    expect((await termsOf({ a: 127 })).missing()).toContain("(a: it could not be run: nosuch: not found)");
+    expect((await termsOf({ a: 127 })).pendingReason()).toContain("(a: it could not be run: nosuch: not found)");
   });
 });
 

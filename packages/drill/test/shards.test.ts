@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { choose } from "../src/faults/reshard.ts";
+import { chooseAttack } from "../src/faults/reshard.ts";
 import { checkOwners } from "../src/shards/owners.ts";
 import type { ShardsReport, ShardsRule } from "../src/shards/report.ts";
-import { membersPerShardOf, type ScaleContext, scaleShards, unfinished } from "../src/shards/scale.ts";
+import { membersPerShardOf, reshardingPending, type ScaleContext, scaleShards } from "../src/shards/scale.ts";
 
 const increment = (shard: number, value: number, calledAt: number) => ({
   key: "k",
@@ -48,15 +48,15 @@ const report = {
 } as unknown as ShardsReport;
 
 it("resharding is finished only when the shard count is accepted, slots have moved and the pods suffice", () => {
-  expect(unfinished(report, 2, 6)).toBeUndefined();
-  expect(unfinished(report, 1, 3)).toContain("accept 1");
-  expect(unfinished({ ...report, minReplicas: 9 }, 2, 6)).toBeDefined();
-  expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
+  expect(reshardingPending(report, 2, 6)).toBeUndefined();
+  expect(reshardingPending(report, 1, 3)).toContain("accept 1");
+  expect(reshardingPending({ ...report, minReplicas: 9 }, 2, 6)).toBeDefined();
+  expect(reshardingPending({ ...report, isBalanced: false, slotsLeft: 9 }, 2, 6)).toBe("9 slots to move");
 });
 
 it("resharding reports how many keys each move has copied", () => {
   const moves = [{ from: 0, to: 1, slots: 9, keysCopied: 500 }];
-  expect(unfinished({ ...report, isBalanced: false, slotsLeft: 9, moves }, 2, 6)).toBe(
+  expect(reshardingPending({ ...report, isBalanced: false, slotsLeft: 9, moves }, 2, 6)).toBe(
     "9 slots to move, from shard 0 to 1 (500 keys copied)",
   );
 });
@@ -95,8 +95,10 @@ it("injects a fault only while slots move, and only into a shard whose members a
     slots: 0,
     keys: 0,
   }));
-  expect(choose(queue, { ...report, shards })).toBeUndefined();
-  expect(choose(queue, { ...report, shards, moves: [{ from: 0, to: 1, slots: 9, keysCopied: 0 }] })).toMatchObject({
+  expect(chooseAttack(queue, { ...report, shards })).toBeUndefined();
+  expect(
+    chooseAttack(queue, { ...report, shards, moves: [{ from: 0, to: 1, slots: 9, keysCopied: 0 }] }),
+  ).toMatchObject({
     attack: queue[1],
     primary: "p1",
   });

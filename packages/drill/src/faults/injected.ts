@@ -98,7 +98,8 @@ export async function injectFault(
 ): Promise<() => Promise<void>> {
   const metadata = { name: `drill-${name}-${randomUUID().slice(0, 5)}` };
   const duration = holdMs !== undefined && { durationMs: holdMs + GRACE_MS };
-  if (!(await canInject({ kube }))) throw new DrillError("impossible", "only the embedded cluster can inject it");
+  if (!(await isEmbeddedCluster({ kube })))
+    throw new DrillError("impossible", "only the embedded cluster can inject it");
   const remove = async (): Promise<void> => void (await kube.delete(faultObjects, metadata.name).catch(ifFound));
   await create(kube, { apiVersion: API_VERSION, kind: "Fault", metadata, spec: { ...spec, ...duration } });
   try {
@@ -110,8 +111,8 @@ export async function injectFault(
   return remove;
 }
 
-/** Whether this is the embedded cluster. Discovery tells, and every user may read it. */
-export const canInject = async ({ kube }: Pick<FaultContext, "kube">): Promise<boolean> =>
+/** Uses API discovery, which every user may read. */
+export const isEmbeddedCluster = async ({ kube }: Pick<FaultContext, "kube">): Promise<boolean> =>
   (await kube.raw({ method: "GET", path: `/apis/${API_VERSION}` }).catch(ifFound)) !== undefined;
 
 function targetOf({ context, leader }: FaultInput, on: EmbeddedFault["on"]): Readonly<Record<string, unknown>> {

@@ -16,7 +16,7 @@ import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networki
 import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { ifFound } from "../workloads.ts";
-import { canInject, injectFault } from "./injected.ts";
+import { injectFault, isEmbeddedCluster } from "./injected.ts";
 import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
@@ -80,7 +80,12 @@ const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => 
   async inject(input) {
     const isolatedPods = pods(input);
     // A failover proves that the partition works, and a test connection would add to the measured times.
-    const heal = await (endsTerm ? restrict : cutOff)(input.context, isolatedPods, [input.pod], allowed(isolatedPods));
+    const heal = await (endsTerm ? applyIsolation : cutOff)(
+      input.context,
+      isolatedPods,
+      [input.pod],
+      allowed(isolatedPods),
+    );
     const kind = endsTerm ? { isCut: true as const } : { lasts: true as const };
     return { how: `${isolatedPods.join(", ")} isolated by NetworkPolicy`, heal, ...kind };
   },
@@ -98,8 +103,9 @@ export async function cutOff(
   similarPods: readonly Pod[],
   allowed: PolicyRules,
 ): Promise<() => Promise<void>> {
-  const probe = "exec" in context && !(await canInject(context)) ? await findPartitionProbe(context, names) : undefined;
-  const heal = await restrict(context, names, similarPods, allowed);
+  const probe =
+    "exec" in context && !(await isEmbeddedCluster(context)) ? await findPartitionProbe(context, names) : undefined;
+  const heal = await applyIsolation(context, names, similarPods, allowed);
   try {
     await probe?.confirmCut();
   } catch (error) {
@@ -109,14 +115,14 @@ export async function cutOff(
   return heal;
 }
 
-async function restrict(
+async function applyIsolation(
   context: PolicyContext,
   names: readonly string[],
   similarPods: readonly Pod[],
   allowed: PolicyRules,
 ): Promise<() => Promise<void>> {
   const { kube, namespace } = context;
-  await checkCuttable(context, names, similarPods);
+  await checkPolicyCanIsolate(context, names, similarPods);
   const all = (await kube.list(policies, { namespace })).items;
   const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const heal = () => restore(context, affected);
@@ -134,14 +140,14 @@ async function restrict(
 }
 
 /**
- * Throws `impossible` if a policy would not cut these pods off. The embedded cluster enforces policies only in Node.js
- * programs, yet accepts them for any pod. A network delay has the same limit but is refused, so a 1 ms delay is the
- * test.
+ * Throws `impossible` if a policy would not cut these pods off. The embedded cluster accepts policies for any pod, but
+ * enforces them only in Node.js programs. It does refuse the fault `network-delay` for other programs, so this injects
+ * a delay of 1 ms to find out.
  */
-async function checkCuttable(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
+async function checkPolicyCanIsolate(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
   if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME_LABEL] === undefined))
     throw new DrillError("impossible", "a NetworkPolicy can select a single pod only in a StatefulSet");
-  if (!(await canInject(context))) return;
+  if (!(await isEmbeddedCluster(context))) return;
   const delay = { kind: "network-delay", delayMs: 1, namespace: context.namespace, pods };
   const heal = await injectFault(context, "network", delay, 0).catch((error: unknown) => {
     if (!isDrillError(error, "impossible")) throw error;

@@ -1,6 +1,9 @@
 /**
  * The fault `reshard`: changes the number of shards under load, and then changes it back. While hash slots migrate, it
  * "attacks" (kills, pauses or partitions) the primary of the source, the target or the coordinating shard.
+ *
+ * Meanwhile all primaries are asked to increment the same counters. The results show whether a slot ever had two
+ * owners, and how long writes paused in each handover, the move of a counter to another shard.
  */
 import { randomUUID } from "node:crypto";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -16,11 +19,11 @@ import type { Fault, FaultInput } from "./types.ts";
 const ATTACKS = { killed: kill, paused: pause, "cut off": partitionFaults.partition };
 const ROLES = ["source", "target", "coordinator"] as const;
 
-type ShardFault = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
+type Attack = { readonly role: (typeof ROLES)[number]; readonly verb: keyof typeof ATTACKS };
 
 /** All nine pairs of attack and role, ordered so that each group of three has every role and every attack. */
-const ATTACK_ORDER: readonly ShardFault[] = [0, 1, 2].flatMap((shift) =>
-  ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as ShardFault["verb"] })),
+const ATTACK_ORDER: readonly Attack[] = [0, 1, 2].flatMap((shift) =>
+  ROLES.map((role, n) => ({ role, verb: Object.keys(ATTACKS)[(n + shift) % 3] as Attack["verb"] })),
 );
 
 /** Each attack restarts the slot migration, so without a limit it would never finish. */
@@ -58,7 +61,7 @@ class Resharding {
   readonly #increments: Increment[] = [];
   /** The attacks that are still to come, the next first. */
   readonly #queue = [...ATTACK_ORDER];
-  readonly #finishedAttacks: (ShardFault & Handover)[] = [];
+  readonly #finishedAttacks: (Attack & Handover)[] = [];
   #lostKeys: string | undefined;
 
   constructor(input: FaultInput, plugin: ShardsPlugin) {
@@ -87,11 +90,11 @@ class Resharding {
 
   findings() {
     const { broken, handovers } = checkOwners(this.#increments);
-    const isDisturbed = ({ from, to }: Handover) =>
+    const overlapsAttack = ({ from, to }: Handover) =>
       this.#finishedAttacks.some((attack) => attack.from < to && attack.to > from);
     const counters = new Set(this.#increments.map(({ key }) => key)).size;
     const attacks = this.#finishedAttacks.map(({ role, verb }) => `${role} ${verb}`).join(", ");
-    const usualMs = percentile(
+    const medianMs = percentile(
       this.#increments.map(({ calledAt, returnedAt }) => returnedAt - calledAt),
       0.5,
     );
@@ -102,12 +105,12 @@ class Resharding {
       notes: [
         `While slots moved: ${attacks || "no attack came in time"}.`,
         `Owners: all primaries were asked to count in ${counters} slots; ${this.#increments.length} increments, ${broken.length} contradictions.`,
-        `An increment usually took ${Math.round(usualMs)} ms. Each pause below includes two of them.`,
+        `An increment usually took ${Math.round(medianMs)} ms. Each pause below includes two of them.`,
         pausesText(
           "without an attack",
-          handovers.filter((item) => !isDisturbed(item)),
+          handovers.filter((item) => !overlapsAttack(item)),
         ),
-        pausesText("during an attack", handovers.filter(isDisturbed)),
+        pausesText("during an attack", handovers.filter(overlapsAttack)),
       ].filter((note) => note !== undefined),
     };
   }
@@ -129,10 +132,10 @@ class Resharding {
   }
 
   async #attackNext(isScaled: () => boolean): Promise<void> {
-    let chosen: ReturnType<typeof choose>;
+    let chosen: ReturnType<typeof chooseAttack>;
     await this.#input.wait(async () => {
       const report = isScaled() ? undefined : await this.#coordinatorReport();
-      chosen = report && choose(this.#queue, report);
+      chosen = report && chooseAttack(this.#queue, report);
       return chosen || isScaled() ? undefined : "slots to move";
     });
     if (!chosen) return;
@@ -143,7 +146,7 @@ class Resharding {
     });
   }
 
-  async #attack({ attack, shard, primary, isAlone }: ShardFaultTarget): Promise<void> {
+  async #attack({ attack, shard, primary, isAlone }: AttackTarget): Promise<void> {
     const { context, pods, holdMs, waitFor, log } = this.#input;
     const leader = context.access.members().find(({ name }) => name === primary);
     const pod = pods().find(({ metadata }) => metadata?.name === primary);
@@ -171,18 +174,18 @@ class Resharding {
   }
 }
 
-interface ShardFaultTarget {
-  readonly attack: ShardFault;
+interface AttackTarget {
+  readonly attack: Attack;
   readonly shard: number;
   readonly primary: string;
   readonly isAlone: boolean;
 }
 
 /** The first queued attack whose victim shard has a role in a running migration, and has all its members ready. */
-export function choose(
-  queue: readonly ShardFault[],
+export function chooseAttack(
+  queue: readonly Attack[],
   { moves, shards, layout }: ShardsReport,
-): ShardFaultTarget | undefined {
+): AttackTarget | undefined {
   for (const attack of queue)
     for (const { from, to } of moves) {
       const shard = { source: from, target: to, coordinator: 0 }[attack.role];

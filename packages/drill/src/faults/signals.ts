@@ -13,7 +13,7 @@ import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
-import { canInject, injectFault } from "./injected.ts";
+import { injectFault, isEmbeddedCluster } from "./injected.ts";
 
 type Signal = "KILL" | "STOP" | "CONT";
 type SignalContext = Pick<DrillContext, "kube" | "namespace" | "exec">;
@@ -60,7 +60,7 @@ async function send(context: SignalContext, target: Target, signal: Signal, pid:
 
 /** Sends SIGKILL. Rejects with `impossible` if it can't; nothing was changed then. */
 export async function killProgram(context: SignalContext, target: Target): Promise<void> {
-  if (!(await canInject(context))) return send(context, target, "KILL", await target.processId?.());
+  if (!(await isEmbeddedCluster(context))) return send(context, target, "KILL", await target.processId?.());
   const spec = { kind: "kill", namespace: context.namespace, pods: [nameOf(target)], container: target.container };
   const deleteFault = await injectFault(context, "kill", spec, undefined);
   // Otherwise the finished Fault object would stay listed for a minute.
@@ -73,7 +73,7 @@ export async function pauseProgram(
   target: Target,
   forMs: number,
 ): Promise<() => Promise<void>> {
-  if (await canInject(context))
+  if (await isEmbeddedCluster(context))
     return injectFault(
       context,
       "pause",

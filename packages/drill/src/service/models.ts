@@ -61,7 +61,8 @@ export const counter: ServiceModel = {
     history.map((operation) =>
       operation.returnedAt < Infinity ? operation : { ...operation, returnedAt: operation.calledAt },
     ),
-  // An increment is lost if a later operation found the counter below that increment's result.
+  // An increment is lost if a later operation found the counter below that increment's result. This sweeps backwards in
+  // time, and keeps the lowest value found by any operation that began after the increment returned.
   lostWrites(history) {
     const answered = history.filter(({ output }) => typeof output === "number");
     const byCall = answered.toSorted((a, b) => a.calledAt - b.calledAt);

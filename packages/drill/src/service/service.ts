@@ -69,12 +69,12 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     async unsettled(access, members) {
       if (access.members().length < members) return `${members} members to have an address`;
       for (const member of access.members()) {
-        const missing = await withSession(access, member, async (session) => {
-          const reason = await session.missing(member.name === access.leader?.());
+        const problem = await withSession(access, member, async (session) => {
+          const reason = await session.whyNotReady(member.name === access.leader?.());
           readMs = session.readMs ?? readMs;
           return reason;
         });
-        if (missing !== undefined) return missing;
+        if (problem !== undefined) return problem;
       }
       return undefined;
     },
@@ -98,7 +98,7 @@ function clientOf(
   { number, timeoutMs }: { readonly number: number; readonly timeoutMs: number },
   sessionWith: (member: Member) => Session,
 ): DrillClient<ServiceInput, RegisterOutput> {
-  let turn = number;
+  let nextMemberIndex = number;
   let session: Session | undefined;
   const close = (): void => {
     session?.close();
@@ -106,7 +106,9 @@ function clientOf(
   };
   const open = async (): Promise<Session> => {
     const all = access.members();
-    const member = isServedByAll ? all[turn++ % all.length] : all.find(({ name }) => name === access.leader?.());
+    const member = isServedByAll
+      ? all[nextMemberIndex++ % all.length]
+      : all.find(({ name }) => name === access.leader?.());
     if (!member) throw new DrillError("not-settled", "nobody leads");
     session = sessionWith(member);
     // The member may have restarted as a replica, which is allowed to return stale values.
@@ -132,7 +134,7 @@ function clientOf(
 class Session {
   readonly #connection: Connection;
   readonly #target: Omit<ServiceTarget, "signal">;
-  /** How long the last read of `missing` took; undefined if it made none. */
+  /** How long the last read of `whyNotReady` took; undefined if it made none. */
   readMs: number | undefined;
 
   constructor(connection: Connection, access: Access, member: Member) {
@@ -166,7 +168,7 @@ class Session {
    * Returns why the member is not ready for the next fault, or undefined. The leader must read back a test write, so
    * that a misconfiguration shows up before any fault, and not as lost writes.
    */
-  async missing(isLeader: boolean): Promise<string | undefined> {
+  async whyNotReady(isLeader: boolean): Promise<string | undefined> {
     const { name } = this.#target;
     try {
       const isInSync = await this.#withTimeout(PROBE_TIMEOUT_MS, async (target) => this.#connection.isInSync?.(target));

@@ -35,6 +35,7 @@ export function checkOwners(increments: readonly Increment[]): OwnersVerdict {
   };
 }
 
+/** Finds a duplicate value, or a higher value that was returned before a lower one was even requested. */
 function contradictionIn(byValue: readonly Increment[]): string | undefined {
   let [previous, calledLast] = [byValue[0], byValue[0]] as [Increment, Increment];
   for (const next of byValue.slice(1)) {

@@ -16,7 +16,7 @@ export interface ShardsRule {
 }
 
 export interface ShardsReport {
-  /** SHARDS as it has reached this pod. */
+  /** The value of the ConfigMap's SHARDS that this pod sees, which may lag. */
   readonly setting: number | null;
   /** What the members have accepted of the settings; null while there are no shards. */
   readonly layout: { readonly membersPerShard: number; readonly shards: number } | null;
@@ -41,7 +41,7 @@ export interface ShardsReport {
   }[];
   readonly slotsLeft: number;
   readonly slotsUnavailable: number;
-  /** What needs the operator if it lasts, as sentences. */
+  /** Problems that an operator must solve if they persist, as sentences. */
   readonly problems: readonly string[];
 }
 
@@ -71,6 +71,7 @@ export async function readShards(
   rule: ShardsRule,
   pods: readonly Pod[],
 ): Promise<ShardsReport | undefined> {
+  // The coordinator is shard 0's primary, so ask primaries first, and among equals shard 0.
   const rank = (pod: Pod): number => (pod.metadata?.labels?.role === "master" ? 0 : 2) + (shardOfPod(pod) ? 1 : 0);
   const running = pods.filter((pod) => pod.status?.phase === "Running" && knowsShards(pod));
   let other: ShardsReport | undefined;

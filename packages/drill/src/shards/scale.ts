@@ -15,8 +15,8 @@ export interface ScaleContext {
   readonly namespace: string;
   readonly statefulSet: string;
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
-  /** Polls `missing` until it returns no more reason to wait. Rejects on a timeout. */
-  wait(missing: PendingReason): Promise<void>;
+  /** Polls `pendingReason` until it returns no more reason to wait. Rejects on a timeout. */
+  wait(pendingReason: PendingReason): Promise<void>;
 }
 
 export interface ScaleRequest {
@@ -52,7 +52,7 @@ export async function scaleShards(
   // Pods that were scaled away too early must come back, or their slots could never move.
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
   await context.wait(() => laggingMember(context, rule, members, shards));
-  await waitForSlotMigration(context, rule, (report) => unfinished(report, shards, replicas));
+  await waitForSlotMigration(context, rule, (report) => reshardingPending(report, shards, replicas));
   await workload.scaleTo(replicas);
   await waitFor(
     `the pods above ${statefulSet}-${replicas - 1} to end`,
@@ -62,7 +62,7 @@ export async function scaleShards(
   return waitForReport(context, rule, () => undefined);
 }
 
-interface SizeFacts extends ScaleRequest {
+interface ShardSizeInputs extends ScaleRequest {
   readonly before: Pick<ShardsReport, "layout">;
   /** MEMBERS_PER_SHARD in the ConfigMap. */
   readonly configured: string | undefined;
@@ -70,7 +70,7 @@ interface SizeFacts extends ScaleRequest {
 }
 
 /** Throws `impossible` rather than guess: the size of a shard is final, and decides how many failures it survives. */
-export function membersPerShardOf(rule: ShardsRule, facts: SizeFacts): number {
+export function membersPerShardOf(rule: ShardsRule, facts: ShardSizeInputs): number {
   const { before, membersPerShard: chosen, configured, replicas } = facts;
   const fixed = before.layout?.membersPerShard;
   if (fixed !== undefined && chosen !== undefined && chosen !== fixed)
@@ -86,7 +86,7 @@ export function membersPerShardOf(rule: ShardsRule, facts: SizeFacts): number {
 }
 
 /** Returns what to wait for before surplus shards can be removed; undefined once resharding is complete. */
-export function unfinished(report: ShardsReport, shards: number, replicas: number): string | undefined {
+export function reshardingPending(report: ShardsReport, shards: number, replicas: number): string | undefined {
   const { layout, isBalanced, minReplicas, slotsLeft, moves, problems } = report;
   if (layout?.shards === shards && isBalanced && minReplicas === replicas) return undefined;
   const problemsText = problems.length === 0 ? "" : ` (${problems.join(" ")})`;
@@ -102,47 +102,49 @@ export function unfinished(report: ShardsReport, shards: number, replicas: numbe
 async function waitForSlotMigration(
   context: ScaleContext,
   rule: ShardsRule,
-  missing: (report: ShardsReport) => string | undefined,
+  pendingReason: (report: ShardsReport) => string | undefined,
 ) {
   let fewestSlotsLeft = Number.POSITIVE_INFINITY;
   const hasAdvanced = ({ slotsLeft }: ShardsReport): boolean => slotsLeft > 0 && slotsLeft < fewestSlotsLeft;
   for (;;) {
-    const report = await waitForReport(context, rule, (latest) => (hasAdvanced(latest) ? undefined : missing(latest)));
-    if (missing(report) === undefined) return;
+    const report = await waitForReport(context, rule, (latest) =>
+      hasAdvanced(latest) ? undefined : pendingReason(latest),
+    );
+    if (pendingReason(report) === undefined) return;
     fewestSlotsLeft = report.slotsLeft;
   }
 }
 
-/** Waits for a report of the coordinator (shard 0's primary) for which `missing` returns undefined. */
+/** Waits for a report of the coordinator (shard 0's primary) for which `pendingReason` returns undefined. */
 async function waitForReport(
   context: ScaleContext,
   rule: ShardsRule,
-  missing: (report: ShardsReport) => string | undefined,
+  pendingReason: (report: ShardsReport) => string | undefined,
 ) {
   let last: ShardsReport | undefined;
   await context.wait(async () => {
     const report = await readShards(context.kube, rule, await context.pods());
     last = report;
-    return report?.isCoordinator ? missing(report) : "an answer of shard 0's primary";
+    return report?.isCoordinator ? pendingReason(report) : "an answer of shard 0's primary";
   });
   return last as ShardsReport;
 }
 
 const ordinalOf = ({ metadata }: Pod): number => Number(metadata?.name?.split("-").at(-1));
-const firstShard = async (context: ScaleContext, members: number): Promise<Pod[]> =>
+const podsOfShardZero = async (context: ScaleContext, members: number): Promise<Pod[]> =>
   (await context.pods()).filter((pod) => ordinalOf(pod) < members);
 
 /** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
 async function forceConfigMapRefresh(context: ScaleContext, members: number, shards: number): Promise<void> {
   const { kube, namespace } = context;
   const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
-  for (const { metadata } of await firstShard(context, members))
+  for (const { metadata } of await podsOfShardZero(context, members))
     await kube.patch(resources.pods, metadata?.name ?? "", patch, { namespace }).catch(ifFound);
 }
 
-/** What to wait for until all of shard 0 has the new setting. A lagging member would undo it as coordinator. */
+/** Names a member of shard 0 that lacks the new setting. If it became the coordinator, it would undo the change. */
 async function laggingMember(context: ScaleContext, rule: ShardsRule, members: number, shards: number) {
-  for (const pod of await firstShard(context, members)) {
+  for (const pod of await podsOfShardZero(context, members)) {
     const report = await askForShards(context.kube, rule, pod);
     if (report && report.setting !== shards) return `the setting to reach ${pod.metadata?.name}`;
   }
