@@ -31,20 +31,24 @@ const MAX_ATTEMPTS = 10;
  */
 export async function ensureSecret(options: EnsureSecretOptions): Promise<Readonly<Record<string, string>>> {
   const { kube, name, namespace, make, isUnset = () => false, signal } = options;
-  const call = { ...(namespace !== undefined && { namespace }), ...(signal && { signal }) };
+  const requestOptions = { ...(namespace !== undefined && { namespace }), ...(signal && { signal }) };
   const keys = Object.keys(make);
   for (let attempt = 1; ; attempt++) {
     try {
-      const secret = await kube.get(resources.secrets, name, call);
+      const secret = await kube.get(resources.secrets, name, requestOptions);
       const found = new Map(keys.map((key) => [key, Buffer.from(secret.data?.[key] ?? "", "base64").toString("utf8")]));
       const missing = keys.filter((key) => !found.get(key) || isUnset(found.get(key) ?? "", key));
       if (missing.length === 0) return Object.fromEntries(found);
       for (const key of missing) found.set(key, make[key]?.() ?? "");
-      const made = missing.map((key) => [key, Buffer.from(found.get(key) ?? "").toString("base64")]);
-      await kube.replace(resources.secrets, { ...secret, data: { ...secret.data, ...Object.fromEntries(made) } }, call);
+      const generated = missing.map((key) => [key, Buffer.from(found.get(key) ?? "").toString("base64")]);
+      await kube.replace(
+        resources.secrets,
+        { ...secret, data: { ...secret.data, ...Object.fromEntries(generated) } },
+        requestOptions,
+      );
       return Object.fromEntries(found);
     } catch (error) {
-      if (!isKubeError(error, "conflict") || attempt === MAX_ATTEMPTS) throw explained(error, name, keys);
+      if (!isKubeError(error, "conflict") || attempt === MAX_ATTEMPTS) throw withAdvice(error, name, keys);
     }
   }
 }
@@ -55,9 +59,9 @@ const advice: Readonly<Partial<Record<KubeError["code"], string>>> = {
   invalid: "it can't be changed: set these values yourself",
 };
 
-function explained(error: unknown, name: string, keys: readonly string[]): unknown {
+function withAdvice(error: unknown, name: string, keys: readonly string[]): unknown {
   const whatToDo = error instanceof KubeError ? advice[error.code] : undefined;
   if (whatToDo === undefined) return error;
-  const what = `the Secret ${name} can't be filled with ${keys.join(", ")}`;
-  return new PodError("config", `${what}: ${whatToDo}`, { cause: error });
+  const problem = `the Secret ${name} can't be filled with ${keys.join(", ")}`;
+  return new PodError("config", `${problem}: ${whatToDo}`, { cause: error });
 }

@@ -162,14 +162,14 @@ class RoleLabel {
   async #unlabelOthers(): Promise<void> {
     const { kube, identity, among, isInGroup, leaderValue, idle, followerValue, label = "role" } = this.#options;
     if (among === undefined) return;
-    const access = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
+    const requestOptions = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
     const leaders = idle ? `${label} in (${leaderValue},${idle.value})` : `${label}=${leaderValue}`;
-    const { items } = await kube.list(resources.pods, { ...access, labelSelector: `${among},${leaders}` });
+    const { items } = await kube.list(resources.pods, { ...requestOptions, labelSelector: `${among},${leaders}` });
     for (const { metadata = {} } of items) {
       if (metadata.name === identity.name || !this.#isLeading || isInGroup?.(metadata.name ?? "") === false) continue;
       // Include the version that was read: if that pod has begun to lead since, the patch fails and it keeps its label.
       const patch = { metadata: { resourceVersion: metadata.resourceVersion, labels: { [label]: followerValue } } };
-      await kube.patch(resources.pods, metadata.name as string, patch, access).catch((error: unknown) => {
+      await kube.patch(resources.pods, metadata.name as string, patch, requestOptions).catch((error: unknown) => {
         if (!(error instanceof KubeError && ["conflict", "not-found"].includes(error.code))) throw error;
       });
       this.#logger.info("removed the leader's label from a pod that no longer leads", { pod: metadata.name });

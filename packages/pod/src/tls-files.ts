@@ -40,10 +40,10 @@ export function checkTlsCredentials(files: TlsFiles, { cert, key, ca }: TlsCrede
   const chain = certificatesIn(files.certFile, cert);
   // Node.js ignores what it can't read of a CA's file, and would then refuse every client.
   if (ca !== undefined) certificatesIn(files.caFile, ca);
-  const privateKey = parsed(files.keyFile, "private key without a passphrase", () => createPrivateKey(key));
+  const privateKey = parseOrThrow(files.keyFile, "private key without a passphrase", () => createPrivateKey(key));
   if (!chain[0]?.checkPrivateKey(privateKey))
     throw new PodError("config", `The key in ${files.keyFile} is not that of the certificate in ${files.certFile}.`);
-  parsed(files.certFile, "certificate that TLS can use", () => createSecureContext({ cert, key }));
+  parseOrThrow(files.certFile, "certificate that TLS can use", () => createSecureContext({ cert, key }));
   return {
     from: Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom))),
     to: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
@@ -53,14 +53,16 @@ export function checkTlsCredentials(files: TlsFiles, { cert, key, ca }: TlsCrede
 function certificatesIn(file: string | undefined, text: string): X509Certificate[] {
   const begin = "-----BEGIN CERTIFICATE-----";
   const [, first = "", ...others] = text.split(begin);
-  return [first, ...others].map((rest) => parsed(file, "whole certificate", () => new X509Certificate(begin + rest)));
+  return [first, ...others].map((rest) =>
+    parseOrThrow(file, "whole certificate", () => new X509Certificate(begin + rest)),
+  );
 }
 
-function parsed<T>(file: string | undefined, what: string, parse: () => T): T {
+function parseOrThrow<T>(file: string | undefined, expected: string, parse: () => T): T {
   try {
     return parse();
   } catch (cause) {
-    throw new PodError("config", `${file} has no ${what}, in PEM (${messageOf(cause)}).`, { cause });
+    throw new PodError("config", `${file} has no ${expected}, in PEM (${messageOf(cause)}).`, { cause });
   }
 }
 

@@ -121,9 +121,9 @@ function readDocument(path: string, problems: string[]): object {
   return {};
 }
 
-function unknownMessage(what: string, word: string, known: Iterable<string>): string {
+function unknownMessage(kind: string, word: string, known: Iterable<string>): string {
   const guess = nearest(word, known);
-  return `unknown ${what} ${word}${guess === undefined ? "" : `; did you mean ${guess}?`}`;
+  return `unknown ${kind} ${word}${guess === undefined ? "" : `; did you mean ${guess}?`}`;
 }
 
 function splitOnce(text: string, separator: string): [string, string | undefined] {

@@ -47,14 +47,14 @@ interface Range {
   readonly max?: number;
 }
 
-const throwExpected = (what: string, text: string): never => {
-  throw new PodError("config", `expected ${what}, got "${text}"`);
+const throwExpected = (expected: string, text: string): never => {
+  throw new PodError("config", `expected ${expected}, got "${text}"`);
 };
 
-function number(text: string, { min = -Number.MAX_VALUE, max = Number.MAX_VALUE }: Range, what: string): number {
+function number(text: string, { min = -Number.MAX_VALUE, max = Number.MAX_VALUE }: Range, expected: string): number {
   const value = text.trim() === "" ? Number.NaN : Number(text);
-  if (!Number.isFinite(value)) return throwExpected(what, text);
-  return value < min || value > max ? throwExpected(`${what} from ${min} to ${max}`, text) : value;
+  if (!Number.isFinite(value)) return throwExpected(expected, text);
+  return value < min || value > max ? throwExpected(`${expected} from ${min} to ${max}`, text) : value;
 }
 
 const integer = (text: string, range: Range): number => {

@@ -48,8 +48,8 @@ export const nodeResolver: SrvResolver = {
 
 /**
  * Finds peers by a headless Service's SRV records. They list only ready pods, unless the Service publishes not-ready
- * addresses. Hosts stay names, to be resolved for every connection. Until the first answer, `siblings` finds a peer: on
- * a fresh install, if a pod asks before the records exist, DNS caches "no such name" for everyone for 30 s.
+ * addresses. Hosts stay names, to be resolved for every connection. Until the first answer, `siblings` guesses the
+ * names of the StatefulSet's other pods: if a pod asks before the records exist, DNS caches "no such name" for 30 s.
  */
 export function dnsSource(
   options: DnsOptions,

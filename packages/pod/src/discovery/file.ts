@@ -16,8 +16,8 @@ const REREAD_MS = 1_000;
 const MAX_CHARS = 1024 * 1024;
 
 /**
- * Reads `{"peers":["host:port"]}` again and again. If the file is missing or incomplete, the last set stays. An empty
- * list was written before there were any peers, so `siblings` looks for one.
+ * Polls a file with `{"peers":["host:port"]}`. If it is missing or incomplete, the last set stays. An empty list was
+ * written before there were any peers, so `siblings` then guesses the names of the StatefulSet's other pods.
  */
 export function fileSource(
   path: string,

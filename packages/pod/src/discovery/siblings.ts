@@ -40,16 +40,16 @@ export function siblingSearch(
   if (set === undefined || port === undefined || !hasAddress || !namesOf) return undefined;
   const beganAt = clock.now();
   const names = Array.from({ length: MAX_SIBLINGS + 1 }, (_, n) => `${set}-${n}`).filter((each) => each !== name);
-  const queryOnce = cachedQuery(clock, (host) => hasAddress(host));
-  const askZone = cachedQuery(clock, async (address) => zoneIn(await namesOf(address), name));
+  const hostExists = cachedQuery(clock, (host) => hasAddress(host));
+  const lookUpZone = cachedQuery(clock, async (address) => zoneIn(await namesOf(address), name));
   return async () => {
     // Each `STEP_MS` allows one more name to be tried.
     const step = Math.floor((clock.now() - beganAt - FIRST_QUERY_MS) / STEP_MS);
     if (step < 0) return [];
-    const zone = options.zone ?? (ip && (await askZone(ip)));
+    const zone = options.zone ?? (ip && (await lookUpZone(ip)));
     for (const id of zone ? names.slice(0, Math.min(step + 1, MAX_SIBLINGS)) : []) {
       const host = `${id}.${zone}`;
-      if (await queryOnce(host)) return [{ id, host, port }];
+      if (await hostExists(host)) return [{ id, host, port }];
     }
     return [];
   };
@@ -65,14 +65,14 @@ const zoneIn = (names: readonly string[], pod: string): string | undefined =>
 /** Asks the same question only once per `DNS_CACHE_MS`, even if it failed. */
 function cachedQuery<T>(
   clock: PodClock,
-  queryOnce: (what: string) => Promise<T>,
-): (what: string) => Promise<T | undefined> {
-  const known = new Map<string, { readonly at: number; readonly answer: Promise<T | undefined> }>();
-  return (what) => {
-    const before = known.get(what);
-    if (before && clock.now() - before.at < DNS_CACHE_MS) return before.answer;
-    const answer = queryOnce(what).catch(() => undefined);
-    known.set(what, { at: clock.now(), answer });
+  query: (name: string) => Promise<T>,
+): (name: string) => Promise<T | undefined> {
+  const cache = new Map<string, { readonly at: number; readonly answer: Promise<T | undefined> }>();
+  return (name) => {
+    const cached = cache.get(name);
+    if (cached && clock.now() - cached.at < DNS_CACHE_MS) return cached.answer;
+    const answer = query(name).catch(() => undefined);
+    cache.set(name, { at: clock.now(), answer });
     return answer;
   };
 }

@@ -22,21 +22,21 @@ export function kubeLease(kube: KubeClient, options: KubeLeaseOptions = {}): Lea
   if (!name) throw new ElectionError("config", "LEASE_NAME is not set: name the Lease to contend for");
   return {
     name,
-    read: (signal) => kube.get(resources.leases, name, { namespace, signal }).catch(answerOn("not-found", undefined)),
+    read: (signal) => kube.get(resources.leases, name, { namespace, signal }).catch(mapErrorTo("not-found", undefined)),
     create: (lease, signal) =>
       kube
         .create(resources.leases, lease, { namespace, signal })
-        .catch(answerOn("already-exists", "conflict" as const)),
+        .catch(mapErrorTo("already-exists", "conflict" as const)),
     replace: (lease, signal) =>
       kube
         .replace(resources.leases, lease, { namespace, signal })
-        .catch(answerOn("conflict", "conflict" as const))
-        .catch(answerOn("not-found", "conflict" as const)),
+        .catch(mapErrorTo("conflict", "conflict" as const))
+        .catch(mapErrorTo("not-found", "conflict" as const)),
     watch: (signal) => changes(kube, namespace, name, signal),
   };
 }
 
-const answerOn =
+const mapErrorTo =
   <T>(code: "not-found" | "already-exists" | "conflict", answer: T) =>
   (error: unknown): T => {
     if (isKubeError(error, code)) return answer;

@@ -6,7 +6,7 @@ import { ElectionError } from "../errors.ts";
  * election never hangs.
  */
 export async function withTimeout<T>(
-  what: string,
+  operation: string,
   clock: PodClock,
   timeoutMs: number,
   stop: AbortSignal,
@@ -21,7 +21,7 @@ export async function withTimeout<T>(
     };
   });
   const cancel = clock.after(timeoutMs, () =>
-    giveUp(new ElectionError("deadline", `${what}: no answer within ${Math.round(timeoutMs)} ms`)),
+    giveUp(new ElectionError("deadline", `${operation}: no answer within ${Math.round(timeoutMs)} ms`)),
   );
   const onStop = () => giveUp(stop.reason);
   stop.addEventListener("abort", onStop, { once: true });

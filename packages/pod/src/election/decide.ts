@@ -44,7 +44,7 @@ export interface View {
   readonly holdOffUntil: number;
   /** Whether the holder is silent and may be replaced before its Lease ends. */
   readonly mayTakeEarly?: boolean;
-  /** See `ElectionOptions.predecessor`. */
+  /** What to do with a Lease that a dead process of this pod holds: release it, or take it over. */
   readonly predecessor: "release" | "succeed";
 }
 

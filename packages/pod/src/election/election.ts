@@ -48,11 +48,11 @@ export function createElectionWith(options: ElectionOptions, decision: Decide): 
 }
 
 /** A holder retries at once after this many conflicts in a row, then pauses: another client keeps writing. */
-const PROMPT_RETRIES = 5;
+const MAX_IMMEDIATE_RETRIES = 5;
 const MAX_RELEASE_MS = 5_000;
 /** Shortest pause after the `candidacy` callback has declined the Lease, because each attempt costs a read. */
 const MIN_ABSTENTION_MS = 50;
-/** Retry periods for which the old holder stays out after a handover: longer than others wait for the successor. */
+/** For how many retry periods the old holder does not contend after a handover. Other pods wait only one. */
 const HOLD_OFF_PERIODS = 2;
 
 class LeaseElection implements Election {
@@ -104,7 +104,7 @@ class LeaseElection implements Election {
       onChange: () => this.#notify(),
       isHolding: (sinceMs) => this.#term?.isValid() === true && this.#fastFailover.isUndisputed(sinceMs),
       // Half the renew deadline, so that there is time for a second call if one hangs.
-      callMs: () => this.#fastFailover.callMs(this.observed, this.#timing.renewDeadlineMs / 2),
+      callTimeoutMs: () => this.#fastFailover.callTimeoutMs(this.observed, this.#timing.renewDeadlineMs / 2),
     });
   }
 
@@ -153,7 +153,7 @@ class LeaseElection implements Election {
   }
 
   takeEarly(rules: EarlyRules): void {
-    this.#fastFailover.follow(rules);
+    this.#fastFailover.enable(rules);
     this.#sleeper.wake();
   }
 
@@ -175,7 +175,7 @@ class LeaseElection implements Election {
 
   /** Does one round. Returns the milliseconds to wait before the next. */
   async #step(): Promise<number> {
-    if (this.#releases.length > 0) await this.#serveReleases();
+    if (this.#releases.length > 0) await this.#runPendingReleases();
     if (!this.#term || this.#lease.isUncertain) await this.#lease.read(this.#stopping.signal);
     if (this.#isHeldByAnother) this.#holdOffUntil = Number.NEGATIVE_INFINITY;
     return this.#perform(this.#decide(this.#view(), this.#clock.now()));
@@ -262,7 +262,7 @@ class LeaseElection implements Election {
   async #afterConflict(): Promise<number> {
     await this.#lease.read(this.#stopping.signal);
     this.#conflicts++;
-    if (this.#term && this.#conflicts <= PROMPT_RETRIES) return 0;
+    if (this.#term && this.#conflicts <= MAX_IMMEDIATE_RETRIES) return 0;
     return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }
 
@@ -310,7 +310,7 @@ class LeaseElection implements Election {
     this.#sleeper.wake();
   }
 
-  async #serveReleases(): Promise<void> {
+  async #runPendingReleases(): Promise<void> {
     const releases = this.#releases.splice(0);
     try {
       await this.#lease.release(this.#handTo, this.#stopping.signal);

@@ -5,20 +5,20 @@
  */
 import type { EarlyRules, LeaseRecord } from "./types.ts";
 
-const FIRST_CALL_MS = 500;
+const FIRST_CALL_TIMEOUT_MS = 500;
 const FIRST_PAUSE_MS = 25;
 const MAX_DOUBLINGS = 8;
 
 export class FastFailover {
-  readonly #me: string;
+  readonly #podName: string;
   #rules: EarlyRules | undefined;
   #failures = 0;
 
-  constructor(me: string) {
-    this.#me = me;
+  constructor(podName: string) {
+    this.#podName = podName;
   }
 
-  follow(rules: EarlyRules): void {
+  enable(rules: EarlyRules): void {
     this.#rules = rules;
   }
 
@@ -35,16 +35,17 @@ export class FastFailover {
    * can't tell the two apart, so its Lease must end first.
    */
   mayTake(record: LeaseRecord | undefined): boolean {
-    if (!this.#rules || record?.holder === undefined || record.holder === this.#me) return false;
+    if (!this.#rules || record?.holder === undefined || record.holder === this.#podName) return false;
     return this.#rules.mayTake(record);
   }
 
+  /** Whether no other pod can have taken the Lease early in the last `sinceMs`. */
   isUndisputed(sinceMs: number): boolean {
     return this.#rules?.isUndisputed(sinceMs) ?? true;
   }
 
-  callMs(record: LeaseRecord | undefined, ordinaryMs: number): number {
-    return this.mayTake(record) ? Math.min(ordinaryMs, FIRST_CALL_MS * 2 ** this.#failures) : ordinaryMs;
+  callTimeoutMs(record: LeaseRecord | undefined, ordinaryMs: number): number {
+    return this.mayTake(record) ? Math.min(ordinaryMs, FIRST_CALL_TIMEOUT_MS * 2 ** this.#failures) : ordinaryMs;
   }
 
   pauseMs(record: LeaseRecord | undefined, ordinaryMs: number): number {

@@ -32,8 +32,7 @@ export interface LeaseHandleOptions {
    * write, `sinceMs` ago.
    */
   readonly isHolding: (sinceMs: number) => boolean;
-  /** How long a call may take. */
-  readonly callMs: () => number;
+  readonly callTimeoutMs: () => number;
 }
 
 const RELEASE_ATTEMPTS = 3;
@@ -109,12 +108,12 @@ export class LeaseHandle {
   }
 
   /** Creates the Lease if none was seen, else replaces it. False on a conflict; throws if the outcome is unknown. */
-  async write(what: string, lease: Lease, stop: AbortSignal): Promise<boolean> {
+  async write(operation: string, lease: Lease, stop: AbortSignal): Promise<boolean> {
     const { access, clock } = this.#options;
     const sentAt = clock.now();
     const isNew = this.#observation?.lease === undefined;
     this.#isUncertain = true;
-    const answer = await this.#call(what, stop, (signal) =>
+    const answer = await this.#call(operation, stop, (signal) =>
       isNew ? access.create(lease, signal) : access.replace(lease, signal),
     );
     // `#isUncertain` stays set: the cached Lease is outdated, and must be read again.
@@ -146,8 +145,8 @@ export class LeaseHandle {
   /** Releases the Lease at shutdown, and gives up after `ms`. Never rejects. */
   async releaseWithin(ms: number, handTo: string | undefined): Promise<void> {
     const limit = new AbortController();
-    const late = new ElectionError("deadline", `no release within ${ms} ms`);
-    const cancel = this.#options.clock.after(ms, () => limit.abort(late));
+    const timeoutError = new ElectionError("deadline", `no release within ${ms} ms`);
+    const cancel = this.#options.clock.after(ms, () => limit.abort(timeoutError));
     await this.release(handTo, limit.signal).catch((error: unknown) =>
       this.#warn("the Lease could not be released; it will expire", error),
     );
@@ -159,9 +158,9 @@ export class LeaseHandle {
     return false;
   }
 
-  #call<T>(what: string, stop: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const { clock, callMs } = this.#options;
-    return withTimeout(what, clock, callMs(), stop, run);
+  #call<T>(operation: string, stop: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const { clock, callTimeoutMs } = this.#options;
+    return withTimeout(operation, clock, callTimeoutMs(), stop, run);
   }
 
   #observe(lease: Lease | undefined): void {

@@ -70,7 +70,7 @@ export interface Election {
   annotate(
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
   ): Promise<LeaseRecord>;
-  /** Promises that no term begins here for `ms`. For failsafe: a replica confirms its leader while the API is down. */
+  /** Promises that no term begins here for `ms`. Replicas use it to let their leader go on while the API is down. */
   yieldFor(ms: number): void;
   /**
    * Looks at the Lease now, and from then on takes it from its holder before it ends if `rules` allow that. `candidacy`
@@ -81,6 +81,7 @@ export interface Election {
   subscribe(listener: ElectionListener): () => void;
 }
 
+/** The safety rules for fast failover, in which a Lease is taken before it expires. */
 export interface EarlyRules {
   /** Whether the Lease, as it was just read, may be taken from its holder now. */
   mayTake(record: LeaseRecord): boolean;

@@ -27,7 +27,7 @@ const statistics: Readonly<Record<string, (delays: Delays) => number>> = {
 };
 
 /** Replaces the metrics that `collectDefaultMetrics` has registered. Each scrape resets the histogram. */
-export function reportLoopDelay(registry: Registry, GaugeOf: typeof Gauge): void {
+export function reportLoopDelay(registry: Registry, GaugeClass: typeof Gauge): void {
   const delays = perfHooks.monitorEventLoopDelay({ resolution: SAMPLE_MS });
   delays.enable();
   const gauges = Object.entries(statistics).map(([name, statisticOf], index) => {
@@ -36,7 +36,7 @@ export function reportLoopDelay(registry: Registry, GaugeOf: typeof Gauge): void
     registry.removeSingleMetric(fullName);
     // The first gauge is collected first, and sets all.
     const collect = index === 0 ? { collect: setAll } : {};
-    return { statisticOf, gauge: new GaugeOf({ name: fullName, help, registers: [registry], ...collect }) };
+    return { statisticOf, gauge: new GaugeClass({ name: fullName, help, registers: [registry], ...collect }) };
   });
   function setAll(): void {
     for (const { gauge, statisticOf } of gauges) gauge.set(delays.count === 0 ? 0 : statisticOf(delays) / 1e9);

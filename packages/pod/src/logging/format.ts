@@ -20,14 +20,14 @@ const colours: Readonly<Record<LogLevel, number>> = { debug: 90, info: 36, warn:
 /** Formats for people at a terminal: `12:34:56.789 INFO  message key=value`, with stacks below. */
 export function prettyLine({ time, level, message, fields }: LogLine): string {
   const clock = time.toISOString().slice(11, 23);
-  const word = `\u001b[${colours[level]}m${level.toUpperCase().padEnd(5)}\u001b[39m`;
+  const levelLabel = `\u001b[${colours[level]}m${level.toUpperCase().padEnd(5)}\u001b[39m`;
   const pairs = Object.entries(loggable(fields) as object).map(
-    ([key, value]) => ` \u001b[2m${key}=\u001b[22m${short(value)}`,
+    ([key, value]) => ` \u001b[2m${key}=\u001b[22m${prettyValue(value)}`,
   );
-  return `${clock} ${word} ${message}${pairs.join("")}${stacks(fields)}\n`;
+  return `${clock} ${levelLabel} ${message}${pairs.join("")}${stacks(fields)}\n`;
 }
 
-function short(value: unknown): string {
+function prettyValue(value: unknown): string {
   if (typeof value === "string") return /^[\w.:/@-]+$/.test(value) ? value : JSON.stringify(value);
   if (typeof value === "object" && value !== null && "message" in value) return JSON.stringify(value.message);
   return JSON.stringify(value) ?? String(value);

@@ -22,15 +22,15 @@ export function loggable(value: unknown, key = "", depth = 0): unknown {
   if (typeof value === "function" || typeof value === "symbol") return String(value.toString().split("\n", 1)[0]);
   if (typeof value !== "object" || value === null) return value;
   if (depth >= MAX_DEPTH) return "[deep]";
-  return structure(value, depth + 1);
+  return loggableObject(value, depth + 1);
 }
 
-function structure(value: object, depth: number): unknown {
+function loggableObject(value: object, depth: number): unknown {
   if (value instanceof Error) return loggableError(value, depth);
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "[invalid date]" : value.toISOString();
   if (value instanceof Uint8Array) return `[${value.length} bytes]`;
-  if (value instanceof Map) return structure(Object.fromEntries(value), depth);
-  if (value instanceof Set) return structure([...value], depth);
+  if (value instanceof Map) return loggableObject(Object.fromEntries(value), depth);
+  if (value instanceof Set) return loggableObject([...value], depth);
   if (Array.isArray(value)) return value.slice(0, MAX_ITEMS).map((item) => loggable(item, "", depth));
   const entries = Object.entries(value).slice(0, MAX_ITEMS);
   return Object.fromEntries(entries.map(([key, item]) => [key, loggable(item, key, depth)]));
