@@ -54,7 +54,7 @@ describe.skipIf(isQuickRun)("the simulation finds a core that is broken on purpo
       1,
       [change("election.ts", "return lastTerm > log.lastTerm ||", "return true || lastTerm > log.lastTerm ||")],
     ],
-    ["votes twice in a term", 1, [change("election.ts", "(isFree || (isPre && term > node.term)) &&", "")]],
+    ["votes twice in a term", 1, [change("election.ts", "(canVote || (isPre && term > node.term)) &&", "")]],
     ["commits entries of older terms", 70, [change("leader.ts", "if (log.termAt(index) !== node.term) return;", "")]],
     [
       "acknowledges what is not on disk",
