@@ -22,12 +22,13 @@ import { openRbac } from "./auth/rbac.ts";
 import type { Tokens } from "./auth/tokens.ts";
 import type { ApiCall, ApiContext, PodStreamHandler, RequestFaults } from "./context.ts";
 import { type ConnectionLimits, defaultLimits, refuseConnection, serverOptions } from "./http/limits.ts";
-import { parseRequest } from "./http/request-info.ts";
+import { parseRequest, type RequestInfo } from "./http/request-info.ts";
 import { sendError } from "./http/respond.ts";
 import { createRequestCounters } from "./metrics.ts";
 import type { Pki } from "./pki/pki.ts";
 import { signCertificateRequests } from "./pki/signing.ts";
 import { createServiceRange, recordAddresses } from "./resources/addresses.ts";
+import { findVirtual } from "./resources/virtual.ts";
 import { route } from "./route.ts";
 import { serveUpgrade } from "./upgrades.ts";
 
@@ -143,7 +144,7 @@ async function serve(context: ApiContext, request: IncomingMessage, response: Se
   try {
     const info = parseRequest(method, url);
     verb = info.verb;
-    resource = info.resource;
+    resource = resourceLabel(context.registry, info);
     const user = authenticate(request, info.path, context.tokens, context.rbac);
     authorize(context.rbac, user, info);
     const call: ApiCall = { request, response, info, user };
@@ -156,6 +157,10 @@ async function serve(context: ApiContext, request: IncomingMessage, response: Se
   }
   context.counters.count(verb, resource, response.statusCode);
 }
+
+/** Empty unless this server has the resource: a URL may contain any text, and each label stays in memory. */
+const resourceLabel = (registry: ApiRegistry, { group, version, resource }: RequestInfo): string =>
+  registry.find(group, version, resource) || findVirtual(group, version, resource) ? resource : "";
 
 function track(open: Set<Duplex>, socket: Duplex): void {
   open.add(socket);

@@ -386,3 +386,13 @@ it("the API server counts requests in /metrics", async () => {
   const { text } = await call("GET", "/metrics");
   expect(text).toContain('apiserver_request_total{verb="get",resource="configmaps",code="404"}');
 });
+
+it("/metrics names only resources that the API server has", async () => {
+  await call("GET", "/api/v1/misspelt%22");
+  await call("GET", "/api/v1/misspelt", { token: "wrong" });
+  await call("GET", "/api/v1/componentstatuses");
+  const { text } = await call("GET", "/metrics");
+  expect(text).not.toContain("misspelt");
+  expect(text).toContain('{verb="list",resource="",code="401"}');
+  expect(text).toContain('{verb="list",resource="componentstatuses",code="200"}');
+});
