@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { ManualClock } from "@coracle/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { watchLines } from "./client.ts";
 import { startFixture, useFixture } from "./fixture.ts";
 
@@ -152,6 +153,18 @@ describe("a watch over HTTP", () => {
     await isCut;
     expect(response.complete).toBe(false);
     expect((await call("GET", "/healthz")).status).toBe(200);
+  });
+
+  it("sends a change that happens while more than 8 MiB of initial events are unread", async () => {
+    const other = await startFixture({ clock });
+    onTestFinished(() => other.stop());
+    const add = (name: string, k: string) =>
+      other.registry.create("configmaps", { metadata: { name, namespace: "default" }, data: { k } });
+    for (let i = 0; i < 12; i += 1) await add(`large-${i}`, "x".repeat(1_000_000));
+    const response = await other.call.open(`${maps}?watch=1&timeoutSeconds=5`);
+    await add("later", "");
+    clock.advance(5000);
+    expect((await buffer(response)).includes('"name":"later"')).toBe(true);
   });
 
   it("counts open watches, ends them when the server stops, and leaves nothing open", async () => {

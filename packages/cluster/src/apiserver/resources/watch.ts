@@ -77,6 +77,7 @@ class WatchStream {
   readonly #resource: ResourceDescriptor;
   readonly #convert: ObjectConverter | undefined;
   #hasSentInitialEvents = false;
+  #bytesSinceInitialEvents = 0;
 
   constructor(
     registry: ApiRegistry,
@@ -128,7 +129,10 @@ class WatchStream {
   #write(line: Buffer | string): void {
     const response = this.#response;
     if (response.writableEnded || response.destroyed) return;
-    if (this.#hasSentInitialEvents && response.writableLength > MAX_BACKLOG_BYTES) response.destroy();
+    // Whatever waits beyond the later events is the rest of the initial ones.
+    const backlogBytes = Math.min(response.writableLength, this.#bytesSinceInitialEvents);
+    if (this.#hasSentInitialEvents) this.#bytesSinceInitialEvents += Buffer.byteLength(line);
+    if (backlogBytes > MAX_BACKLOG_BYTES) response.destroy();
     else response.write(line);
   }
 }
