@@ -64,3 +64,18 @@ it.each([
   const errors = allocateService(service, { allocations: allocator.begin() } as unknown as WriteContext);
   expect(JSON.stringify(errors)).toMatch(/ports\[0\]\.nodePort.*range is full/);
 });
+
+it("a load balancer that allocates no node ports reserves and keeps those that it requests", async () => {
+  const spec = { type: "LoadBalancer", allocateLoadBalancerNodePorts: false };
+  const ports = [
+    { name: "a", port: 80, nodePort: 31000 },
+    { name: "b", port: 81 },
+  ];
+  await create("a", { ...spec, ports });
+  await expect.soft(create("b", { ...spec, ports })).rejects.toThrow("provided port is already allocated");
+  await change("a", { selector: { app: "a" } });
+  const kept = registry.get("services", "default", "a")?.spec?.ports;
+  expect(kept?.map(({ nodePort }) => nodePort)).toEqual([31000, undefined]);
+  await change("a", { ports: [{ port: 80 }] });
+  await create("c", { type: "NodePort", ports });
+});

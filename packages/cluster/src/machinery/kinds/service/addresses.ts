@@ -15,7 +15,8 @@ const hasAddress = (spec: ApiObject) => spec.type !== "ExternalName" && !isHeadl
 
 const isExternal = ({ type }: ApiObject) => type === "NodePort" || type === "LoadBalancer";
 
-const hasNodePorts = ({ type, allocateLoadBalancerNodePorts }: ApiObject) =>
+/** Whether every port gets a node port. Other load balancers get only those that they request. */
+const needsNodePorts = ({ type, allocateLoadBalancerNodePorts }: ApiObject) =>
   type === "NodePort" || (type === "LoadBalancer" && allocateLoadBalancerNodePorts !== false);
 
 export function prepareService(service: ApiObject, _context: WriteContext, old?: ApiObject): void {
@@ -47,8 +48,8 @@ function preserveAllocations(spec: ApiObject, old: ApiObject): void {
   if (spec.type !== "LoadBalancer" && old.type === "LoadBalancer")
     for (const field of balancerFields) if (spec[field] === old[field]) delete spec[field];
   preserveHealthPort(spec, old);
-  if (hasNodePorts(spec) && hasNodePorts(old)) preserveNodePorts(items(spec.ports), items(old.ports));
-  else if (!hasNodePorts(spec)) dropOldNodePorts(items(spec.ports), items(old.ports));
+  if (needsNodePorts(spec) && needsNodePorts(old)) preserveNodePorts(items(spec.ports), items(old.ports));
+  else if (!isExternal(spec)) dropOldNodePorts(items(spec.ports), items(old.ports));
 }
 
 const portKey = ({ protocol, port }: ApiObject) => `${protocol}/${port}`;
@@ -82,10 +83,10 @@ function syncClusterIPs(spec: ApiObject): void {
 export function allocateService(service: ApiObject, context: WriteContext): FieldError[] {
   const { spec } = service;
   const owner = service.metadata?.uid ?? "";
-  if (hasNodePorts(spec)) reserveRequestedPorts(owner, spec, context);
+  if (isExternal(spec)) reserveRequestedPorts(owner, spec, context);
   const errors = [
     ...(hasAddress(spec) ? allocateAddress(owner, spec, context) : []),
-    ...(hasNodePorts(spec) ? allocateNodePorts(owner, items(spec.ports), context) : []),
+    ...(isExternal(spec) ? allocateNodePorts(owner, spec, context) : []),
   ];
   if (errors.length === 0) allocateHealthPort(owner, spec, context.allocations);
   return errors;
@@ -143,8 +144,9 @@ function reserveRequestedPorts(owner: string, spec: ApiObject, { allocations }: 
 }
 
 /** Stops at the first port that it can't allocate, since the others would mostly fail for the same reason. */
-function allocateNodePorts(owner: string, ports: ApiObject[], context: WriteContext): FieldError[] {
-  for (const [index, port] of ports.entries()) {
+function allocateNodePorts(owner: string, spec: ApiObject, context: WriteContext): FieldError[] {
+  for (const [index, port] of items(spec.ports).entries()) {
+    if (!port.nodePort && !needsNodePorts(spec)) continue;
     const refuse = (why: string) => [invalid(`spec.ports[${index}].nodePort`, port.nodePort ?? 0, why)];
     const problem = port.nodePort && nodePortProblem(port.nodePort);
     if (problem) return refuse(problem);
