@@ -116,3 +116,15 @@ it("a custom resource gets defaults in the values of maps, and loses nulls that 
   );
   expect(spec).toEqual({ cabins: { fore: { beds: 2 }, aft: { beds: 2 } }, flag: null });
 });
+
+it("oldSelf is an optional only in rules with optionalOldSelf", async () => {
+  const rule = "oldSelf.hasValue() ? self.seats > oldSelf.value().seats : self.seats == 1";
+  const rules = [{ rule, optionalOldSelf: true }, { rule: "self.seats <= oldSelf.seats + 1" }];
+  await registry.create(crds, definition(rules));
+  await expect(registry.create("boats.sea.example", boat({ seats: 2 }))).rejects.toThrow("failed rule");
+  await registry.create("boats.sea.example", boat({ seats: 1 }));
+  const resize = (seats: number) =>
+    registry.modify("boats.sea.example", "default", "b", (draft) => void Object.assign(draft.spec, { seats }));
+  await resize(2);
+  await expect(resize(1)).rejects.toThrow("failed rule");
+});

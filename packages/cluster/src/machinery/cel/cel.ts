@@ -3,7 +3,7 @@
  * the language. The modules beside this one add the functions that Kubernetes has
  * (https://kubernetes.io/docs/reference/using-api/cel/). They are loaded when the first expression is needed.
  */
-import { type ASTNode, Environment } from "@marcbachmann/cel-js";
+import { type ASTNode, Environment, Optional } from "@marcbachmann/cel-js";
 import { LruMap } from "../lru-map.ts";
 import { addAddresses } from "./addresses.ts";
 import { type CostBudget, metered } from "./budget.ts";
@@ -39,6 +39,9 @@ const environment = extensions.reduce(
   }),
 );
 
+/** The type check accepts `oldSelf.value().field` only if it knows that the variable is an optional. */
+const withOptionalOldSelf = environment.clone().registerVariable("oldSelf", "optional<dyn>");
+
 interface Program {
   (variables: Readonly<Record<string, unknown>>): unknown;
   readonly ast: ASTNode;
@@ -47,17 +50,19 @@ interface Program {
 /** How many programs are cached. Beyond this, the oldest is dropped. */
 const MAX_PROGRAMS = 1_000;
 const programs = new LruMap<Program>(MAX_PROGRAMS);
+const programsWithOptionalOldSelf = new LruMap<Program>(MAX_PROGRAMS);
 
 /** Throws the library's error if the expression does not parse. */
-export function compile(expression: string): Program {
-  const known = programs.peek(expression);
+export function compile(expression: string, isOldSelfOptional = false): Program {
+  const cache = isOldSelfOptional ? programsWithOptionalOldSelf : programs;
+  const known = cache.peek(expression);
   if (known) return known;
-  const program = environment.parse(
+  const program = (isOldSelfOptional ? withOptionalOldSelf : environment).parse(
     /\b(Object|JSONPatch)\b/.test(expression) ? withoutMessages(expression) : expression,
   );
   // Make the program count its cost. One that fails the type check never runs, so it needs no counting.
   if (program.check().valid) addMeter(program.ast);
-  programs.set(expression, program);
+  cache.set(expression, program);
   return program;
 }
 
@@ -66,9 +71,12 @@ export function compile(expression: string): Program {
  * CostError if it costs too much.
  */
 export const run = (expression: string, variables: Readonly<Record<string, unknown>>, budget: CostBudget): unknown => {
-  const program = compile(expression);
+  const program = compile(expression, variables.oldSelf instanceof Optional);
   return metered(budget, () => program(variables));
 };
+
+/** A CEL optional, which is empty for undefined. */
+export const optionalOf = (value: unknown): unknown => Optional.of(value);
 
 /** Converts JSON for expressions. Whole numbers become integers, unless their schema has the type `number`. */
 export function toCel(value: unknown, schema?: Readonly<Record<string, unknown>>): unknown {

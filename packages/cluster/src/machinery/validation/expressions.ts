@@ -21,9 +21,11 @@ export function celRuleErrors({ path, old, budget }: FieldContext, value: unknow
   if (rules.length === 0 || budget.rules.left < 0) return [];
   const cel = celIfLoaded();
   if (cel === undefined) return [refusal(path, {}, "its rules can't be evaluated yet; try again", schema)];
-  const variables = { self: cel.toCel(value, schema), oldSelf: old === undefined ? null : cel.toCel(old, schema) };
-  const run = (expression: string) => cel.run(expression, variables, budget.rules);
+  const self = cel.toCel(value, schema);
+  const oldValue = cel.toCel(old, schema);
   return rules.flatMap((rule) => {
+    const oldSelf = rule.optionalOldSelf === true ? cel.optionalOf(oldValue) : (oldValue ?? null);
+    const run = (expression: string) => cel.run(expression, { self, oldSelf }, budget.rules);
     const problem = budget.rules.left < 0 ? undefined : problemOf(rule, run);
     return problem === undefined ? [] : [refusal(`${path}${rule.fieldPath ?? ""}` || "", rule, problem, schema)];
   });
