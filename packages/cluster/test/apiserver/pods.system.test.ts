@@ -227,6 +227,24 @@ it("an internal error reaches the client as a one-line 500, and is reported in f
 });
 
 describe("other subresources", () => {
+  it("serviceaccounts/token refuses a boundObjectRef to which it can't bind the token", async () => {
+    const { metadata } = await fixture.registry.create("pods", {
+      metadata: { name: "bound", namespace: "default" },
+      spec: { containers: [{ name: "c", image: "i" }] },
+    });
+    const path = "/api/v1/namespaces/default/serviceaccounts/default/token";
+    for (const [boundObjectRef, status] of [
+      [{ kind: "Secret", name: "s" }, 400],
+      [{ kind: "Node", name: "n" }, 400],
+      [{ kind: "Pod" }, 400],
+      [{ kind: "Pod", name: "bound", uid: "other" }, 409],
+      [{ kind: "Pod", name: "bound", uid: metadata.uid }, 201],
+      [{ kind: "Pod", name: "bound" }, 201],
+      [null, 201],
+    ])
+      expect.soft((await call("POST", path, { body: { spec: { boundObjectRef } } })).status).toBe(status);
+  });
+
   it("serviceaccounts/token issues a token that authenticates as the account", async () => {
     const path = "/api/v1/namespaces/default/serviceaccounts/default/token";
     const made = await call("POST", path, { body: { spec: { expirationSeconds: 600 } } });

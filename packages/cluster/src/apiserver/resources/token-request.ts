@@ -1,5 +1,5 @@
 import { StatusError } from "../../machinery/errors.ts";
-import type { ApiObject } from "../../machinery/types.ts";
+import type { ApiObject, Registry } from "../../machinery/types.ts";
 import { type ResourceHandler, requireObject } from "../handler.ts";
 import { parseBody, readBody } from "../http/body.ts";
 import { refuseTable } from "../http/negotiate.ts";
@@ -24,12 +24,13 @@ export const serveTokenRequest: ResourceHandler = async (context, call, resource
   const expirationSeconds = spec.expirationSeconds ?? DEFAULT_EXPIRATION_SECONDS;
   checkExpiration(expirationSeconds);
   const bound = spec.boundObjectRef;
+  if (bound) checkBoundObject(context.registry, info.namespace, bound);
   const { token, expiresAt } = await context.tokens.issueToken({
     namespace: info.namespace,
     serviceAccount: info.name,
     audiences: spec.audiences ?? [],
     expirationSeconds,
-    ...(bound?.kind === "Pod" && { pod: bound.name }),
+    ...(bound && { pod: bound.name }),
   });
   sendJson(response, 201, {
     kind: "TokenRequest",
@@ -39,6 +40,18 @@ export const serveTokenRequest: ResourceHandler = async (context, call, resource
     status: { token, expirationTimestamp: expiresAt },
   });
 };
+
+/** An ignored reference would give a token that outlives the object with which its owner means to revoke it. */
+function checkBoundObject(registry: Registry, namespace: string, { kind, name, uid }: ApiObject): void {
+  if (kind !== "Pod" || !name)
+    throw new StatusError("BadRequest", "spec.boundObjectRef must name a Pod: this cluster binds tokens only to pods");
+  const pod = registry.get("pods", namespace, name);
+  if (pod && uid && uid !== pod.metadata.uid)
+    throw new StatusError(
+      "Conflict",
+      `spec.boundObjectRef.uid is not that of pod "${name}", which may have been replaced`,
+    );
+}
 
 function checkExpiration(seconds: number): void {
   if (seconds >= MIN_EXPIRATION_SECONDS && seconds <= MAX_EXPIRATION_SECONDS) return;
