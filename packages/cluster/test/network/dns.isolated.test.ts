@@ -2,8 +2,9 @@ import { createSocket } from "node:dgram";
 import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { freePort } from "@coracle/testing";
-import { decode, encode, type Packet, streamEncode } from "dns-packet";
+import { decode, encode, type Packet, streamDecode, streamEncode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, vi } from "vitest";
 import { nslookup } from "../../src/kubelet/programs/nslookup.ts";
 import type { AddressPlan } from "../../src/machinery/address-plan.ts";
@@ -267,6 +268,12 @@ describe("the DNS wire protocol", () => {
     const questions = [{ type: "A", name: "web.default.svc.cluster.local" }] as const;
     const bytes = encode({ type: "query", id: 7, questions: [...questions], answers });
     expect(await askUdp(bytes)).toMatchObject({ rcode: "FORMERR", id: 7 });
+  });
+
+  test("a TCP client that half-closes still gets a forwarded answer, and then the end", async () => {
+    const socket = connect(plan.dnsPort, plan.dns);
+    socket.end(streamEncode(decode(query("example.test", "A"))));
+    expect(streamDecode(await buffer(socket))?.answers).toMatchObject([{ name: "example.test" }]);
   });
 
   test("pipelined and fragmented queries on one TCP connection are answered in order", async () => {

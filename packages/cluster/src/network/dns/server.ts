@@ -114,7 +114,7 @@ function sendQuietly(socket: UdpSocket, bytes: Buffer, port: number, address: st
 }
 
 function tcpServer(respond: Responder, connections: Set<Socket>): Server {
-  const server = createServer((socket) => {
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
     connections.add(socket);
     socket.once("close", () => connections.delete(socket));
     serveConnection(socket, respond);

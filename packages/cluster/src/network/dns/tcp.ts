@@ -18,6 +18,10 @@ export function serveConnection(socket: Socket, respond: Responder): void {
   };
   socket.setTimeout(IDLE_MS, () => socket.destroy());
   socket.on("error", () => socket.destroy());
+  // A client that has closed its side still waits for its answers.
+  socket.on("end", () => {
+    answerQueue = answerQueue.then(() => void socket.end());
+  });
   socket.on("data", (chunk: Buffer) => {
     pending = Buffer.concat([pending, chunk]);
     const { messages, rest } = split(pending);
