@@ -16,12 +16,19 @@ export function workloadPending(object: StatefulSet | Deploy | DaemonSet): strin
   const updated = object.kind === "DaemonSet" ? status.updatedNumberScheduled : status.updatedReplicas;
   const ready = (object.kind === "DaemonSet" ? status.numberReady : status.readyReplicas) ?? 0;
   if (ready < wanted) return `${name}: ${ready} of ${wanted} pods ready`;
-  if ((updated ?? 0) < wanted) return `${name}: ${updated ?? 0} of ${wanted} pods updated`;
+  const toUpdate = replicasToUpdate(object, wanted);
+  if ((updated ?? 0) < toUpdate) return `${name}: ${updated ?? 0} of ${toUpdate} pods updated`;
   return undefined;
 }
 
 function wantedReplicas(object: StatefulSet | Deploy | DaemonSet, status: Record<string, number | undefined>): number {
   return object.kind === "DaemonSet" ? (status.desiredNumberScheduled ?? 1) : ((object as Deploy).spec?.replicas ?? 1);
+}
+
+/** How many pods the controller updates by itself: none with OnDelete, and none below a partition. */
+function replicasToUpdate(object: StatefulSet | Deploy | DaemonSet, replicas: number): number {
+  const { type, rollingUpdate } = (object as StatefulSet).spec?.updateStrategy ?? {};
+  return type === "OnDelete" ? 0 : Math.max(0, replicas - (rollingUpdate?.partition ?? 0));
 }
 
 /** What a pod that belongs to no workload is still waiting for. Undefined if it is ready or has succeeded. */

@@ -30,6 +30,18 @@ describe("workloadPending", () => {
   ])("names what is missing (%#)", (object, expected) => {
     expect(workloadPending(object)).toBe(expected);
   });
+
+  it.each([
+    ["StatefulSet", { type: "OnDelete" }, undefined],
+    ["DaemonSet", { type: "OnDelete" }, undefined],
+    ["StatefulSet", { rollingUpdate: { partition: 2 } }, undefined],
+    ["StatefulSet", { rollingUpdate: { partition: 1 } }, "statefulset/db: 1 of 2 pods updated"],
+  ])("waits only for the updates that a %s with %j makes", (kind, updateStrategy, expected) => {
+    const status =
+      kind === "DaemonSet" ? { desiredNumberScheduled: 3, numberReady: 3 } : { readyReplicas: 3, updatedReplicas: 1 };
+    const object = { kind, metadata: { name: "db" }, spec: { replicas: 3, updateStrategy }, status };
+    expect(workloadPending(object as StatefulSet)).toBe(expected);
+  });
 });
 
 describe("servicePending", () => {
