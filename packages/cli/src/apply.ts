@@ -88,17 +88,16 @@ async function apply(
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 /** All annotations of an object together can have at most 256 KiB. */
-const MAX_ANNOTATION_LENGTH = 200_000;
+const MAX_ANNOTATION_BYTES = 200_000;
 
 /**
  * Adds the annotation from which a later `kubectl apply` learns the previous configuration. Without it, kubectl warns
  * about every object.
  */
 export function withLastApplied(object: Manifest): Manifest {
-  const annotation = JSON.stringify(object);
-  if (annotation.length > MAX_ANNOTATION_LENGTH) return object;
-  const { annotations, ...metadata } = object.metadata;
-  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [LAST_APPLIED]: `${annotation}\n` } } };
+  const annotations = { ...object.metadata.annotations, [LAST_APPLIED]: `${JSON.stringify(object)}\n` };
+  if (Buffer.byteLength(Object.entries(annotations).flat().join("")) > MAX_ANNOTATION_BYTES) return object;
+  return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
 function resourcePath(resource: DeployedObject["resource"], namespace: string, name: string): string {

@@ -14,3 +14,10 @@ it("the last-applied-configuration annotation is omitted if the object is too la
   const long = { ...object, data: { text: "x".repeat(300_000) } };
   expect(withLastApplied(long)).toBe(long);
 });
+
+it.each([
+  ["bytes, not characters", { data: { text: "語".repeat(100_000) } }],
+  ["the other annotations", { metadata: { name: "a", annotations: { own: "x".repeat(150_000) } } }],
+])("the limit of the last-applied-configuration annotation counts %s", (_, fields) => {
+  expect(Object.keys(withLastApplied({ ...object, ...fields }).metadata.annotations ?? {})).toEqual(["own"]);
+});
