@@ -68,8 +68,13 @@ export interface PodPipe extends PodCommand {
 /** How many bytes may wait for the API server before reading the input is paused. */
 const MAX_BUFFERED = 4 << 20;
 
-/** Runs a command in a container, with streams of any length. Resolves with its exit code and its output on stderr. */
+/**
+ * Runs a command in a container, with streams of any length. Resolves with its exit code and its output on stderr.
+ * Disconnects and rejects with CliError if the input can't be read.
+ */
 export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Promise<ExecResult> {
+  // The input may fail while the connection is opened. It keeps the error, and `sendInput` rejects with it.
+  podCommand.input?.on("error", () => {});
   const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
   const { namespace, pod, container, command, input, output } = podCommand;
   const errors = new PassThrough();
@@ -77,7 +82,9 @@ export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Pr
   errors.on("data", (chunk: Buffer) => stderr.push(chunk));
   const stdin = input && new PassThrough();
   let finish: (status: V1Status) => void = () => {};
-  const ended = new Promise<V1Status>((resolve) => {
+  let fail: (error: CliError) => void = () => {};
+  const ended = new Promise<V1Status>((resolve, reject) => {
+    fail = reject;
     finish = resolve;
   });
   const socket = (await new Exec(config as KubeConfig).exec(
@@ -94,7 +101,11 @@ export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Pr
   socket.on("close", () => finish({ status: "Failure", details: KILLED }));
   output.on("drain", () => socket.resume());
   socket.on("message", () => output.writableNeedDrain && socket.pause());
-  if (input && stdin) void sendInput(input, stdin, socket);
+  if (input && stdin)
+    sendInput(input, stdin, socket).catch((cause: Error) => {
+      fail(new CliError(`The input for ${namespace}/${pod} could not be read: ${cause.message}`, { cause }));
+      socket.terminate();
+    });
   const code = exitCodeOf(await ended);
   stdin?.end();
   return { code, output: Buffer.concat(stderr).toString() };
