@@ -18,6 +18,9 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     GETRANGE a 0 -1 | GETRANGE a -3 -2 | GETRANGE a 5 2 | GETRANGE a -100 100 | GETRANGE a 0 -100 | GETRANGE a x 1 | GETRANGE none 0 1
     SETRANGE a 6 tail | GET a | SETRANGE a -1 x | SETRANGE none 0 _ | EXISTS none | SUBSTR a 1 2
     SETNX a 1 | SETNX n 1 | GETSET a new | GETSET n2 x | GETDEL a | GETDEL a | SET _ empty | GET _ | SET e _ | GET e | STRLEN e`,
+  "points on the northern and eastern edge": `GEOADD g NX CH 0 85.05112878 north 180 0 180 179.99999999999997 0 east
+    EVAL return{redis.call('geopos','g','180')[1][1]+0.5,redis.call('geopos','g','east')[1][1]+0.5} 0
+    GEOSEARCH g FROMLONLAT 0 85.05112878 BYRADIUS 1 km | ZREM g 180 | GEOADD g 180 86 x | GEOADD g 180.1 0 x | GEOADD g 180 x x`,
   "set options": `SET a 1 NX | SET a 2 NX | SET a 2 XX | SET b 2 XX | SET a 3 NX XX | SET a 3 EX 0 | SET a 3 EX -1 | SET a 3 EX x | SET a 3 EX
     SET a 3 EX 10 PX 10 | SET a 3 EX 100 KEEPTTL | SET a 3 KEEPTTL EX 100 | SET a 3 FOO | SET a 3 PX 100000 | SET a 4 KEEPTTL | TTL a
     SET a 5 | TTL a | SET a x NX GET | SET fresh x NX GET | SET a 1 EX 99999999999999999 | SETEX a 0 x | SETEX a 10 x | PSETEX a -1 x | SETEX a y x`,

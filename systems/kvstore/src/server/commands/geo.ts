@@ -1,7 +1,7 @@
 /** Redis' geospatial commands, such as GEOADD and GEOSEARCH. */
 import { NULL_ARRAY, type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
-import { distanceOf, geohashOf, type Point, pointOf } from "../../store/collections/geo.ts";
+import { distanceOf, geohashOf, LATITUDES, LONGITUDES, type Point, pointOf } from "../../store/collections/geo.ts";
 import {
   distanceReply,
   pointReply,
@@ -11,8 +11,8 @@ import {
   unitOf,
 } from "../../store/collections/geo-search.ts";
 import { type ReadableMembers, readMembers } from "../../store/collections/members.ts";
-import { scoreIn } from "../../store/collections/scores.ts";
-import { at, type ReadCommand, readCommand } from "../command.ts";
+import { parseDecimal, scoreIn } from "../../store/collections/scores.ts";
+import { type Args, at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, keysAfterOptions, readOnlyUnless } from "./edits.ts";
 import { readCommandFor } from "./members.ts";
@@ -52,8 +52,32 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
   ];
 };
 
+/** Far less than a cell's side, and far more than a rounding error. */
+const EDGE_MARGIN_DEGREES = 1e-9;
+
+/**
+ * Moves GEOADD's points from the map's northern and eastern edge into the last cell. The store would wrap them to the
+ * opposite edge, and must keep doing so, because all versions must get the same data from a log.
+ */
+function withinEdges(args: Args): Args {
+  const first = args.findIndex((word, i) => i > 0 && parseDecimal(word) !== undefined);
+  return args.map((word, i) => {
+    const scale = first > 0 && i >= first && [LONGITUDES, LATITUDES][(i - first) % 3];
+    if (!scale) return word;
+    const value = parseDecimal(word) ?? 0;
+    const inside = scale.max - EDGE_MARGIN_DEGREES;
+    return value > inside && value <= scale.max ? Buffer.from(String(inside)) : word;
+  });
+}
+
 export const GEO_COMMANDS: readonly Command[] = [
-  edit({ name: "geoadd", arity: -5, access: ["w"], summary: "Adds members with their coordinates, or moves them." }),
+  edit({
+    name: "geoadd",
+    arity: -5,
+    access: ["w"],
+    prepare: withinEdges,
+    summary: "Adds members with their coordinates, or moves them.",
+  }),
   ...radius("georadius", -6, "radius", "Returns the members around a place, or stores them."),
   ...radius("georadiusbymember", -5, "member", "Returns the members around another, or stores them."),
   edit({

@@ -4,8 +4,8 @@
  * and constants are those of Redis, because its data and answers depend on them.
  */
 const STEPS = 26;
-const LATITUDES = { min: -85.05112878, max: 85.05112878 };
-const LONGITUDES = { min: -180, max: 180 };
+export const LATITUDES = { min: -85.05112878, max: 85.05112878 };
+export const LONGITUDES = { min: -180, max: 180 };
 const EARTH_RADIUS_M = 6372797.560856;
 const RADIANS = Math.PI / 180;
 
