@@ -91,6 +91,7 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {('hello world'):gsub('o', '0'), ('hello'):gsub('', '-'), ('abc'):gsub('%w', '%0%0'), ('abc'):gsub('b', {b = 'X'})}",
     "return ('abc'):gsub('%w', function(c) if c == 'b' then return nil end return c:byte() end)",
     "local r = {} for k, v in ('a=1, b=2'):gmatch('(%w+)=(%w+)') do r[#r + 1] = k .. v end return r",
+    "local r = {} for w in ('a^a^^a'):gmatch('^+a') do r[#r + 1] = w end return {r, ('aa'):gsub('^a', 'b')}",
     "return {select('#', ('a('):find('%(')), select('#', ('a('):find('[(]'))}",
     "local t, n = {1, 2}, 0 t[1.5] = 1 for _ in pairs(t) do n = n + 1 if n > 9 then break end end return n",
     "return {('f(a(b)c)d'):match('%b()'), ('THE (quick) fox'):find('%f[%a]%a+%f[%A]'), ('[x]'):match('%[(.-)%]')}",

@@ -134,7 +134,8 @@ export const STRING_LIBRARY: Library = {
   find: (args) => search(args, true),
   match: (args) => search(args, false),
   gmatch: (args) => {
-    const found = matches(args, args.text(1), args.text(2));
+    // In gmatch, Lua takes a leading ^ as an ordinary character.
+    const found = matches(args, args.text(1), args.text(2).replace(/^\^/, "%^"));
     return [() => found.next().value?.captures ?? [undefined]];
   },
   gsub: replace,
