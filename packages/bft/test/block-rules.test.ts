@@ -1,7 +1,7 @@
 /** Breaks each rule of a block, and of the proofs for state sync, by itself. */
 import { describe, expect, it } from "vitest";
 import { blockProblem, MAX_EVIDENCE } from "../src/core/check.ts";
-import { createBlock, extensionSignBytes, hashHeader, voteSignBytes } from "../src/core/sign-bytes.ts";
+import { createBlock, extensionSignBytes, hashHeader, matchesHeader, voteSignBytes } from "../src/core/sign-bytes.ts";
 import type { Block, ChainState, Commit, Evidence, Header, Vote } from "../src/core/types.ts";
 import { createValidators } from "../src/core/validators.ts";
 import { pack } from "../src/driver/codec.ts";
@@ -148,4 +148,23 @@ describe("a peer's copy of the trusted block", () => {
   ])("is refused if %s", (problem, changes, height) => {
     expect(() => read(changes, height)).toThrow(problem);
   });
+});
+
+it("a body does not match its header after extensions were added that change no hash", () => {
+  const extension = { data: "", signature: "" };
+  const { first, second } = evidenceOf(1);
+  const real = blockWith({ evidence: [{ first, second }] });
+  const signatures = lastCommit.signatures.map((signature) => ({ ...signature, extension }));
+  const changes = [
+    {},
+    { lastCommit: { ...lastCommit, signatures } },
+    { evidence: [{ first: { ...first, extension }, second }] },
+    { evidence: [{ first, second: { ...second, extension } }] },
+  ];
+  expect(changes.map((change) => matchesHeader(simCrypto, { ...real, ...change }))).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ]);
 });

@@ -61,7 +61,10 @@ export const hashHeader = (crypto: Crypto, header: Header): Hash =>
 export const matchesHeader = (crypto: Crypto, { header, lastCommit, evidence, payload }: Block): boolean =>
   header.lastCommit === hashCommit(crypto, lastCommit) &&
   header.evidence === hashEvidence(crypto, evidence) &&
-  header.payload === crypto.hash(payload);
+  header.payload === crypto.hash(payload) &&
+  // These extensions change no hash, so any peer could have added them. No valid block has them.
+  !lastCommit?.signatures.some(({ extension }) => extension?.signature === "") &&
+  !evidence.some(({ first, second }) => first.extension || second.extension);
 
 /** Creates a block that follows `chain`. */
 export function createBlock(
