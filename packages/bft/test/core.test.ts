@@ -340,3 +340,24 @@ describe("a faulty peer", () => {
     expect(trial.hear({ type: "decided", block, commit }).commit?.hash).toBe(hash);
   });
 });
+
+describe("a copy of a nil vote with an empty hash", () => {
+  const first = voteOf(proposerOf(1), "prevote", 0, undefined);
+  const second = { ...first, hash: "" };
+
+  it("is no evidence against its validator", () => {
+    const trial = new Trial().listen();
+    expect([first, second].flatMap((vote) => trial.hear({ type: "vote", vote }).evidence)).toEqual([]);
+  });
+
+  it("in a block's evidence gets the block no prevote, but does not keep it from being committed", () => {
+    const plain = blockOf(0, 1).block;
+    const block = createBlock(simCrypto, genesis, { ...plain.header, ...plain, evidence: [{ first, second }] });
+    const hash = hashHeader(simCrypto, block.header);
+    const trial = new Trial().listen();
+    expect(trial.hear(proposalOf(0, { block, hash })).process).toEqual([]);
+    expect(JSON.stringify(trial.batches)).toContain(voteOf(own, "prevote", 0, undefined).signature);
+    for (const key of others) trial.hear({ type: "vote", vote: voteOf(key, "precommit", 0, hash) });
+    expect(trial.batches.at(-1)?.commit).toMatchObject({ block });
+  });
+});

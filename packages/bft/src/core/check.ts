@@ -94,6 +94,13 @@ export function isPolka(
 export const evidenceKey = ({ first }: Evidence): string =>
   `${first.validator} ${first.height} ${first.round} ${first.type}`;
 
+/**
+ * Whether both votes sign the same text, as a nil vote and its copy with an empty hash do. A new block with such
+ * evidence gets no prevote. `blockProblem` lets it pass, because a chain may have committed one already.
+ */
+export const isOneVoteTwice = ({ first, second }: Evidence): boolean =>
+  voteSignBytes("", first) === voteSignBytes("", second);
+
 function isEvidence(rules: ValidationConfig, chain: ChainState, { first, second }: Evidence): boolean {
   const isContradiction =
     evidenceKey({ first, second }) === evidenceKey({ first: second, second: first }) && first.hash !== second.hash;

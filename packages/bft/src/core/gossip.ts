@@ -4,7 +4,15 @@
  * it lacks, and it asks them for proposals and blocks that their statuses show. So votes also reach nodes that have no
  * connection to the voter, a lost message costs one tick, and a node that is behind fetches decided blocks.
  */
-import { blockProblem, evidenceKey, isCommitted, isPolka, isSigned, withoutInvalidExtension } from "./check.ts";
+import {
+  blockProblem,
+  evidenceKey,
+  isCommitted,
+  isOneVoteTwice,
+  isPolka,
+  isSigned,
+  withoutInvalidExtension,
+} from "./check.ts";
 import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
 import { hashHeader, matchesHeader, proposalSignBytes } from "./sign-bytes.ts";
@@ -53,7 +61,8 @@ export function onMessage(step: Step, from: string, message: Message): void {
 
 function onVote(step: Step, vote: Vote, from: string): void {
   const { node } = step;
-  if (vote.round < 0) return;
+  // An empty hash is signed like none, so any peer could make a second vote out of a nil vote.
+  if (vote.round < 0 || vote.hash === "") return;
   if (vote.height === heightOf(node) + 1) bufferNextHeightVote(node, from, vote);
   else if (vote.height === node.chain.height) onLatePrecommit(step, vote);
   if (vote.height !== heightOf(node) || powerOf(node.chain.validators, vote.validator) === 0) return;
@@ -139,7 +148,7 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
 
 function addCandidateBlock(node: Node, hash: Hash, block: Block): void {
   if (node.candidates.has(hash) || blockProblem(node.config, node.chain, block)) return;
-  node.candidates.set(hash, { block, verdict: "not asked" });
+  node.candidates.set(hash, { block, verdict: block.evidence.some(isOneVoteTwice) ? "refused" : "not asked" });
 }
 
 /** Hashes of blocks that have a quorum of votes, but that this node has not received. */
