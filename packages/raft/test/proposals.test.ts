@@ -20,3 +20,11 @@ it("proposals that time out without a leader are not kept", () => {
   proposals.expire(1);
   expect(proposals.hasWaiting).toBe(false);
 });
+
+it("proposals lost with a leader are sent again in their order, before newer ones", () => {
+  const proposals = new Proposals({ maxCommandBytes: 10, maxPending: 10, maxPendingBytes: 1000 }, 1);
+  for (const command of "abcd") proposals.add(Buffer.from(command), 0, { resolve() {}, reject() {} });
+  for (const term of [1, 1, 2]) proposals.sent(proposals.take(1), term);
+  proposals.applied([{ index: 1, term: 3 }], []);
+  expect(proposals.take(Infinity).map(({ number }) => number)).toEqual([1, 2, 3, 4]);
+});

@@ -104,7 +104,10 @@ export class Proposals {
 
   /** Requeues proposals that the leader of `term` did not take, unless they have since gone to another leader. */
   putBack(proposals: readonly Proposal[], term: number): void {
-    const unanswered = this.#sentIn(proposals, term);
+    this.#requeue(this.#sentIn(proposals, term));
+  }
+
+  #requeue(unanswered: readonly Proposal[]): void {
     for (const proposal of unanswered) proposal.term = undefined;
     this.#waiting = [...unanswered, ...this.#waiting];
   }
@@ -146,8 +149,9 @@ export class Proposals {
   /** Requeues proposals that were sent in an earlier term. They are not applied by now, so they are certainly lost. */
   #requeueFromEarlierTerms(term: number): void {
     this.#appliedTerm = term;
-    for (const proposal of this.#pending.values())
-      if (proposal.term !== undefined && proposal.term < term) this.putBack([proposal], proposal.term);
+    this.#requeue(
+      [...this.#pending.values()].filter((proposal) => proposal.term !== undefined && proposal.term < term),
+    );
   }
 
   /** Gives up proposals when a newer snapshot replaces the state: nobody can tell whether it contains them. */
