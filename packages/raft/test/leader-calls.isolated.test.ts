@@ -46,3 +46,12 @@ it.each([
   const calls = callsOf(group, "a", async () => group.step("a", { type: "snapshot", from: "b", term: 3, meta }));
   await expect(calls.changeAsLeader({ kind: "remove", id: "c" })).rejects.toMatchObject({ code });
 });
+
+it("a call whose signal is already aborted does not wait for a leader", async () => {
+  const failed = vi.fn();
+  callsOf(new Cores("abc"), "a")
+    .transfer(undefined, AbortSignal.abort())
+    .catch(({ code }) => failed(code));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(failed).toHaveBeenCalledWith("no-leader");
+});

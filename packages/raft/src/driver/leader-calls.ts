@@ -224,6 +224,7 @@ export class LeaderCalls {
       promise.then(resolve, reject);
     });
     const timer = setTimeout(fail, this.#timeoutMs);
+    if (signal?.aborted) fail();
     signal?.addEventListener("abort", fail, { once: true });
     return this.unlessEnded(bounded).finally(() => {
       clearTimeout(timer);
