@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { LeaderCalls } from "../src/driver/leader-calls.ts";
+import { Peers } from "../src/driver/peers.ts";
 import { RaftError } from "../src/errors.ts";
 import { Cores, membershipOf } from "./support/cores.ts";
 
@@ -54,4 +55,21 @@ it("a call whose signal is already aborted does not wait for a leader", async ()
     .catch(({ code }) => failed(code));
   await vi.advanceTimersByTimeAsync(0);
   expect(failed).toHaveBeenCalledWith("no-leader");
+});
+
+it("each removed member stays connected for a second, whatever changes follow", () => {
+  const setPeers = vi.fn();
+  const peers = new Peers("a", { setPeers });
+  const connected = ["abcd", "abc", "a", "ab", "ab"].map((ids) => {
+    peers.set([...ids].map((id) => ({ id, address: `${id}:1` })));
+    vi.advanceTimersByTime(400);
+    return setPeers.mock.lastCall?.[0]
+      .map(({ id }) => id)
+      .sort()
+      .join("");
+  });
+  expect(connected).toEqual(["bcd", "bcd", "bcd", "bc", "b"]);
+  peers.set([]);
+  peers.stop();
+  expect(vi.getTimerCount()).toBe(0);
 });

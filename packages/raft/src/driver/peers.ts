@@ -8,7 +8,7 @@ export class Peers {
   readonly #ownId: string;
   readonly #endpoint: Pick<WireEndpoint, "setPeers">;
   #current: readonly WirePeer[] = [];
-  #disconnectTimer: NodeJS.Timeout | undefined;
+  readonly #leaving = new Map<string, { readonly peer: WirePeer; readonly timer: NodeJS.Timeout }>();
 
   constructor(ownId: string, endpoint: Pick<WireEndpoint, "setPeers">) {
     this.#ownId = ownId;
@@ -17,17 +17,29 @@ export class Peers {
 
   set(members: readonly Member[]): void {
     const wanted = members.filter((member) => member.id !== this.#ownId).map(peerOf);
-    const leaving = this.#current.filter((peer) => !wanted.some(({ id }) => id === peer.id));
+    for (const peer of this.#current) if (!wanted.some(({ id }) => id === peer.id)) this.#disconnectLater(peer);
+    for (const { id } of wanted) {
+      clearTimeout(this.#leaving.get(id)?.timer);
+      this.#leaving.delete(id);
+    }
     this.#current = wanted;
-    clearTimeout(this.#disconnectTimer);
-    this.#endpoint.setPeers([...wanted, ...leaving]);
-    if (leaving.length === 0) return;
-    this.#disconnectTimer = setTimeout(() => this.#endpoint.setPeers(this.#current), DISCONNECT_DELAY_MS);
-    this.#disconnectTimer.unref();
+    this.#updateEndpoint();
   }
 
   stop(): void {
-    clearTimeout(this.#disconnectTimer);
+    for (const { timer } of this.#leaving.values()) clearTimeout(timer);
+  }
+
+  #disconnectLater(peer: WirePeer): void {
+    const timer = setTimeout(() => {
+      this.#leaving.delete(peer.id);
+      this.#updateEndpoint();
+    }, DISCONNECT_DELAY_MS).unref();
+    this.#leaving.set(peer.id, { peer, timer });
+  }
+
+  #updateEndpoint(): void {
+    this.#endpoint.setPeers([...this.#current, ...Array.from(this.#leaving.values(), ({ peer }) => peer)]);
   }
 }
 
