@@ -32,9 +32,9 @@ export async function attemptProof(
   signal: AbortSignal,
 ): Promise<Proof> {
   const address = await nextProver(provers, signal);
-  const use = <T>(work: () => Promise<T>) => provers.use(address, work, () => performance.now());
+  const now = () => performance.now();
   // Check first that the prover answers: creating a witness can be much work, and useless without a prover.
-  await use(() => ping(address, client, signal));
+  await provers.probe(address, () => ping(address, client, signal), now);
   const mayRebuildState = true;
   const witness = await witnesses.of(batch, signal, mayRebuildState).catch(async (error: unknown) => {
     await pause(WITNESS_PAUSE_MS, signal);
@@ -42,12 +42,16 @@ export async function attemptProof(
   });
   const deadline = withTimeout(signal, PROOF_TIMEOUT_MS);
   try {
-    return await use(async () => {
-      const answer = await askForProof(address, { ...batch, witness }, client, deadline);
-      const proof = checkedProof(answer, batch, chainId, accounts);
-      if (typeof proof !== "string") return proof;
-      throw new MojaveError("refused", `The proof of ${address} is not valid: ${proof}.`);
-    });
+    return await provers.use(
+      address,
+      async () => {
+        const answer = await askForProof(address, { ...batch, witness }, client, deadline);
+        const proof = checkedProof(answer, batch, chainId, accounts);
+        if (typeof proof !== "string") return proof;
+        throw new MojaveError("refused", `The proof of ${address} is not valid: ${proof}.`);
+      },
+      now,
+    );
   } catch (error) {
     // If the prover can't execute the batch, the witness file may be damaged. Create it again.
     if (codeOf(error) === "invalid") await witnesses.forget(batch);

@@ -56,12 +56,17 @@ export class ProverPool {
 
   /** Runs work that uses a prover. A prover that fails is skipped, with exponential backoff. */
   async use<T>(address: string, work: () => Promise<T>, now: () => number): Promise<T> {
+    const result = await this.probe(address, work, now);
+    this.#recordOf(address).failures = 0;
+    return result;
+  }
+
+  /** Like `use`, but success does not reset the backoff: a prover that answers may still fail every proof. */
+  async probe<T>(address: string, work: () => Promise<T>, now: () => number): Promise<T> {
     const record = this.#recordOf(address);
     record.jobs++;
     try {
-      const result = await work();
-      record.failures = 0;
-      return result;
+      return await work();
     } catch (error) {
       record.retryAt = now() + Math.min(FIRST_BACKOFF_MS * 2 ** record.failures, MAX_BACKOFF_MS);
       record.failures++;

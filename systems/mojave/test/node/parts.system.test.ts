@@ -1,7 +1,11 @@
-import { describe, expect, it } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { parseBootnodes } from "../../src/node/bootnodes.ts";
 import { firstAnswer } from "../../src/node/first-answer.ts";
 import { lagOf } from "../../src/node/lag.ts";
+import { attemptProof } from "../../src/prover/attempts.ts";
+import { ProverPool } from "../../src/prover/provers.ts";
 
 describe("bootnodes", () => {
   it("are parsed from enode URLs or host:port", () => {
@@ -73,4 +77,25 @@ describe("hedged requests", () => {
     await expect(firstAnswer([fail("a"), fail("b")], 1000)).rejects.toThrow("b");
     await expect(firstAnswer([], 1000)).rejects.toThrow("no source to ask");
   });
+});
+
+it("the backoff grows for a prover that answers pings but fails proofs", async () => {
+  const server = createServer((_, response) => response.end('{"jsonrpc":"2.0","id":1,"result":[]}'));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  const address = `http://127.0.0.1:${server.address().port}/`;
+  const provers = new ProverPool([new URL(address)]);
+  for (let i = 0; i < 6; i++)
+    await provers
+      .use(
+        address,
+        () => Promise.reject(),
+        () => -Infinity,
+      )
+      .catch(() => {});
+  const emptyWitness = Buffer.from("c4c0c0c0c0", "hex");
+  const context = { provers, witnesses: { of: async () => emptyWitness }, client: { pollMs: 1 } };
+  const start = performance.now();
+  await expect(attemptProof(context, { number: 1n }, 1n, new AbortController().signal)).rejects.toThrow("is not valid");
+  expect(await provers.next(start + 59_000)).toBeUndefined();
 });
