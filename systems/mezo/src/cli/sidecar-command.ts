@@ -4,7 +4,7 @@ import { DEFAULT_MAX_FEE_GWEI } from "../bridge/fees.ts";
 import { NETWORKS, type Network } from "../bridge/networks.ts";
 import { MezoError } from "../errors.ts";
 import { readText } from "../files.ts";
-import { accountFromMnemonic } from "../keys/account.ts";
+import { type Account, accountFromMnemonic, isMnemonic } from "../keys/account.ts";
 import { versionOf } from "../version.ts";
 
 const PREFIX = "ethereum-sidecar.server.";
@@ -59,7 +59,7 @@ export function addSidecarCommand(program: Command): void {
     const countOf = (name: Name, text = textOf(name)) => Number(checked(name, text, COUNT, "a whole number above 0"));
     const maxFeeGwei = countOf("max-fee-gwei", textOf("max-fee-gwei") || String(DEFAULT_MAX_FEE_GWEI));
     const options = {
-      account: file === "" && mnemonic === "" ? undefined : await accountFromMnemonic(mnemonic),
+      account: file === "" && mnemonic === "" ? undefined : await feeAccountOf(mnemonic),
       maxFee: BigInt(maxFeeGwei) * 10n ** 9n,
       address: textOf("address"),
       ethereumNodeAddress: textOf("ethereum-node-address"),
@@ -77,6 +77,16 @@ export function addSidecarCommand(program: Command): void {
     const { runSidecar } = await import("../bridge/sidecar.ts");
     await runSidecar(options);
   });
+}
+
+/** Wrong words are neither refused nor corrected: their account may be funded, and withdrawals depend on it. */
+async function feeAccountOf(mnemonic: string): Promise<Account> {
+  const account = await accountFromMnemonic(mnemonic);
+  if (!isMnemonic(mnemonic))
+    process.stderr.write(
+      "Warning: the fee account's recovery phrase is not valid BIP-39: look for capitals, or a misspelt or swapped word. It is used as written. A corrected phrase gives another account, so move any funds first.\n",
+    );
+  return account;
 }
 
 const COUNT = /^[1-9]\d{0,8}$/;

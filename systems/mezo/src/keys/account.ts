@@ -26,9 +26,12 @@ export const newMnemonic = (): string => generateMnemonic(wordlist, BITS);
  */
 export function checkedMnemonic(text: string): string {
   const words = text.trim().toLowerCase().split(/\s+/).join(" ");
-  if (validateMnemonic(words, wordlist)) return words;
+  if (isMnemonic(words)) return words;
   throw new MezoError("invalid", "These are not valid BIP-39 words: look for a missing, misspelt or swapped one.");
 }
+
+/** Whether the words are valid exactly as they are written. */
+export const isMnemonic = (words: string): boolean => validateMnemonic(words, wordlist);
 
 export async function accountFromMnemonic(mnemonic: string): Promise<Account> {
   const { privateKey } = HDKey.fromMasterSeed(await mnemonicToSeed(mnemonic)).derive(PATH);

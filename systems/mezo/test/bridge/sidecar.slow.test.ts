@@ -102,3 +102,18 @@ it("deployBridge passes the new token's address to the bridge contract, and refu
   ethereum.chainId = 1;
   await expect(deployBridge(node, [], signal)).rejects.toThrow("is a public network");
 });
+
+it.each([
+  ["junk", false],
+  ["jnuk", true],
+  ["JUNK", true],
+])("the sidecar warns of a recovery phrase that ends in %s: %s", async (word, isWarned) => {
+  const child = spawn(process.execPath, [ownProgram("systems/mezo/bin/mezod.js"), "ethereum-sidecar"], {
+    env: { ...process.env, MEZOD_ETHEREUM_SIDECAR_SERVER_MNEMONIC: "test ".repeat(11) + word },
+  });
+  const [output] = await Promise.all([text(child.stderr), once(child, "exit")]);
+  expect(output.includes("BIP-39")).toBe(isWarned);
+  expect(output).not.toContain(word);
+  // It went on to the next setting.
+  expect(output).toContain("bridge-address must be");
+});
