@@ -94,7 +94,9 @@ export function tagsOf(events: readonly Event[], more: Readonly<Record<string, s
   for (const { type, attributes } of events)
     for (const { key, value } of attributes) {
       const tag = `${type}.${key}`;
-      tags.set(tag, [...(tags.get(tag) ?? []), value]);
+      const values = tags.get(tag);
+      if (values) values.push(value);
+      else tags.set(tag, [value]);
     }
   return tags;
 }

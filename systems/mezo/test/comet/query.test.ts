@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { isMatch, parseQuery, rangeOf } from "../../src/comet/query.ts";
+import { isMatch, parseQuery, rangeOf, tagsOf } from "../../src/comet/query.ts";
 
 const tags = new Map([
   ["tm.event", ["Tx"]],
@@ -47,4 +47,10 @@ describe("a CometBFT event query", () => {
   ])("reports which heights can match: %s", (text, first, last) => {
     expect(rangeOf(parseQuery(text), "tx.height", { first: 1, last: 100 })).toEqual({ first, last });
   });
+});
+
+it("collects 100,000 values of one tag, in order", () => {
+  const values = Array.from({ length: 100_000 }, (_, i) => String(i));
+  const tags = tagsOf([{ type: "tx_log", attributes: values.map((value) => ({ key: "txLog", value })) }]);
+  expect(tags.get("tx_log.txLog")?.join()).toBe(values.join());
 });
