@@ -90,7 +90,8 @@ export class ChainWallet implements Wallet {
       // Ignore a failure here: it matters only if the payment turns out to need change.
       provideChange: async (type) =>
         void (await branchFor({ ...deps, txStoreSync: this.#txStoreSync }, type, true).catch(() => undefined)),
-      lock: (outpoints, locked) => (locked ? this.#locks.lock(outpoints, true) : this.#locks.unlock(outpoints)),
+      lock: (outpoints, locked) =>
+        locked ? this.#locks.lock(outpoints, this.persistsCoinLocks) : this.#locks.unlock(outpoints),
       save: () => this.#save(),
     });
     this.#passphrase = new Passphrase({

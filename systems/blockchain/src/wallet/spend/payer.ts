@@ -126,7 +126,7 @@ export class Payer {
     await this.#deps.save();
   }
 
-  /** Locks the inputs if asked to, and saves the wallet so that these locks and the used change address last. */
+  /** Locks the inputs if asked to, and saves the wallet so that persistent locks and the change address last. */
   async #reserve(
     { coins, changeIndex }: BuiltTransaction,
     { lockCoins }: Pick<PlanOptions, "lockCoins">,
