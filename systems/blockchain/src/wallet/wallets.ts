@@ -81,18 +81,22 @@ export class ChainWallets implements Wallets {
   }
 
   create(name: string, options: CreateWalletOptions = {}): Promise<ChainWallet> {
-    return this.#enqueue(async () => {
-      this.#checkNewName(name);
-      if (options.passphrase === "") throw new WalletError("bad-passphrase", "passphrase cannot be empty");
-      // Scan from genesis even for new keys: a deep reorganisation may put a payment below today's tip, and the index
-      // makes a full scan cheap.
-      const { birthday = 0, avoidReuse, atStart = this.#staysLoaded } = options;
-      const record = { ...blankRecord(name, birthday), loaded: atStart, ...(avoidReuse && { avoidReuse: true }) };
-      if (options.watchOnly) return this.#add(record);
-      const keyRecord = await Keychain.create(secretOf(options), this.#keychainOptions());
-      if (options.blank) return this.#add({ ...record, ...keyRecord });
-      return this.#add({ ...record, ...this.#withUsedAccounts(keyRecord, options.mnemonic !== undefined) });
-    });
+    return this.#enqueue(() => this.#create(name, options));
+  }
+
+  async #create(name: string, options: CreateWalletOptions = {}): Promise<ChainWallet> {
+    this.#checkNewName(name);
+    if (options.passphrase === "") throw new WalletError("bad-passphrase", "passphrase cannot be empty");
+    if (options.mnemonic !== undefined && (options.blank || options.watchOnly))
+      throw new WalletError("bad-argument", "A wallet that is blank or has no private keys takes no mnemonic.");
+    // Scan from genesis even for new keys: a deep reorganisation may put a payment below today's tip, and the index
+    // makes a full scan cheap.
+    const { birthday = 0, avoidReuse, atStart = this.#staysLoaded } = options;
+    const record = { ...blankRecord(name, birthday), loaded: atStart, ...(avoidReuse && { avoidReuse: true }) };
+    if (options.watchOnly) return this.#add(record);
+    const keyRecord = await Keychain.create(secretOf(options), this.#keychainOptions());
+    if (options.blank) return this.#add({ ...record, ...keyRecord });
+    return this.#add({ ...record, ...this.#withUsedAccounts(keyRecord, options.mnemonic !== undefined) });
   }
 
   /** Keeps the default accounts (`defaultPurposes`) and any that a restored mnemonic used. Others come on demand. */
@@ -130,18 +134,20 @@ export class ChainWallets implements Wallets {
   }
 
   load(name: string, atStart?: boolean): Promise<ChainWallet> {
-    return this.#enqueue(async () => {
-      if (this.#loaded.has(name)) throw new WalletError("exists", `Wallet "${name}" is already loaded.`);
-      const record = this.#file.records.find((one) => one.name === name);
-      if (!record)
-        throw new WalletError(
-          "not-found",
-          `There is no wallet "${name}". There are: ${this.names().join(", ") || "none"}.`,
-        );
-      const loaded = atStart ?? (this.#staysLoaded || record.loaded);
-      if (record.loaded !== loaded) await this.#file.put({ ...record, loaded });
-      return this.#start({ ...record, loaded }, { isNew: false });
-    });
+    return this.#enqueue(() => this.#load(name, atStart));
+  }
+
+  async #load(name: string, atStart?: boolean): Promise<ChainWallet> {
+    if (this.#loaded.has(name)) throw new WalletError("exists", `Wallet "${name}" is already loaded.`);
+    const record = this.#file.records.find((one) => one.name === name);
+    if (!record)
+      throw new WalletError(
+        "not-found",
+        `There is no wallet "${name}". There are: ${this.names().join(", ") || "none"}.`,
+      );
+    const loaded = atStart ?? (this.#staysLoaded || record.loaded);
+    if (record.loaded !== loaded) await this.#file.put({ ...record, loaded });
+    return this.#start({ ...record, loaded }, { isNew: false });
   }
 
   unload(name: string, atStart?: boolean): Promise<void> {
@@ -171,7 +177,10 @@ export class ChainWallets implements Wallets {
   async defaultWallet(): Promise<ChainWallet> {
     const known = this.get(DEFAULT_WALLET);
     if (known) return known;
-    return this.names().includes(DEFAULT_WALLET) ? this.load(DEFAULT_WALLET) : this.create(DEFAULT_WALLET);
+    return this.#enqueue(async () => {
+      if (!this.names().includes(DEFAULT_WALLET)) return this.#create(DEFAULT_WALLET);
+      return this.get(DEFAULT_WALLET) ?? this.#load(DEFAULT_WALLET);
+    });
   }
 
   owns(script: Buffer): boolean {

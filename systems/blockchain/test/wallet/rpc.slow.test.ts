@@ -255,3 +255,22 @@ describe("JSON-RPC of the wallet", { timeout: 60_000 }, () => {
     expect(partly.errors.at(-1).error).toBe("Input not found or already spent");
   });
 });
+
+it("two first requests for the default wallet get the same one", async () => {
+  const { wallets } = await openRpc();
+  for (const step of ["created", "loaded"]) {
+    const [first, second] = await Promise.all([wallets.defaultWallet(), wallets.defaultWallet()]);
+    expect(first, step).toBe(second);
+    await wallets.unload("default");
+  }
+});
+
+it("createwallet refuses a mnemonic for a wallet without keys", async () => {
+  const { call, wallets } = await openRpc();
+  const words = `${"abandon ".repeat(11)}about`;
+  for (const isBlank of [true, false])
+    await expect(call("createwallet", "x", !isBlank, isBlank, null, null, null, null, null, words)).rejects.toThrow(
+      "takes no mnemonic",
+    );
+  expect(wallets.names()).toEqual(["w"]);
+});
