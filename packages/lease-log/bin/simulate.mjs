@@ -95,5 +95,5 @@ function replay(kind, seed) {
 function summary({ runs = 0, failovers = 0, epochs = 0, acknowledged = 0, reads = 0 }, broken, startedAt) {
   const { user, system } = process.cpuUsage();
   const seconds = `${Math.round((Date.now() - startedAt) / 1000)} s, ${Math.round((user + system) / 1e6)} s of CPU time`;
-  return `${runs} runs: ${failovers} fail-overs, ${epochs} epochs, ${acknowledged} writes, ${reads} reads; ${broken} runs broke a promise (${seconds})`;
+  return `${runs} runs: ${failovers} failovers, ${epochs} epochs, ${acknowledged} writes, ${reads} reads; ${broken} runs broke a promise (${seconds})`;
 }

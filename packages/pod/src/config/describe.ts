@@ -12,6 +12,7 @@ function row(key: string, setting: Setting<unknown>): [string, string, string] {
   const env = setting.env ?? envName(key);
   const value = setting.placeholder ?? (setting.type === "boolean" ? "" : `<${setting.type}>`);
   const flag = setting.secret ? "" : `${flagName(key)} ${value}`.trimEnd();
-  const note = setting.required ? " (required)" : setting.default === undefined ? "" : ` (default ${setting.default})`;
+  const shown = setting.default === "default" ? '"default"' : setting.default;
+  const note = setting.required ? " (required)" : setting.default === undefined ? "" : ` (default ${shown})`;
   return [flag, setting.secret ? `${env} or ${env}_FILE` : env, setting.help + note];
 }

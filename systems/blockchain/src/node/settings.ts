@@ -99,7 +99,7 @@ export const SETTINGS = {
     max: 100,
   }),
   miningWhen: setting.oneOf({
-    help: "when to mine: always, when transactions are waiting, at an interval, or only on demand (default: always; on regtest, on demand)",
+    help: 'when to mine: always, when transactions are waiting, at an interval, or only on demand; "default" is always, but on demand on regtest',
     values: ["default", "always", "transactions", "interval", "demand"],
     default: "default",
   }),

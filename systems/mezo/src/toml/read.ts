@@ -55,7 +55,7 @@ function specIn(file: FileName, key: string): SettingSpec<unknown> | string {
   const specs: Readonly<Record<string, SettingSpec<unknown>>> = FILES[file];
   if (Object.hasOwn(specs, key)) return specs[key] as SettingSpec<unknown>;
   const expectedFile = FILE_NAMES.find((name) => Object.hasOwn(FILES[name], key));
-  if (expectedFile) return `${file}: ${key} belongs into ${expectedFile}`;
+  if (expectedFile) return `${file}: ${key} belongs in ${expectedFile}`;
   return `${file}: unknown key ${key.slice(0, 100)}${suggestion(key, Object.keys(specs))}`;
 }
 

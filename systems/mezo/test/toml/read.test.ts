@@ -69,7 +69,7 @@ describe("settings", () => {
     expect(() => read({ "app.toml": text })).toThrow(
       [
         "The settings can't be used:",
-        "app.toml: moniker belongs into config.toml",
+        "app.toml: moniker belongs in config.toml",
         "app.toml: unknown key json-rpc.gas-capp (did you mean json-rpc.gas-cap?)",
         "app.toml: unknown key zzz.qqq",
         'json-rpc.evm-timeout must be a duration such as "500ms", "5s" or "2m0s", and is "5 apples"',

@@ -76,7 +76,7 @@ const COMMANDS: readonly OperatorCommand[] = [
   },
   {
     name: "pause",
-    help: "stops making blocks, even after a fail-over; transactions wait",
+    help: "stops making blocks, even after a failover; transactions wait",
     options: [["--reason <text>", "the reason, shown in the status"]],
     text: ({ height }: SequencerStatus) => `paused after block ${height}`,
   },

@@ -62,7 +62,7 @@ export const NODE_OPTIONS = {
   "http.addr": setting.custom({
     ...ADDRESS,
     env: "ETHREX_HTTP_ADDR",
-    help: "address of JSON-RPC (default: see below)",
+    help: "address of JSON-RPC (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "http.port": setting.integer({
     ...PORT,
@@ -88,7 +88,10 @@ export const NODE_OPTIONS = {
     default: "jwt.hex",
   }),
   "p2p.enabled": setting.boolean({ placeholder: "[enabled]", help: "let other nodes follow this one", default: true }),
-  "p2p.addr": setting.custom({ ...ADDRESS, help: "address where other nodes get blocks (default: see below)" }),
+  "p2p.addr": setting.custom({
+    ...ADDRESS,
+    help: "address where other nodes get blocks (default: 127.0.0.1; in Kubernetes, all)",
+  }),
   "p2p.port": setting.integer({ ...PORT, help: "port where other nodes get blocks", default: 30_303 }),
   ...HEALTH_OPTIONS,
   ...LOG_LEVEL,

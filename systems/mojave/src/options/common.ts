@@ -19,7 +19,7 @@ export const HEALTH_OPTIONS = {
   "health.addr": setting.custom({
     ...ADDRESS,
     env: "HEALTH_ADDR",
-    help: "address of probes and metrics (default: see below)",
+    help: "address of probes and metrics (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "health.port": setting.integer({ ...PORT, env: "HEALTH_PORT", help: "port of probes and metrics", default: 9595 }),
 };

@@ -11,7 +11,10 @@ export const PROVER_OPTIONS = {
     default: defaultDir("prover"),
   }),
   ...NETWORK,
-  "prover.host": setting.custom({ ...ADDRESS, help: "address where sequencers send batches (default: see below)" }),
+  "prover.host": setting.custom({
+    ...ADDRESS,
+    help: "address where sequencers send batches (default: 127.0.0.1; in Kubernetes, all)",
+  }),
   "prover.port": setting.integer({ ...PORT, help: "port where sequencers send batches", default: 3900 }),
   "prover.queueCapacity": setting.integer({
     placeholder: "<count>",

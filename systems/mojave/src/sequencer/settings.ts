@@ -93,11 +93,14 @@ export const SEQUENCER_OPTIONS = {
   "http.addr": setting.custom({
     ...ADDRESS,
     env: "ETHREX_HTTP_ADDR",
-    help: "address of JSON-RPC (default: see below)",
+    help: "address of JSON-RPC (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "http.port": setting.integer({ ...PORT, env: "ETHREX_HTTP_PORT", help: "port of JSON-RPC", default: 18_545 }),
   ...RPC_OPTIONS,
-  "p2p.addr": setting.custom({ ...ADDRESS, help: "address where nodes get blocks (default: see below)" }),
+  "p2p.addr": setting.custom({
+    ...ADDRESS,
+    help: "address where nodes get blocks (default: 127.0.0.1; in Kubernetes, all)",
+  }),
   "p2p.port": setting.integer({ ...PORT, help: "port where nodes get blocks", default: 30_305 }),
   "replication.port": setting.integer({
     ...PORT,

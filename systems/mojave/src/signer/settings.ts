@@ -58,7 +58,7 @@ export const SIGNER_OPTIONS = {
   "signer.addr": setting.custom({
     ...ADDRESS,
     env: "SIGNER_ADDR",
-    help: "address where sequencers ask for signatures (default: see below)",
+    help: "address where sequencers ask for signatures (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "signer.port": setting.integer({ ...PORT, help: "port where sequencers ask for signatures", default: 3910 }),
   ...HEALTH_OPTIONS,
