@@ -36,6 +36,8 @@ const QUIET_MS = 1000;
 /** How long a fault that forces a failover stays in force after the new leader's first write. */
 const HOLD_AFTER_FAILOVER_MS = 500;
 const POLL_MS = 25;
+/** For conditions that ask the API server, such as the end of a rollout. */
+const API_POLL_MS = 200;
 
 export class FaultRun {
   readonly #options: FaultRunOptions;
@@ -194,7 +196,8 @@ export class FaultRun {
       pod,
       holdMs,
       timeoutMs,
-      waitFor: (what, condition) => this.#wait(async () => ((await condition()) ? undefined : what)),
+      waitFor: (what, condition) =>
+        this.#wait(async () => ((await condition()) ? undefined : what), timeoutMs, API_POLL_MS),
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
@@ -257,11 +260,11 @@ export class FaultRun {
   }
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
-  #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs): Promise<void> {
+  #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs, pollMs = POLL_MS): Promise<void> {
     const findCause = () => findUnschedulable(this.#members.pods());
     return waitUntilNone(missing, {
       timeoutMs,
-      pollMs: POLL_MS,
+      pollMs,
       signal: this.#options.signal,
       log: this.#log,
       findCause,

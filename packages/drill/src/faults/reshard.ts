@@ -147,7 +147,7 @@ class Resharding {
   }
 
   async #attack({ attack, shard, primary, isAlone }: AttackTarget): Promise<void> {
-    const { context, pods, holdMs, waitFor, log } = this.#input;
+    const { context, pods, holdMs, wait, log } = this.#input;
     const leader = context.access.members().find(({ name }) => name === primary);
     const pod = pods().find(({ metadata }) => metadata?.name === primary);
     if (!leader || !pod) return;
@@ -161,7 +161,7 @@ class Resharding {
         return name !== primary && shardOfPod(pod) === shard && ["master", "idle"].includes(labels.role ?? "");
       });
     try {
-      await waitFor(`a successor of ${primary}`, () => hasSuccessor() || performance.now() > until);
+      await wait(() => (hasSuccessor() || performance.now() > until ? undefined : `a successor of ${primary}`));
     } finally {
       await heal?.();
       this.#finishedAttacks.push({ ...attack, from, to: performance.now() });

@@ -22,7 +22,7 @@ export interface FaultInput {
    * long.
    */
   waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void>;
-  /** Like `waitFor`, but polls `missing` until it returns no more reason to wait. */
+  /** Like `waitFor`, but polls `missing`, and more often, until it returns no more reason to wait. */
   wait(missing: PendingReason): Promise<void>;
   /** The numbers of shards that the fault `reshard` goes through, if the user chose them. */
   readonly shardCounts?: readonly number[] | undefined;
