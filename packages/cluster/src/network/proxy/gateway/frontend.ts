@@ -1,6 +1,8 @@
 /** A frontend of the Ingress proxy: the HTTP and HTTPS servers of one address, with its routes and certificates. */
+
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createSecureServer, Server as SecureServer } from "node:https";
+import { isDeepStrictEqual } from "node:util";
 import { actualAddress } from "../../ports/translate.ts";
 import type { IngressFrontend } from "../ingress-table.ts";
 import { forward } from "./forward.ts";
@@ -39,7 +41,10 @@ export class Frontend {
 
   update(config: IngressFrontend): void {
     this.#config = config;
+    const { fallback } = this.#names;
     this.#names.update(config.certificates);
+    // Most updates only change endpoints, and a new context takes milliseconds.
+    if (isDeepStrictEqual(fallback, this.#names.fallback)) return;
     for (const server of this.#servers)
       if (server instanceof SecureServer) server.setSecureContext(this.#names.fallback);
   }
