@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import { processGroup } from "./process-group.ts";
 
 /** Long enough for a busy machine. Followers campaign after one to two of these. */
 const ELECTION_MS = 2500;
@@ -22,7 +22,7 @@ it("a leader stays while its event loop is blocked for longer than any election 
     });`,
   );
   const env = { MEMBERS_SECRET_FILE: secret, ELECTION_MS: `${ELECTION_MS}`, NODE_OPTIONS: `--require "${preload}"` };
-  await using group = new ProcessGroup({ dir: join(dir, "group"), env });
+  await using group = processGroup({ dir: join(dir, "group"), env });
   await group.startAll();
   const { leader, term } = await group.until((answer) => answer.leader !== null);
 

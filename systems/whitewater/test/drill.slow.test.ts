@@ -7,9 +7,10 @@ import { KubeError } from "@coracle/kube";
 import { program, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { drill } from "../src/drill.ts";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import type { ProcessGroup } from "../src/testing/process-group.ts";
 import { makeCertificates } from "./certificates.ts";
 import { RawClient } from "./etcd/testing.ts";
+import { processGroup } from "./process-group.ts";
 
 const dir = tempDir(beforeEach, afterEach);
 let group: ProcessGroup | undefined;
@@ -18,7 +19,7 @@ afterEach(() => group?.[Symbol.asyncDispose]());
 it.runIf(program("openssl") !== undefined)(
   "the drill's client logs in with the Secret's credentials, and again after a member restarts",
   async () => {
-    group = new ProcessGroup({ dir: join(dir, "group"), size: 1, env: { ...makeCertificates(dir), BCRYPT_COST: "4" } });
+    group = processGroup({ dir: join(dir, "group"), size: 1, env: { ...makeCertificates(dir), BCRYPT_COST: "4" } });
     const member = async () => {
       const { address } = await group!.start("w-0");
       const [host = "", port] = address.split(":");

@@ -2,7 +2,7 @@
 import { type Relay, startRelay, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { sendRequest } from "../src/cli/client.ts";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import { processGroup } from "./process-group.ts";
 
 const dir = tempDir(beforeEach, afterEach);
 
@@ -18,7 +18,7 @@ it.each([
       relays.push(relay);
       return relay.port;
     };
-    const group = new ProcessGroup({ dir, size: 2, env: { MEMBERS_TLS: tls }, reachedAt });
+    const group = processGroup({ dir, size: 2, env: { MEMBERS_TLS: tls }, reachedAt });
     try {
       await group.startAll();
       const target = { endpoints: group.endpoints, timeoutMs: 20_000 };

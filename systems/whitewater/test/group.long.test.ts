@@ -5,8 +5,9 @@ import { pathsOpenToOthers, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
-import { freePort, ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
+import { freePort, type ProcessGroup, type ProcessGroupOptions } from "../src/testing/process-group.ts";
 import { etcdctl, etcdctlOutput } from "./etcd/etcdctl.ts";
+import { processGroup } from "./process-group.ts";
 
 const dir = tempDir(beforeEach, afterEach);
 let open: ProcessGroup[] = [];
@@ -16,7 +17,7 @@ afterEach(async () => {
 });
 
 function groupIn(name: string, options: Partial<ProcessGroupOptions> = {}): ProcessGroup {
-  const group = new ProcessGroup({ dir: join(dir, name), ...options });
+  const group = processGroup({ dir: join(dir, name), ...options });
   open.push(group);
   return group;
 }

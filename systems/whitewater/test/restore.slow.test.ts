@@ -5,12 +5,12 @@ import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import { processGroup } from "./process-group.ts";
 
 /** The longest value that fits into a request, beside the path and a short key. */
 const longest = 1536 * 1024 - 16;
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir });
+const group = processGroup({ dir });
 const target = () => ({ endpoints: group.endpoints, timeoutMs: 10_000 });
 const put = (key, body) => sendRequest(target(), { method: "PUT", path: `/v1/kv/${key}`, body });
 const sizes = async () => {
@@ -66,7 +66,7 @@ it("a restore changes nothing if a member refuses a part, and reports that", asy
   await put("a", "x".repeat(longest));
   await save(target(), file);
   await put("a", "kept");
-  const small = new ProcessGroup({ dir: join(dir, "small"), size: 1, flags: ["--max-request-kib", "1024"] });
+  const small = processGroup({ dir: join(dir, "small"), size: 1, flags: ["--max-request-kib", "1024"] });
   try {
     await small.startAll(1);
     const there = { endpoints: small.endpoints, timeoutMs: 10_000 };

@@ -9,7 +9,8 @@ import { tempDir } from "@coracle/testing";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { dialRaft } from "../src/http/dial.ts";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import type { ProcessGroup } from "../src/testing/process-group.ts";
+import { processGroup } from "./process-group.ts";
 
 const WAIT = { timeout: 60_000, interval: 50 };
 
@@ -18,7 +19,7 @@ const secretFile = join(dir, "secret");
 let group: ProcessGroup;
 let wire: WireEndpoint | undefined;
 beforeEach(() => {
-  group = new ProcessGroup({ dir: join(dir, "group"), env: { MEMBERS_SECRET_FILE: secretFile } });
+  group = processGroup({ dir: join(dir, "group"), env: { MEMBERS_SECRET_FILE: secretFile } });
 });
 afterEach(async () => {
   await wire?.stop();
@@ -79,7 +80,7 @@ it("members that get a secret later keep working, and refuse outsiders once all 
 
 it("a member with a new disk joins members that have no secret only while peer authentication is optional", async () => {
   const env: Record<string, string> = {};
-  group = new ProcessGroup({ dir: join(dir, "group"), env });
+  group = processGroup({ dir: join(dir, "group"), env });
   await group.startAll();
   await group.members.find(({ name }) => name === "w-2")?.kill("SIGTERM");
   await group.wipe("w-2");

@@ -7,9 +7,10 @@ import { program, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../src/cli/client.ts";
 import type { ClusterAnswer } from "../src/cli/text.ts";
-import { ProcessGroup } from "../src/testing/process-group.ts";
+import type { ProcessGroup } from "../src/testing/process-group.ts";
 import { makeCertificates, makeOther, renewCertificate } from "./certificates.ts";
 import { etcdctl, etcdctlOutput } from "./etcd/etcdctl.ts";
+import { processGroup } from "./process-group.ts";
 
 const hasOpenssl = program("openssl") !== undefined;
 
@@ -37,7 +38,7 @@ it.runIf(hasOpenssl)(
   async () => {
     const env = { ...makeCertificates(dir), TLS_ALLOWED_CN: "member" };
     const caFile = env.TLS_CA_FILE;
-    group = new ProcessGroup({ dir: join(dir, "group"), env });
+    group = processGroup({ dir: join(dir, "group"), env });
     for (const n of [0, 1, 2]) await group.start(`w-${n}`);
     const target = { endpoints: group.endpoints, timeoutMs: 2000, caFile };
     const members = () =>

@@ -18,6 +18,8 @@ export interface ProcessGroupOptions {
   readonly dir: string;
   /** Default 3. */
   readonly size?: number;
+  /** The script of the `whitewater` command. Default: this package's. */
+  readonly program?: string;
   /** Flags of `whitewater server` for every member. */
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -83,7 +85,7 @@ export class ProcessGroup implements AsyncDisposable {
     const { port, etcdPort, reachedAt } = await this.#portsOf(name);
     const address = `${HOST}:${reachedAt}`;
     const ports = ["--port", String(port), "--etcd-port", String(etcdPort), "--advertise", address];
-    const argv = [PROGRAM, "server", "--data-dir", this.dirOf(name), ...ports, ...flags];
+    const argv = [this.#options.program ?? PROGRAM, "server", "--data-dir", this.dirOf(name), ...ports, ...flags];
     await mkdir(this.dirOf(name), { recursive: true });
     const child = spawn(process.execPath, argv, {
       env: {

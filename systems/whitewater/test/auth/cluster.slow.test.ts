@@ -2,11 +2,11 @@
 
 import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { type Outcome, RawClient } from "../etcd/testing.ts";
+import { processGroup } from "../process-group.ts";
 
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir, flags: ["--bcrypt-cost", "4"] });
+const group = processGroup({ dir, flags: ["--bcrypt-cost", "4"] });
 beforeAll(() => group.startAll(), 90_000);
 afterAll(() => group[Symbol.asyncDispose]());
 

@@ -7,12 +7,12 @@ import { pipeline } from "node:stream/promises";
 import { ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { requestJson, sendRequest } from "../../src/cli/client.ts";
-import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { startServer } from "../etcd/testing.ts";
+import { processGroup } from "../process-group.ts";
 
 const program = ownProgram("systems/whitewater/bin/whitewater.js");
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir, size: 1 });
+const group = processGroup({ dir, size: 1 });
 beforeAll(() => group.startAll(1), 60_000);
 afterAll(() => group[Symbol.asyncDispose]());
 

@@ -1,13 +1,13 @@
 /** Uses etcd's own tool with three members in processes of their own. */
 import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessGroup } from "../../src/testing/process-group.ts";
+import { processGroup } from "../process-group.ts";
 import { etcdctl, etcdctlOutput } from "./etcdctl.ts";
 
 describe.skipIf(etcdctl === undefined)("etcdctl and three members", () => {
   const dir = tempDir(beforeAll, afterAll);
   // The election timeout also limits a transfer of leadership. A killed leader is noticed without it.
-  const group = new ProcessGroup({ dir, flags: ["--election-ms", "3000"] });
+  const group = processGroup({ dir, flags: ["--election-ms", "3000"] });
 
   beforeAll(() => group.startAll(), 60_000);
   afterAll(() => group[Symbol.asyncDispose]());

@@ -7,11 +7,12 @@ import { CHROMIUM_ARGS, program, tempDir } from "@coracle/testing";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { sendRequest } from "../../src/cli/client.ts";
-import { type MemberProcess, ProcessGroup } from "../../src/testing/process-group.ts";
+import type { MemberProcess } from "../../src/testing/process-group.ts";
+import { processGroup } from "../process-group.ts";
 
 const executablePath = program("chromium");
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir, size: 1, env: { ALLOWED_ORIGINS: "http://friend.test" } });
+const group = processGroup({ dir, size: 1, env: { ALLOWED_ORIGINS: "http://friend.test" } });
 let member: MemberProcess;
 
 beforeAll(async () => {

@@ -3,11 +3,11 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ProcessGroup } from "../../src/testing/process-group.ts";
+import { processGroup } from "../process-group.ts";
 
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir, size: 1, flags: ["--max-request-kib", "64"] });
-const impatient = new ProcessGroup({ dir: join(dir, "hasty"), size: 1, flags: ["--request-timeout", "1s"] });
+const group = processGroup({ dir, size: 1, flags: ["--max-request-kib", "64"] });
+const impatient = processGroup({ dir: join(dir, "hasty"), size: 1, flags: ["--request-timeout", "1s"] });
 let base: string;
 /** The address of a member whose requests time out after a second. */
 let hasty: string;

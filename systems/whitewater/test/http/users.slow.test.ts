@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { routes } from "../../src/http/routes.ts";
-import { ProcessGroup } from "../../src/testing/process-group.ts";
 import { RawClient } from "../etcd/testing.ts";
+import { processGroup } from "../process-group.ts";
 
 const command = ownProgram("systems/whitewater/bin/whitewater.js");
 const dir = tempDir(beforeAll, afterAll);
-const group = new ProcessGroup({ dir, size: 1, flags: ["--bcrypt-cost", "4"] });
+const group = processGroup({ dir, size: 1, flags: ["--bcrypt-cost", "4"] });
 let base: string;
 
 beforeAll(async () => {
