@@ -126,9 +126,15 @@ const contextOf = ({ header, lastCommit }: Block, lastValidators: ValidatorSet) 
 
 const votersOf = ({ members }: ValidatorSet) => members.map(({ publicKey, power }) => ({ publicKey, power }));
 
+/**
+ * Decodes the UTF-8 that was signed and hashed. All lone surrogates are the same there, but base64 decodes them
+ * differently, so a validator could otherwise give two nodes different data in one block.
+ */
+const decodeExtension = (data: string): Buffer => Buffer.from(Buffer.from(data).toString(), "base64");
+
 const extensionsOf = (commit: Commit | undefined, set: ValidatorSet): readonly VoteExtension[] =>
   (commit?.signatures ?? []).flatMap(({ validator: publicKey, extension }) =>
     extension
-      ? [{ validator: { publicKey, power: powerOf(set, publicKey) }, data: Buffer.from(extension.data, "base64") }]
+      ? [{ validator: { publicKey, power: powerOf(set, publicKey) }, data: decodeExtension(extension.data) }]
       : [],
   );
