@@ -90,7 +90,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
       "-RETRY_BLOCKS",
       73,
     ],
-    ["never raises a fee", "payout-sender.ts", "dueAt: number + MAX_MISSED_BLOCKS", "dueAt: Infinity"],
+    ["never raises a fee", "payout-sender.ts", "replaceableAt: number + MAX_MISSED_BLOCKS", "replaceableAt: Infinity"],
     [
       "has no ceiling for fees",
       "payout-sender.ts",
