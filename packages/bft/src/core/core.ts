@@ -11,7 +11,7 @@
  */
 import { evidenceKey } from "./check.ts";
 import { commitFetchedBlock, onMessage, onTick } from "./gossip.ts";
-import { type Node, PendingEffects, type Step, votesOf } from "./node.ts";
+import { type Node, PendingEffects, type RuleContext, votesOf } from "./node.ts";
 import { advance, begin, onExtended, onPrepared, onTimeout, pause } from "./rounds.ts";
 import { castMissedNilVotes, onDecided, SIGN_STEPS, signingStateAtStart } from "./signer.ts";
 import type {
@@ -69,10 +69,10 @@ export class Core {
 
   /** `now` is in milliseconds since 1970. It only affects the times of blocks; safety does not depend on it. */
   step(input: Input, now: number): Batch {
-    const step: Step = { node: this.#node, now, out: new PendingEffects() };
-    INPUTS[input.type](step, input as never);
-    advance(step);
-    return step.out;
+    const context: RuleContext = { node: this.#node, now, out: new PendingEffects() };
+    INPUTS[input.type](context, input as never);
+    advance(context);
+    return context.out;
   }
 
   get chain(): ChainState {
@@ -135,14 +135,14 @@ function resume(node: Node, { signed, votes, locked, valid }: NonNullable<Restor
 }
 
 const INPUTS: {
-  readonly [Type in Input["type"]]: (step: Step, input: Extract<Input, { readonly type: Type }>) => void;
+  readonly [Type in Input["type"]]: (context: RuleContext, input: Extract<Input, { readonly type: Type }>) => void;
 } = {
-  start: (step) => {
-    if (step.node.signingState !== "syncing") begin(step);
+  start: (context) => {
+    if (context.node.signingState !== "syncing") begin(context);
   },
   tick: onTick,
-  message: (step, { from, message }) => onMessage(step, from, message),
-  timeout: (step, { timer }) => onTimeout(step, timer),
+  message: (context, { from, message }) => onMessage(context, from, message),
+  timeout: (context, { timer }) => onTimeout(context, timer),
   prepared: onPrepared,
   processed: ({ node }, { hash, isAccepted }) => {
     const candidate = node.candidates.get(hash);
@@ -150,15 +150,15 @@ const INPUTS: {
   },
   extended: onExtended,
   committed: onCommitted,
-  "allow-signing": (step) => {
-    step.node.signingState = "allowed";
-    if (!step.node.hasBegun) begin(step);
-    castMissedNilVotes(step);
+  "allow-signing": (context) => {
+    context.node.signingState = "allowed";
+    if (!context.node.hasBegun) begin(context);
+    castMissedNilVotes(context);
   },
 };
 
-function onCommitted(step: Step, { height, appHash, updates }: Extract<Input, { type: "committed" }>): void {
-  const { node } = step;
+function onCommitted(context: RuleContext, { height, appHash, updates }: Extract<Input, { type: "committed" }>): void {
+  const { node } = context;
   const { deciding, chain } = node;
   const block = deciding && node.candidates.get(deciding.hash)?.block;
   if (!deciding || !block || height !== block.header.height) return;
@@ -168,7 +168,7 @@ function onCommitted(step: Step, { height, appHash, updates }: Extract<Input, { 
   updateEvidencePool(node, block.evidence.map(evidenceKey));
   for (const decision of [commit, block.lastCommit])
     if (decision) onDecided(node, decision, isLive && decision === commit);
-  beginHeight(step);
+  beginHeight(context);
 }
 
 /** Returns the chain's state after a committed block. Throws BftError `invalid` on an impossible validator update. */
@@ -202,8 +202,8 @@ function updateEvidencePool(node: Node, evidenceIds: readonly string[]): void {
     if (node.committedEvidence.has(evidenceId) || first.height < oldest) node.evidence.delete(evidenceId);
 }
 
-function beginHeight(step: Step): void {
-  const { node } = step;
+function beginHeight(context: RuleContext): void {
+  const { node } = context;
   node.rotation = new ProposerRotation(node.chain.validators);
   node.round = -1;
   node.step = "pause";
@@ -217,8 +217,8 @@ function beginHeight(step: Step): void {
   const nextHeightMessages = [...node.nextHeightMessages.values()];
   node.nextHeightMessages.clear();
   for (const height of node.fetchedBlocks.keys()) if (height <= node.chain.height) node.fetchedBlocks.delete(height);
-  commitFetchedBlock(step);
+  commitFetchedBlock(context);
   if (node.deciding) return;
-  pause(step);
-  for (const { from, message } of nextHeightMessages) onMessage(step, from, message);
+  pause(context);
+  for (const { from, message } of nextHeightMessages) onMessage(context, from, message);
 }

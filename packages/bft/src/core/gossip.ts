@@ -13,7 +13,7 @@ import {
   isSigned,
   withoutInvalidExtension,
 } from "./check.ts";
-import { heightOf, isQuorum, type Node, type Step, send, votesOf } from "./node.ts";
+import { heightOf, isQuorum, type Node, type RuleContext, send, votesOf } from "./node.ts";
 import { begin, commit, isSignedByAll, isTimelyNow, pause } from "./rounds.ts";
 import { hashHeader, matchesHeader, proposalSignBytes } from "./sign-bytes.ts";
 import { countSyncingTick, onOwnVote } from "./signer.ts";
@@ -29,8 +29,10 @@ const MAX_FETCHED_BYTES = 32 << 20;
 /** If an answer has not come after this many ticks, another peer is asked. */
 const TIMEOUT_TICKS = 3;
 
-const HANDLERS: { readonly [Type in Message["type"]]: (step: Step, message: MessageOf<Type>, from: string) => void } = {
-  vote: (step, { vote }, from) => onVote(step, vote, from),
+const HANDLERS: {
+  readonly [Type in Message["type"]]: (context: RuleContext, message: MessageOf<Type>, from: string) => void;
+} = {
+  vote: (context, { vote }, from) => onVote(context, vote, from),
   proposal: onProposal,
   block: onBlock,
   decided: onDecided,
@@ -49,22 +51,22 @@ const RATE_LIMITED_TYPES: ReadonlySet<Message["type"]> = new Set([
   "ask-decided",
 ]);
 
-export function onMessage(step: Step, from: string, message: Message): void {
+export function onMessage(context: RuleContext, from: string, message: Message): void {
   if (RATE_LIMITED_TYPES.has(message.type)) {
     // An answer can be far longer than its request, so each peer gets one answer per type and tick.
     const requestKey = `${message.type} ${from}`;
-    if (step.node.answeredRequests.has(requestKey)) return;
-    step.node.answeredRequests.add(requestKey);
+    if (context.node.answeredRequests.has(requestKey)) return;
+    context.node.answeredRequests.add(requestKey);
   }
-  HANDLERS[message.type](step, message as never, from);
+  HANDLERS[message.type](context, message as never, from);
 }
 
-function onVote(step: Step, vote: Vote, from: string): void {
-  const { node } = step;
+function onVote(context: RuleContext, vote: Vote, from: string): void {
+  const { node } = context;
   // An empty hash is signed like none, so any peer could make a second vote out of a nil vote.
   if (vote.round < 0 || vote.hash === "") return;
   if (vote.height === heightOf(node) + 1) bufferNextHeightVote(node, from, vote);
-  else if (vote.height === node.chain.height) onLatePrecommit(step, vote);
+  else if (vote.height === node.chain.height) onLatePrecommit(context, vote);
   if (vote.height !== heightOf(node) || powerOf(node.chain.validators, vote.validator) === 0) return;
   const isNewestRound = vote.round > (node.newestRounds.get(vote.validator) ?? -1);
   // Only votes of nearby rounds are stored. Of later ones only the round is noted, for the rule that skips rounds.
@@ -79,12 +81,12 @@ function onVote(step: Step, vote: Vote, from: string): void {
   if (vote.validator === node.config.key?.publicKey) onOwnVote(node, vote);
   if (!isRoundTracked) return;
   const contradicted = votesOf(node, vote.round)[vote.type].add(withoutInvalidExtension(node.config, vote));
-  if (contradicted) addEvidence(step, { first: contradicted, second: vote });
+  if (contradicted) addEvidence(context, { first: contradicted, second: vote });
 }
 
 /** Adds a late precommit to the last block's commit, so that the next block shows that this validator signed. */
-function onLatePrecommit(step: Step, vote: Vote): void {
-  const { node } = step;
+function onLatePrecommit(context: RuleContext, vote: Vote): void {
+  const { node } = context;
   const { commit: lastCommit, lastValidators } = node.chain;
   const { type, round, hash, validator } = vote;
   if (!lastCommit || type !== "precommit" || round !== lastCommit.round || hash !== lastCommit.hash) return;
@@ -93,10 +95,10 @@ function onLatePrecommit(step: Step, vote: Vote): void {
   const { signature, extension } = withoutInvalidExtension(node.config, vote);
   const late = { validator, signature, ...(extension && { extension }) };
   node.chain = { ...node.chain, commit: { ...lastCommit, signatures: [...lastCommit.signatures, late] } };
-  if (node.step === "pause" && node.config.skipsPause && isSignedByAll(node.chain)) pause(step);
+  if (node.step === "pause" && node.config.skipsPause && isSignedByAll(node.chain)) pause(context);
 }
 
-function addEvidence({ node, out }: Step, { first, second }: Evidence): void {
+function addEvidence({ node, out }: RuleContext, { first, second }: Evidence): void {
   const evidence = { first: { ...first, extension: undefined }, second: { ...second, extension: undefined } };
   const evidenceId = evidenceKey(evidence);
   if (node.committedEvidence.has(evidenceId) || node.evidence.has(evidenceId)) return;
@@ -126,8 +128,8 @@ function bufferNextHeightProposal(node: Node, from: string, message: MessageOf<"
     nextHeightMessages.set("proposal", { from, message });
 }
 
-function onProposal(step: Step, message: MessageOf<"proposal">, from: string): void {
-  const { node, now } = step;
+function onProposal(context: RuleContext, message: MessageOf<"proposal">, from: string): void {
+  const { node, now } = context;
   const { proposal, block, proof } = message;
   const { height, round, validRound, hash, signature } = proposal;
   if (height === heightOf(node) + 1) bufferNextHeightProposal(node, from, message);
@@ -143,7 +145,7 @@ function onProposal(step: Step, message: MessageOf<"proposal">, from: string): v
   addCandidateBlock(node, hash, block);
   // Only the header is signed. Any peer can pass it on with another body, which must not displace the real proposal.
   if (!node.candidates.has(hash) && !matchesHeader(config.crypto, block)) return;
-  node.proposals.set(round, { proposal, proof, isTimely: isTimelyNow({ ...step, now }, block.header.time, round) });
+  node.proposals.set(round, { proposal, proof, isTimely: isTimelyNow({ ...context, now }, block.header.time, round) });
 }
 
 function addCandidateBlock(node: Node, hash: Hash, block: Block): void {
@@ -161,13 +163,13 @@ function missingBlockHashes(node: Node): readonly Hash[] {
   return wanted;
 }
 
-function onBlock({ node }: Step, { block }: MessageOf<"block">): void {
+function onBlock({ node }: RuleContext, { block }: MessageOf<"block">): void {
   const hash = hashHeader(node.config.crypto, block.header);
   if (missingBlockHashes(node).includes(hash)) addCandidateBlock(node, hash, block);
 }
 
-function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">, from: string): void {
-  const { node } = step;
+function onDecided(context: RuleContext, { block, commit: decision }: MessageOf<"decided">, from: string): void {
+  const { node } = context;
   const { height } = block.header;
   const isNear = height >= heightOf(node) && height < heightOf(node) + MAX_FETCHED;
   const fetchedBytes = [...node.fetchedBlocks.values()].reduce(
@@ -178,12 +180,12 @@ function onDecided(step: Step, { block, commit: decision }: MessageOf<"decided">
   const hasRoom = height === heightOf(node) || fetchedBytes <= MAX_FETCHED_BYTES;
   if (!isNear || from !== node.lastRequest?.to || !hasRoom) return;
   node.fetchedBlocks.set(height, { block, commit: decision });
-  commitFetchedBlock(step);
+  commitFetchedBlock(context);
 }
 
 /** Commits the fetched block of the current height, if there is one and its commit is valid. */
-export function commitFetchedBlock(step: Step): void {
-  const { node } = step;
+export function commitFetchedBlock(context: RuleContext): void {
+  const { node } = context;
   const height = heightOf(node);
   const next = node.fetchedBlocks.get(height);
   if (!next || node.step === "commit") return;
@@ -194,17 +196,17 @@ export function commitFetchedBlock(step: Step): void {
   const hasQuorum = isCommitted(config, chain.validators, next.commit);
   if (isForBlock && hasQuorum) {
     addCandidateBlock(node, hash, next.block);
-    commit(step, hash, next.commit, false);
+    commit(context, hash, next.commit, false);
   }
 }
 
-export function onTick(step: Step): void {
-  const { node } = step;
+export function onTick(context: RuleContext): void {
+  const { node } = context;
   node.ticks++;
   node.answeredRequests.clear();
   countSyncingTick(node);
-  if (!node.hasBegun && node.signingState !== "syncing") begin(step);
-  send(step, statusOf(node));
+  if (!node.hasBegun && node.signingState !== "syncing") begin(context);
+  send(context, statusOf(node));
 }
 
 function statusOf(node: Node): Status {
@@ -224,30 +226,30 @@ function statusOf(node: Node): Status {
   };
 }
 
-function onStatus(step: Step, status: Status, from: string): void {
-  const { node } = step;
+function onStatus(context: RuleContext, status: Status, from: string): void {
+  const { node } = context;
   if (node.peerProgress !== "ahead") node.peerProgress = status.height > heightOf(node) ? "ahead" : "level";
-  if (status.height > heightOf(node)) requestDecidedBlock(step, status.height, from);
+  if (status.height > heightOf(node)) requestDecidedBlock(context, status.height, from);
   if (status.height !== heightOf(node)) return;
-  sendMissingVotes(step, status, from);
+  sendMissingVotes(context, status, from);
   if (status.hasProposal && status.round === node.round && !node.proposals.has(node.round))
-    request(step, from, { type: "ask-proposal", height: status.height, round: node.round });
+    request(context, from, { type: "ask-proposal", height: status.height, round: node.round });
   const hash = missingBlockHashes(node).find((wanted) => status.blocks.includes(wanted));
-  if (hash) request(step, from, { type: "ask-block", height: status.height, hash });
+  if (hash) request(context, from, { type: "ask-block", height: status.height, hash });
 }
 
 /** Asks for the first decided block that this node lacks. The peer is deciding `peerHeight`. */
-function requestDecidedBlock(step: Step, peerHeight: number, from: string): void {
-  const { node } = step;
+function requestDecidedBlock(context: RuleContext, peerHeight: number, from: string): void {
+  const { node } = context;
   let height = heightOf(node);
   while (node.fetchedBlocks.has(height)) height++;
   if (height < peerHeight && height < heightOf(node) + MAX_FETCHED / 2)
-    request(step, from, { type: "ask-decided", height });
+    request(context, from, { type: "ask-decided", height });
 }
 
 /** Sends the votes that the peer lacks in its round, and those of this node's round if that is later. */
-function sendMissingVotes(step: Step, status: Status, to: string): void {
-  const { node } = step;
+function sendMissingVotes(context: RuleContext, status: Status, to: string): void {
+  const { node } = context;
   const { validators } = node.chain;
   const votes = node.rounds.get(status.round);
   const missing = votes
@@ -258,7 +260,7 @@ function sendMissingVotes(step: Step, status: Status, to: string): void {
     : [];
   const current = node.rounds.get(node.round);
   const ahead = current && node.round > status.round ? [...current.prevote.all, ...current.precommit.all] : [];
-  for (const vote of [...missing, ...ahead]) send(step, { type: "vote", vote }, to);
+  for (const vote of [...missing, ...ahead]) send(context, { type: "vote", vote }, to);
 }
 
 /** Returns the votes that a peer's bit array lacks. The common case, equal arrays, is checked first. */
@@ -274,24 +276,28 @@ function votesMissingFrom(votes: VoteSet, peerBits: string, validators: Validato
  * Sends a request, unless it repeats the last one before its timeout: otherwise every peer would send the same block.
  * The timeout is doubled for the peer that was asked last, so that another is preferred over one that may have lied.
  */
-function request(step: Step, to: string, message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">): void {
-  const { node } = step;
+function request(
+  context: RuleContext,
+  to: string,
+  message: MessageOf<"ask-proposal" | "ask-block" | "ask-decided">,
+): void {
+  const { node } = context;
   const json = JSON.stringify(message);
   const { lastRequest, ticks } = node;
   const timeoutTicks = lastRequest?.to === to ? 2 * TIMEOUT_TICKS : TIMEOUT_TICKS;
   if (lastRequest?.json === json && ticks - lastRequest.tick < timeoutTicks) return;
   node.lastRequest = { json, to, tick: ticks };
-  send(step, message, to);
+  send(context, message, to);
 }
 
-function onAskProposal(step: Step, { height, round }: MessageOf<"ask-proposal">, from: string): void {
-  const received = step.node.proposals.get(round);
-  const block = received && step.node.candidates.get(received.proposal.hash)?.block;
-  if (block && height === heightOf(step.node))
-    send(step, { type: "proposal", proposal: received.proposal, block, proof: received.proof }, from);
+function onAskProposal(context: RuleContext, { height, round }: MessageOf<"ask-proposal">, from: string): void {
+  const received = context.node.proposals.get(round);
+  const block = received && context.node.candidates.get(received.proposal.hash)?.block;
+  if (block && height === heightOf(context.node))
+    send(context, { type: "proposal", proposal: received.proposal, block, proof: received.proof }, from);
 }
 
-function onAskBlock(step: Step, { height, hash }: MessageOf<"ask-block">, from: string): void {
-  const block = step.node.candidates.get(hash)?.block;
-  if (block && height === heightOf(step.node)) send(step, { type: "block", block }, from);
+function onAskBlock(context: RuleContext, { height, hash }: MessageOf<"ask-block">, from: string): void {
+  const block = context.node.candidates.get(hash)?.block;
+  if (block && height === heightOf(context.node)) send(context, { type: "block", block }, from);
 }

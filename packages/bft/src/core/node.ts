@@ -90,7 +90,7 @@ export interface Node {
   lastRequest: { readonly json: string; readonly to: string; readonly tick: number } | undefined;
 }
 
-export interface Step {
+export interface RuleContext {
   readonly node: Node;
   readonly now: number;
   readonly out: PendingEffects;
@@ -125,6 +125,6 @@ export function votesOf(node: Node, round: number): RoundVotes {
 
 export const weightOf = (node: Node, validator: string): number => powerOf(node.chain.validators, validator);
 
-export const send = ({ out }: Step, message: Message, to?: string): void => {
+export const send = ({ out }: RuleContext, message: Message, to?: string): void => {
   out.sends.push({ to, message });
 };

@@ -12,7 +12,7 @@
  *   this validator, an operator has to allow it to sign (`allow-signing`).
  */
 
-import { heightOf, type Node, type Step, send, votesOf } from "./node.ts";
+import { heightOf, type Node, type RuleContext, send, votesOf } from "./node.ts";
 import { extensionSignBytes, proposalSignBytes, voteSignBytes } from "./sign-bytes.ts";
 import type { Commit, Proposal, SignState, Vote } from "./types.ts";
 import { hasTwoThirds, powerOf } from "./validators.ts";
@@ -29,20 +29,20 @@ type SignPosition = Pick<SignState, "height" | "round" | "step">;
 const comparePositions = (a: SignPosition, b: SignPosition): number =>
   a.height - b.height || a.round - b.round || a.step - b.step;
 
-export function signProposal(step: Step, proposal: Omit<Proposal, "signature">): Proposal | undefined {
+export function signProposal(context: RuleContext, proposal: Omit<Proposal, "signature">): Proposal | undefined {
   const position = { height: proposal.height, round: proposal.round, step: SIGN_STEPS.proposal };
-  const signature = sign(step, position, proposalSignBytes(step.node.config.chainId, proposal));
+  const signature = sign(context, position, proposalSignBytes(context.node.config.chainId, proposal));
   if (signature === undefined) return undefined;
-  save(step);
+  save(context);
   return { ...proposal, signature };
 }
 
 /** Votes, if this node is a validator and may sign. Counts the vote here and sends it to all peers. */
-export function castVote(step: Step, type: Vote["type"], hash: Vote["hash"], extension?: string): void {
-  const { node } = step;
+export function castVote(context: RuleContext, type: Vote["type"], hash: Vote["hash"], extension?: string): void {
+  const { node } = context;
   const { key, chainId } = node.config;
   const vote = { type, hash, height: heightOf(node), round: node.round };
-  const signature = sign(step, { ...vote, step: SIGN_STEPS[type] }, voteSignBytes(chainId, vote));
+  const signature = sign(context, { ...vote, step: SIGN_STEPS[type] }, voteSignBytes(chainId, vote));
   if (!key || signature === undefined) return;
   const data = extension ?? "";
   const signed: Vote = {
@@ -53,21 +53,21 @@ export function castVote(step: Step, type: Vote["type"], hash: Vote["hash"], ext
   };
   if (votesOf(node, vote.round)[type].wants(signed)) votesOf(node, vote.round)[type].add(signed);
   node.ownVotes = [...node.ownVotes.filter(({ round }) => round >= node.round - 1), signed];
-  save(step);
-  send(step, { type: "vote", vote: signed });
+  save(context);
+  send(context, { type: "vote", vote: signed });
 }
 
-function sign(step: Step, position: SignPosition, text: string): string | undefined {
-  const { node } = step;
+function sign(context: RuleContext, position: SignPosition, text: string): string | undefined {
+  const { node } = context;
   const { key } = node.config;
   if (!key || powerOf(node.chain.validators, key.publicKey) === 0) return undefined;
   if (node.signingState !== "allowed") {
-    reportRefusal(step, position.height);
+    reportRefusal(context, position.height);
     return undefined;
   }
   const order = node.signed ? comparePositions(position, node.signed) : 1;
   if (order <= 0) {
-    reportSignStateAhead(step, position.height);
+    reportSignStateAhead(context, position.height);
     return order === 0 && node.signed?.text === text ? node.signed.signature : undefined;
   }
   const signature = key.sign(text);
@@ -75,7 +75,7 @@ function sign(step: Step, position: SignPosition, text: string): string | undefi
   return signature;
 }
 
-function save({ node, out }: Step): void {
+function save({ node, out }: RuleContext): void {
   if (!node.signed) return;
   const { signed, ownVotes: votes, locked, valid } = node;
   out.save = { signed, votes, locked, valid };
@@ -98,14 +98,14 @@ function markSignStateStale(node: Node): void {
   node.signingProgress = 0;
 }
 
-function reportRefusal({ node, out }: Step, height: number): void {
+function reportRefusal({ node, out }: RuleContext, height: number): void {
   if (node.signingState === "stale" && node.refusalReportedAt !== height)
     out.refusal = `at height ${height} this validator does not sign: its key has signed what its sign state does not know of, or a block shortly before this start. It signs again by itself once the chain has moved on. If the chain waits for it, make sure that no other process has this key, and allow it to sign.`;
   node.refusalReportedAt = height;
 }
 
 /** Reports, once per signed height, a sign state that is ahead of the chain, as after a loss of the chain's data. */
-function reportSignStateAhead({ node, out }: Step, height: number): void {
+function reportSignStateAhead({ node, out }: RuleContext, height: number): void {
   const last = node.signed?.height ?? 0;
   if (last <= height || node.refusalReportedAt === last) return;
   out.refusal = `at height ${height} this validator does not sign: its sign state says that it signed up to height ${last}. It goes on after that height. Only if no node has that chain any more, as with a test network that begins anew, remove the sign state.`;
@@ -144,9 +144,10 @@ export function countSyncingTick(node: Node): void {
 }
 
 /** Casts nil votes, which are always safe, for this round's steps in which signing was refused. Peers may need them. */
-export function castMissedNilVotes(step: Step): void {
-  const { node } = step;
+export function castMissedNilVotes(context: RuleContext): void {
+  const { node } = context;
   const missedSteps = { pause: 0, propose: 0, commit: 0, prevote: 1, precommit: 2 }[node.step];
   for (const type of (["prevote", "precommit"] as const).slice(0, missedSteps))
-    if (!node.ownVotes.some((vote) => vote.round === node.round && vote.type === type)) castVote(step, type, undefined);
+    if (!node.ownVotes.some((vote) => vote.round === node.round && vote.type === type))
+      castVote(context, type, undefined);
 }

@@ -178,7 +178,7 @@ export interface CoreConfig {
   readonly timeouts: Readonly<
     Record<"propose" | "prevote" | "precommit", { readonly baseMs: number; readonly growthMs: number }>
   >;
-  /** The pause before the next height's first round, in which late precommits still get into the commit. */
+  /** CometBFT's `timeout_commit`: the pause before the next height, in which late precommits join the commit. */
   readonly pauseMs: number;
   /** How far clocks may differ, and how long a proposal may take to arrive. The latter grows by a tenth each round. */
   readonly clockPrecisionMs: number;
@@ -188,7 +188,7 @@ export interface CoreConfig {
   readonly maxExtensionBytes: number;
   /** Evidence counts if its votes are at most this many heights old. */
   readonly evidenceHeights: number;
-  /** The next height begins at once when every validator has signed the last block. */
+  /** CometBFT's `skip_timeout_commit`: the next height begins once every validator has signed the last block. */
   readonly skipsPause?: boolean | undefined;
   /** The number of heights that a validator sits out if its key signed one of that many last blocks. */
   readonly watchedHeights?: number | undefined;
