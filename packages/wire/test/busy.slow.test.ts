@@ -79,7 +79,7 @@ it("a peer with a blocked event loop signals that it is busy, and outlasts the i
   expect(seen.filter((event) => event !== "busy a")).toEqual(["up a", "done a"]);
 });
 
-it("the busy signal authenticates with the current secret after a rotation", async () => {
+it("a peer with a blocked event loop reports that it is alive with the new secret after a rotation", async () => {
   const { seen, secrets, block } = await pair();
   secrets.splice(0, 1, "new");
   block("new");

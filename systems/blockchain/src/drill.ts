@@ -24,7 +24,7 @@ export const drill: ScenarioPlugin = {
     outage: scenario("all nodes' pods deleted at once, without grace", outage),
     wipe: scenario("one node's chain wiped: it fetches all from the others", wipe),
     restart: scenario("every node restarted, one after the other", restart),
-    scale: scenario("one replica more of each set, then as many as before", scale),
+    scale: scenario("each set scaled up by one, then back down", scale),
     heavy: scenario("the largest and slowest legal requests: no pod restarts", heavy),
     "clock-forward": scenario("one miner's clock an hour ahead (embedded cluster only)", clockJump("clock-forward")),
     "clock-back": scenario("one miner's clock an hour behind (embedded cluster only)", clockJump("clock-back")),

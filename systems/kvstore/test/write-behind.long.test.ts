@@ -356,7 +356,7 @@ describe("installing a snapshot", () => {
     expect((await outcomes).map(({ status }) => status)).toEqual(["fulfilled", "fulfilled", "rejected"]);
   });
 
-  it("forgets that the disk had no room for the changes that it drops", async () => {
+  it("clears the disk-full error of the unwritten changes that it discards", async () => {
     const [store, { at, chunks }] = [await open("store"), await snapshotOfOther()];
     const write = vi.spyOn(LmdbWriter.prototype, "write");
     onTestFinished(() => write.mockRestore());

@@ -263,7 +263,7 @@ describe("reorganisations", () => {
     expect(node.mempool.size).toBe(0);
   });
 
-  it("keep spends of a coinbase that is mature at the new tip, though it was not on the way there", async () => {
+  it("keep spends of a coinbase that is mature at the new tip, even if it was immature during the reorg", async () => {
     await using node = await TestNode.open();
     await using other = await TestNode.open();
     const coins = await node.mine(2);

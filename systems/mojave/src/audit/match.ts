@@ -77,8 +77,9 @@ const fits = ({ satoshis, minFee, maxFee, numbers }: Payment, { id, amount }: En
   amount <= (satoshis + maxFee) * WEI_PER_SATOSHI;
 
 /**
- * Matches each payment to a withdrawal with the same amount and script. Withdrawals numbered below `pruned.end` are in
- * pruned blocks and can't be matched. So for each of them that was not refunded, up to one payment is left out.
+ * Matches each payment to a withdrawal with the same amount and script, among the numbers that its payout names.
+ * Withdrawals numbered below `pruned.end` are in pruned blocks and can't be matched. So for each of them that was not
+ * refunded, up to one payment is left out.
  */
 function payoutsOf(
   payments: readonly Payment[],

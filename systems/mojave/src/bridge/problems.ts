@@ -9,22 +9,27 @@ import { scannedHeight } from "./payout.ts";
 const SUBJECTS = {
   /** The Bitcoin node lacks blocks that the bridge has read. */
   behind: "bridge",
+  /** Old payouts can't be checked, because the Bitcoin node lacks their blocks. */
   rescan: "bridge",
   /** The signers require that nodes validate blocks against Bitcoin, which is not on yet. */
   checks: "bridge",
-  /** The records were rebuilt, and have mints for deposits that the bridge has not read yet. */
+  /** The rollup was rebuilt from Bitcoin, and has mints for deposits that the bridge has not read yet. */
   rebuilt: "bridge",
   /** The next payout is refused or blocked. */
   payout: "withdrawals",
-  /** A sequencer of the first version could take over. */
+  /** A sequencer that is not upgraded could take over, and pay a withdrawal again. */
   upgrade: "withdrawals",
   /** Too few of the vault's signers sign, or the sequencers don't know them. */
   signers: "withdrawals",
+  /** The coins have moved to a multisig address that the sequencers don't know. */
   vault: "withdrawals",
   /** Coins have not been moved to the newest multisig address (vault) yet. */
   move: "custody",
+  /** A deposit to a former address of the bridge can't be swept to the current one. */
   forward: "late deposits",
+  /** A withdrawal was refunded, because the bridge had too few coins. */
   returned: "withdrawals",
+  /** The block of an unpaid withdrawal has been pruned. */
   missing: "withdrawals",
 } as const;
 

@@ -86,7 +86,7 @@ export type MembershipStatus = "member" | "removed" | "absent" | "unknown";
 /** A pod's state, after it has done what was asked. */
 export interface PodReport {
   readonly self: MemberIdentity;
-  /** The sender's IP and port, as in `PodLocation`. */
+  /** This pod's IP and port, as in `PodLocation`. */
   readonly at?: string;
   /** How many pods form the first cluster, according to this pod's settings. */
   readonly size: number;

@@ -154,7 +154,6 @@ function fakeWallets(calls: string[], names: readonly string[]): Wallets {
       address: (text: string) => (text === addressOf(name) ? { address: text } : undefined),
       newAddress: async () => addressOf(name),
 
-      lastSeen: () => [],
       descriptors: () => [],
       historyPage: () => ({ entries: [], total: 0 }),
       lock: () => undefined,
