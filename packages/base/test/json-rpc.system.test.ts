@@ -74,3 +74,36 @@ it("the client follows no redirect, and keeps the URL out of the error message",
   const call = jsonRpc(`http://me:secret@${host}/secret`).call("m");
   await expect(call).rejects.toMatchObject({ code: "unreachable", message: "unexpected redirect" });
 });
+
+it.each([
+  ["ends before its length", "200 OK\r\ncontent-length: 99\r\n\r\n{}", true],
+  ["has no length, and never ends", '200 OK\r\n\r\n{"result":1}', false],
+  ["is not the gzip that it claims to be", "200 OK\r\ncontent-encoding: gzip\r\ncontent-length: 4\r\n\r\nnull", false],
+  ["switches protocols", "101 Switching\r\nconnection: upgrade\r\nupgrade: x\r\n\r\n", false],
+])("a call rejects as unreachable if the response %s", async (_, raw, closes) => {
+  const host = await serve(({ socket }) => socket[closes ? "end" : "write"](`HTTP/1.1 ${raw}`));
+  await expect(jsonRpc(`http://${host}`, { timeoutMs: 200 }).call("m")).rejects.toMatchObject({ code: "unreachable" });
+});
+
+it("calls in a row share a connection", async () => {
+  const host = await serve((response) => response.end(JSON.stringify({ result: response.socket.remotePort })));
+  expect(await jsonRpc(`http://${host}`).call("m")).toBe(await jsonRpc(`http://${host}`).call("m"));
+});
+
+it("an early response is returned, and the rest of the request's stream is cancelled", async () => {
+  const host = await serve((response) => response.writeHead(413).end('{"error":"too large"}'));
+  let isCancelled = false;
+  const body = new ReadableStream({
+    pull: (stream) => stream.enqueue(new Uint8Array(1 << 16)),
+    cancel() {
+      isCancelled = true;
+    },
+  });
+  expect(await jsonRpc(`http://${host}`).send(body)).toMatchObject({ status: 413, error: { message: "too large" } });
+  await expect.poll(() => isCancelled).toBe(true);
+});
+
+it("a call rejects with the reason why its request's stream failed", async () => {
+  const body = new ReadableStream({ pull: (stream) => stream.error(new Error("disk failed")) });
+  await expect(jsonRpc(`http://${await serve(() => {})}`).send(body)).rejects.toThrow("disk failed");
+});
