@@ -31,14 +31,14 @@ let context: SecureContext | undefined;
 
 /**
  * The TLS context for both roles. It allows only one curve, because a handshake with OpenSSL's whole list takes more
- * than twice the time. `ca` is set to avoid loading the many default root certificates.
+ * than twice the time. `ca` is empty to avoid loading the many default root certificates.
  */
 function ownContext(): SecureContext {
   if (context) return context;
   const credentials = makeCertificate();
   context = createSecureContext({
     ...credentials,
-    ca: credentials.cert,
+    ca: [],
     minVersion: "TLSv1.3",
     ciphers: "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256",
     ecdhCurve: "X25519",
