@@ -21,11 +21,13 @@ const waits = { sequence: { groupOrder: 1 } };
 const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 /** One process runs many files in turn, which saves half a second of CPU time for each. */
 const sharesProcess = { isolate: false };
+/** Node.js 20 optimizes functions so early that these tests spend a sixth of their CPU time on compiling. */
+const optimizesLater = { execArgv: process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [] };
 const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
-  simulation: { ...computes, ...sharesProcess, include: [SIMULATIONS] },
+  simulation: { ...computes, ...sharesProcess, ...optimizesLater, include: [SIMULATIONS] },
   "quick:unit": {
     ...computes,
     ...sharesProcess,
@@ -39,7 +41,7 @@ const kinds = {
   "long:rest": { ...waitsLong, include: [named("long"), ...onRequest], exclude: [PACKING] },
   // It keeps the machine's extra certificates, which npm may need to reach its registry.
   "long:packing": { ...waitsLong, env: {}, include: [PACKING] },
-  "long:slow": { ...waitsLong, ...sharesProcess, include: [named("slow")] },
+  "long:slow": { ...waitsLong, ...sharesProcess, ...optimizesLater, include: [named("slow")] },
 };
 
 export default defineConfig(({ mode }) => ({
