@@ -1,15 +1,9 @@
-/**
- * A JSON-RPC 2.0 client over HTTP. Every call is bounded in time and bytes. It never retries or follows a redirect.
- * It does not use `fetch`, which takes much more CPU time for a small call.
- */
+/** A JSON-RPC 2.0 client over HTTP. Every call is bounded in time and bytes. It never retries or follows a redirect. */
 
 import { setMaxListeners } from "node:events";
-import http, { type ClientRequest, type IncomingMessage } from "node:http";
-import https from "node:https";
 import querystring from "node:querystring";
-import { pipeline, Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
-import { JsonRpcError, messageOf } from "./errors.ts";
+import { JsonRpcError } from "./errors.ts";
+import { type HttpResponse, httpPost, transportError } from "./http-post.ts";
 
 export { JsonRpcError, type JsonRpcErrorCode } from "./errors.ts";
 
@@ -41,8 +35,6 @@ export interface JsonRpcClient {
 }
 
 const MAX_EXCERPT_LENGTH = 500;
-const REDIRECTS = [301, 302, 303, 307, 308];
-const HEADERS = { "content-type": "application/json", accept: "*/*", "accept-encoding": "gzip", "user-agent": "node" };
 
 export const encodeRequest = (method: string, params: unknown = [], id = 1): string =>
   JSON.stringify({ jsonrpc: "2.0", id, method, params });
@@ -62,11 +54,6 @@ export function jsonRpc(url: string | URL, options: JsonRpcOptions = {}): JsonRp
   };
 }
 
-interface HttpResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
 async function post(
   url: string | URL,
   body: string | ReadableStream<Uint8Array>,
@@ -75,76 +62,35 @@ async function post(
 ): Promise<HttpResponse> {
   const { timeoutMs = 30_000, maxResponseBytes = 16 << 20 } = options;
   signal?.throwIfAborted();
-  let request: ClientRequest | undefined;
-  let isAborted = false;
-  const abort = (): void => {
-    isAborted = true;
-    request?.destroy();
-  };
+  // Not `AbortSignal.any`: it holds its sources weakly, so a timeout can be collected before it fires.
+  const request = new AbortController();
+  const abort = (): void => request.abort();
   const timer = setTimeout(abort, timeoutMs).unref();
   // Many calls may share one signal, so turn off Node's warning about too many listeners.
   if (signal) setMaxListeners(0, signal);
   signal?.addEventListener("abort", abort);
   try {
-    request = open(url, options);
-    const response = await read(await exchange(request, body), maxResponseBytes);
-    // A body without a length ends with its connection, so an abort looks like its end.
-    if (!isAborted) return response;
+    const { target, headers } = authorized(url, options);
+    return await httpPost({ url: target, headers, body, maxResponseBytes }, request.signal);
   } catch (cause) {
-    if (!isAborted)
-      throw cause instanceof JsonRpcError ? cause : new JsonRpcError("unreachable", reasonOf(cause), { cause });
+    signal?.throwIfAborted();
+    if (request.signal.aborted) throw new JsonRpcError("unreachable", `no answer within ${timeoutMs / 1000} s`);
+    throw transportError(cause);
   } finally {
-    // The server may have answered before it had the whole request.
-    if (!request?.writableFinished) request?.destroy();
     clearTimeout(timer);
     signal?.removeEventListener("abort", abort);
   }
-  signal?.throwIfAborted();
-  throw new JsonRpcError("unreachable", `no answer within ${timeoutMs / 1000} s`);
 }
 
 /** Moves credentials into a header, since Node.js refuses a password with a percent sign that escapes nothing. */
-function open(url: string | URL, options: JsonRpcOptions): ClientRequest {
+function authorized(url: string | URL, options: JsonRpcOptions): { target: URL; headers: Record<string, string> } {
   const target = new URL(url);
   const { username, password } = target;
   const credentials = options.credentials ?? (username && querystring.unescape(`${username}:${password}`));
   target.username = "";
   target.password = "";
   const login = credentials && { authorization: `Basic ${Buffer.from(credentials).toString("base64")}` };
-  const headers = { ...HEADERS, ...login, ...options.headers };
-  return (target.protocol === "https:" ? https : http).request(target, { method: "POST", headers });
-}
-
-const exchange = (request: ClientRequest, body: string | ReadableStream<Uint8Array>): Promise<IncomingMessage> =>
-  new Promise((resolve, reject) => {
-    request.on("response", resolve).on("error", reject);
-    // Status 101 causes neither of these events.
-    request.on("upgrade", (_, socket) => {
-      socket.destroy();
-      reject(new JsonRpcError("unreachable", "unexpected upgrade"));
-    });
-    if (typeof body === "string") request.end(body);
-    else pipeline(Readable.from(body, { objectMode: false }), request, (error) => error && reject(error));
-  });
-
-/** If a host has several addresses and all fail, the error has no message of its own. */
-const reasonOf = (error: unknown): string => messageOf(error instanceof AggregateError ? error.errors[0] : error);
-
-async function read(response: IncomingMessage, maxBytes: number): Promise<HttpResponse> {
-  const { statusCode: status = 0, headers } = response;
-  if (REDIRECTS.includes(status)) {
-    response.destroy();
-    throw new JsonRpcError("unreachable", "unexpected redirect");
-  }
-  const body = headers["content-encoding"] === "gzip" ? pipeline(response, createGunzip(), () => {}) : response;
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of body) {
-    size += chunk.length;
-    if (size > maxBytes) throw new JsonRpcError("too-large", `an answer of more than ${maxBytes} bytes`, { status });
-    chunks.push(chunk);
-  }
-  return { status, text: Buffer.concat(chunks).toString() };
+  return { target, headers: { "content-type": "application/json", ...login, ...options.headers } };
 }
 
 function decode<T>({ status, text }: HttpResponse, reviver: JsonRpcOptions["reviver"]): JsonRpcResponse<T> {

@@ -107,3 +107,10 @@ it("a call rejects with the reason why its request's stream failed", async () =>
   const body = new ReadableStream({ pull: (stream) => stream.error(new Error("disk failed")) });
   await expect(jsonRpc(`http://${await serve(() => {})}`).send(body)).rejects.toThrow("disk failed");
 });
+
+it("a header with a Latin-1 character arrives unchanged", async () => {
+  const [, authorization] = await jsonRpc(`http://${await echo()}`, { headers: { authorization: "Bearer ä" } }).call(
+    "m",
+  );
+  expect(authorization).toBe("Bearer ä");
+});
