@@ -10,7 +10,7 @@ export interface LastBlock {
   /** The folders with former data that may have another key. */
   readonly keptIn?: readonly string[];
   readonly height: number;
-  /** Sequencers of version 0.1.0 print neither `hash` nor `vaults`. */
+  /** Older sequencers print neither `hash` nor `vaults`. */
   readonly hash?: string;
   readonly vaults?: RecordedVaults;
 }
