@@ -1,4 +1,5 @@
-/** An entry that was prepared on another thread must have exactly the result that it has without that. */
+/** An entry that was prepared, on another thread or by a dry run, must have exactly the result that it has without that. */
+
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -6,6 +7,7 @@ import { queriesWith } from "../src/server/commands/commands.ts";
 import { ScanCursors } from "../src/server/cursors.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
+import { DryRun } from "../src/store/dry-run.ts";
 import { decodeEntry, encodeEntry, type Operation } from "../src/store/entry.ts";
 import { OPERATIONS, operation } from "../src/store/operations.ts";
 import { openStore } from "../src/store/store.ts";
@@ -64,15 +66,17 @@ const LARGE: Words[] = [
   ["zadd", "a", ...members((n) => [`${n % 7}`, `m${n}`])],
   ["rpush", "b", ...members((n) => [`item${n}`])],
   ["hset", "c", ...members((n) => [`f${n}`, "v"])],
+  ["zadd", "a", "3", "m1", "4", "new"],
+  ["rpoplpush", "b", "b"],
   ["zunionstore", "union", "2", "a", "a"],
   ["mset", ...members((n) => [`k${n % 40}`, `${n}`])],
 ];
 
 /** What a server logs for random commands. */
-async function randomOperations(random: Random): Promise<Operation[]> {
+async function randomOperations(random: Random, runs = 24): Promise<Operation[]> {
   await using solo = await startSolo();
   const propose = vi.spyOn(solo.log, "propose");
-  for (let run = 0; run < 24; run++)
+  for (let run = 0; run < runs; run++)
     await send(solo.server.port, ...(run % 3 === 0 ? LARGE : []), ...conversation(random, 60), ["reset"]);
   return propose.mock.calls.flatMap(([command]) => decodeEntry(command).operations);
 }
@@ -98,6 +102,47 @@ it("an entry precomputed on a worker thread gives the same replies, events and r
     await flushed;
   }
   expect((await prepared.snapshot()).equals(await plain.snapshot())).toBe(true);
+});
+
+it("the record of a dry run gives the same replies, events and rows as a direct apply", async () => {
+  const random = new Random(testSeed);
+  const operations = await randomOperations(random, 9);
+  const [plain, recorded] = [await open(), await open()];
+  let reused = 0;
+  for (let timeMs = Date.now(); operations.length > 0; timeMs += 20_000) {
+    const taken = random.chance(0.2) ? [operation("reap", "5")] : operations.splice(0, random.pick([1, 3, 9]));
+    const command = encodeEntry(timeMs, taken);
+    const dryRun = new DryRun(recorded.store, queriesWith(new ScanCursors(), LIMITS), LIMITS, timeMs);
+    const record = dryRun.record(recorded.store);
+    for (const one of taken) dryRun.attempt(one);
+    const entry = record.entryFor(command, taken);
+    if (entry) recorded.store.setPrepared(entry);
+    if (random.chance(0.05)) await recorded.store.flush();
+    recorded.ran.mockClear();
+    expect(recorded.apply(command)).toStrictEqual(plain.apply(command));
+    expect(recorded.state()).toEqual(plain.state());
+    if (recorded.ran.mock.calls.length === 0) reused++;
+  }
+  expect(reused).toBeGreaterThan(10);
+  expect((await recorded.snapshot()).equals(await plain.snapshot())).toBe(true);
+});
+
+it("the record of a dry run is not used for an entry that lacks one of its operations", async () => {
+  const { store } = await open();
+  const [kept, dropped] = [operation("increment", "n", "1"), operation("increment", "n", "1")];
+  const dryRun = new DryRun(store, () => null, LIMITS, 1);
+  const record = dryRun.record(store);
+  for (const one of [kept, dropped]) dryRun.attempt(one);
+  expect(record.entryFor(encodeEntry(1, [kept]), [kept])).toBeUndefined();
+});
+
+it("the primary runs a script's writes only once", async () => {
+  await using solo = await startSolo();
+  await send(solo.server.port, ["set", "n", "1"]);
+  const ran = vi.spyOn((solo.store.reader() as unknown as { runner: { run(): unknown } }).runner, "run");
+  const [, stored] = await send(solo.server.port, ["eval", "redis.call('incrby', 'n', 41)", "0"], ["get", "n"]);
+  expect(stored).toContain("42");
+  expect(ran).not.toHaveBeenCalled();
 });
 
 it("a precomputed result is not used for another entry, or after another entry was applied", async () => {

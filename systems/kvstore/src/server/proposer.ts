@@ -8,9 +8,11 @@
  * asynchronously, in a batch of its own. Between batches, the proposer pauses if LMDB falls behind
  * (write-throttle.ts).
  */
+
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
 import { DryRun, ENTRY_SHARE } from "../store/dry-run.ts";
+import type { DryRunRecord } from "../store/dry-run-record.ts";
 import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
 import { CostEstimate, hasManyArguments } from "../store/estimate.ts";
 import { reportGarbage } from "../store/garbage.ts";
@@ -55,7 +57,8 @@ const SERVE_BLOCKED_CLIENTS: QueuedWrite = {
 type ProposerStore = Pick<
   Store,
   "timeMs" | "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
->;
+> &
+  Pick<Store, "version" | "tellsNew" | "setPrepared">;
 
 export class Proposer {
   /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
@@ -266,23 +269,24 @@ export class Proposer {
   #sendOrdinary(queued: readonly QueuedWrite[]): void {
     const lastToDryRun = this.#isCheap(queued) ? queued.findLastIndex(this.#needsDryRun) : queued.length - 1;
     const now = this.#now();
-    const [batch, peakBytes] =
+    const [batch, peakBytes, record] =
       lastToDryRun < 0 ? [queued as readonly PlannedWrite[], 0] : this.#dryRunBatch(queued, lastToDryRun, now);
     reportGarbage(peakBytes);
     this.#batchesInFlight++;
-    this.#proposeBatch(batch, now);
+    this.#proposeBatch(batch, now, record);
   }
 
-  #proposeBatch(batch: readonly PlannedWrite[], now: number): void {
+  #proposeBatch(batch: readonly PlannedWrite[], now: number, record?: DryRunRecord): void {
     const operations: Operation[] = [];
     // `flatMap` takes fifteen times as long.
     for (const item of batch) for (const operation of item.operations) operations.push(operation);
     this.#batchInFlight = batch;
     this.#batchStartedAt = performance.now();
+    const entry = operations.length > 0 ? encodeEntry(now, operations) : undefined;
+    const recorded = entry && record?.entryFor(entry, operations);
+    if (recorded) this.#store.setPrepared(recorded);
     // If the plans only read, nothing is logged. The read barrier confirms that this member is still the primary.
-    const done =
-      operations.length === 0 ? this.#log.readBarrier().then(() => []) : this.#append(encodeEntry(now, operations));
-    this.#settleWhenDone(batch, done);
+    this.#settleWhenDone(batch, entry ? this.#append(entry) : this.#log.readBarrier().then(() => []));
   }
 
   readonly #append = (entry: Buffer): Promise<unknown> => this.#log.propose(entry, { isGathered: true });
@@ -314,15 +318,16 @@ export class Proposer {
     queued: readonly QueuedWrite[],
     lastToDryRun: number,
     now: number,
-  ): [batch: readonly PlannedWrite[], peakBytes: number] {
+  ): [batch: readonly PlannedWrite[], peakBytes: number, record: DryRunRecord | undefined] {
     const dryRun = this.#newDryRun(now);
+    const record = dryRun.record(this.#store);
     const defer = (work: Operation, proposal: Proposal): void => {
       this.#pendingLong = { work, proposal };
     };
     const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
     const { batch, rest } = planBatch(queued, lastToDryRun, planning);
     if (rest.length > 0) this.#requeue(rest);
-    return [batch, dryRun.peakBytes];
+    return [batch, dryRun.peakBytes, record.isUsable ? record : undefined];
   }
 
   #newDryRun(now: number): DryRun {

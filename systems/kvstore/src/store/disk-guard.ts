@@ -148,3 +148,10 @@ const mib = (bytes: number): string => `${Math.max(0, Math.floor(bytes / 1024 / 
 const refusalText = (room: number, reserve: number): string =>
   `The data disk has room for ${mib(room)} and ${mib(reserve)} are kept in reserve, so nothing was written. ` +
   "Reads and removals go on. Delete keys or enlarge the volume; writes go on by themselves then.";
+
+/** The limits of a store that has no guard. */
+export const UNLIMITED_DISK = {
+  maxChanges: Number.POSITIVE_INFINITY,
+  maxChangeBytes: Number.POSITIVE_INFINITY,
+  isWaiting: false,
+};

@@ -7,7 +7,9 @@
  * A command is an operation, a transaction or a script. Its changes and its answers add up, as they do when its entry is
  * applied. What an operation has read is free again when the next one begins.
  */
+
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
+import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
 import type { OperationRunner } from "./keyspace.ts";
@@ -39,6 +41,7 @@ export class DryRun implements OperationRunner {
   readonly #limits: WorkLimits;
   readonly #query: Query;
   #staged: ScratchKeyspace | undefined;
+  #record: DryRunRecord | undefined;
   #replyBytes = 0;
   #steps = 0;
   /** What the commands before the present one have cost. */
@@ -60,6 +63,19 @@ export class DryRun implements OperationRunner {
 
   get steps(): number {
     return this.#steps;
+  }
+
+  /** Records what the operations do. Call this before the first one, and after setting `space.onChange`. */
+  record({ version, tellsNew }: Pick<Store, "version" | "tellsNew">): DryRunRecord {
+    const record = new DryRunRecord(this.space, version);
+    const { onChange } = this.space;
+    this.space.tellsNew = tellsNew;
+    this.space.onChange = (...change) => {
+      record.changed(change);
+      onChange?.(...change);
+    };
+    this.#record = record;
+    return record;
   }
 
   /** Call this before each command. */
@@ -127,7 +143,9 @@ export class DryRun implements OperationRunner {
     const meter = isBoundedByRequest(operation) ? new WorkMeter(NO_LIMITS) : limited;
     const { steps } = meter;
     try {
+      this.#record?.started(operation);
       const reply = metered(meter, () => perform(operation));
+      this.#record?.finished(reply);
       this.#replyBytes += replyBytes(reply) + (itemsOf(reply).length * OBJECT_BYTES) / 2;
       return reply;
     } finally {

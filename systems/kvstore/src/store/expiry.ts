@@ -1,9 +1,11 @@
 /** Deletes the keys and hash fields that the expiry index lists as due, for the background operation `reap`. */
+
 import { reapFields } from "./collections/fields/edits.ts";
 import { headIn } from "./collections/head.ts";
 import { membersIn } from "./collections/members.ts";
 import type { CurrentOperation } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import type { LayeredRows } from "./layered-rows.ts";
 import { expiryIn, hasFieldTimes, isExpired, MAX_TIME_MS } from "./value.ts";
 
 /** Writing this much of a hash's row counts as removing one field. */
@@ -39,4 +41,14 @@ function operationFor(space: LayeredKeyspace, stored: Buffer): CurrentOperation 
     event: "hexpired",
     expiredFields: membersIn(space, headIn(stored, "hash")).size,
   };
+}
+
+/** Up to `limit` keys of the table that have expired and may be removed, the earliest first. */
+export function dueKeys({ ownership, now }: LayeredKeyspace, rows: LayeredRows, limit: number): readonly Buffer[] {
+  const due: Buffer[] = [];
+  for (const { key } of ownership.reapable(rows.byExpiry(now + 1))) {
+    if (due.length >= limit) break;
+    due.push(key);
+  }
+  return due;
 }

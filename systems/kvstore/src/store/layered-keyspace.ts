@@ -26,7 +26,7 @@ import {
   reclaim,
   spareUntilFlush,
 } from "./databases/reclaim.ts";
-import { expireAll } from "./expiry.ts";
+import { dueKeys, expireAll } from "./expiry.ts";
 import {
   type CurrentOperation,
   type Keyspace,
@@ -288,6 +288,17 @@ export class LayeredKeyspace implements Keyspace {
     this.#mayHaveDisposed ||= hasDisposed;
   }
 
+  /** Copies this scratch keyspace's changes to its base. Returns false instead after a flush or a change of slots. */
+  commitTo(base: LayeredKeyspace): boolean {
+    if (this.#rows.layer.overlay.hidesLower || this.ownership.record !== base.ownership.record) return false;
+    this.#rows.commitTo(base.#rows);
+    this.parts.commitTo(base.parts);
+    base.hasCollections ||= this.hasCollections;
+    base.#mayHaveDisposed ||= this.#hasEverDisposed;
+    [base.#mayHaveDependents, base.#knownDirectory] = [this.#mayHaveDependents, this.#knownDirectory];
+    return true;
+  }
+
   /** Call this after something else has written to LMDB. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
@@ -317,8 +328,8 @@ export class LayeredKeyspace implements Keyspace {
   reap(limit: number): number {
     const directory = this.#directory();
     const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
-    const due = this.#dueKeys(this.#rows, limit);
-    const dueElsewhere = directory ? this.#dueKeys(this.parts, limit) : [];
+    const due = dueKeys(this, this.#rows, limit);
+    const dueElsewhere = directory ? dueKeys(this, this.parts, limit) : [];
     const keys = due.map((key) => [physicalDbs.indexOf(MAIN_DB), key] as const);
     for (const rowKey of dueElsewhere) {
       const database = physicalDbs.indexOf(physicalDbOf(rowKey) as number);
@@ -332,15 +343,6 @@ export class LayeredKeyspace implements Keyspace {
     }
     if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
     return due.length + dueElsewhere.length;
-  }
-
-  #dueKeys(rows: LayeredRows, limit: number): readonly Buffer[] {
-    const due: Buffer[] = [];
-    for (const { key } of this.ownership.reapable(rows.byExpiry(this.now + 1))) {
-      if (due.length >= limit) break;
-      due.push(key);
-    }
-    return due;
   }
 
   /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */

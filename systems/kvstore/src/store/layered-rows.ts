@@ -122,10 +122,14 @@ export class LayeredRows implements PartsTable, KeyRows {
   }
 
   put(key: Uint8Array, stored: Uint8Array): void {
+    this.#put(key, stored, hashOf(key));
+  }
+
+  #put(key: Uint8Array, stored: Uint8Array, hash: number): void {
     this.onWrite?.(key);
     this.#isUnused = false;
     this.sizeCounter?.replace(key, stored.length);
-    this.#layer.overlay.set(key, stored);
+    this.#layer.overlay.set(key, stored, hash);
   }
 
   value(key: Uint8Array): Buffer | undefined {
@@ -198,6 +202,23 @@ export class LayeredRows implements PartsTable, KeyRows {
     this.sizeCounter?.add(keysIn(changes), -1);
     this.#layer.overlay.absorb(changes);
     this.sizeCounter?.add(keysIn(changes), 1);
+  }
+
+  /** Copies the changes of an overlay from `scratch`. Unlike `absorb`, this keeps no mostly empty buffers. */
+  commitTo(base: LayeredRows): void {
+    const { rows } = this.#layer.overlay;
+    rows.forEachRow((key, stored, hash, position) => {
+      if (stored && rows.isResizableAt(position)) base.#overwrite(key, stored.subarray(TAG_BYTES), hash);
+      else if (stored) base.#put(key, stored, hash);
+      else base.remove(key);
+    });
+  }
+
+  /** Changes the row in place if it can, as the `splice` did that made the value. */
+  #overwrite(key: Uint8Array, value: Buffer, hash: number): void {
+    const oldLength = (this.#layer.lengthOf(key, hash) ?? TAG_BYTES) - TAG_BYTES;
+    const { bytes, start } = this.splice(key, 0, oldLength, value.length);
+    bytes.set(value, start);
   }
 
   /** A throwaway overlay of the rows, for a dry run that nobody else sees. */

@@ -4,11 +4,13 @@
  * special: a slow one may have been precomputed on a worker thread (prepared.ts), and a very large one is flushed
  * ("spilled") midway, and resumed after a crash (applier.ts).
  */
+
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
-import type { DiskGuard, DiskUse } from "./disk-guard.ts";
+import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
+import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
 import { featuresOf } from "./format-features.ts";
 import { hasShardsFormat } from "./format-mark.ts";
@@ -30,7 +32,7 @@ import {
 } from "./meta-table.ts";
 import { type Query, runOperation } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
-import { type BaseState, type PreparedEntry, replayNotifications } from "./prepared.ts";
+import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
 import { clearInterruptedRestore, installSnapshot } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
@@ -46,12 +48,6 @@ const WRITE_DELAY_MS = 500;
 const SPILL_BYTES = 96 * 1024 * 1024;
 /** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
 const MANY_CHANGES = 16_384;
-
-const UNLIMITED_DISK = {
-  maxChanges: Number.POSITIVE_INFINITY,
-  maxChangeBytes: Number.POSITIVE_INFINITY,
-  isWaiting: false,
-};
 
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a transaction here`);
 
@@ -81,7 +77,7 @@ export class LmdbStore implements Store {
   #timeMs: number;
   #frozenTimeMs: number | undefined;
   #version = 0;
-  #prepared: PreparedEntry | undefined;
+  #prepared: PreparedEntry | RecordedEntry | undefined;
   #isRestoring = false;
   #isClosed = false;
 
@@ -210,7 +206,7 @@ export class LmdbStore implements Store {
     return { version: this.#version, live, timeMs: this.#timeMs, tellsNew: this.tellsNew, generations };
   }
 
-  setPrepared(prepared: PreparedEntry): void {
+  setPrepared(prepared: PreparedEntry | RecordedEntry): void {
     // Before the first entry, LMDB may hold the rest of a restore that has failed.
     if (!this.isRestoring && this.#applied !== ORIGIN) this.#prepared = prepared;
   }
@@ -291,20 +287,16 @@ export class LmdbStore implements Store {
   #run(entry: Entry): readonly Reply[] {
     this.#stagedRestore.enter(entry.epoch);
     if (entry.command.length === 0) return [];
-    const prepared = this.#prepared && this.#takePrepared(this.#prepared, entry);
+    const prepared = this.#prepared && isResultOf(this.#prepared, entry.command, this) ? this.#prepared : undefined;
+    this.#prepared = undefined;
     this.#version++;
-    if (prepared) return this.#absorb(prepared);
+    if (prepared && "changes" in prepared) return this.#absorb(prepared);
+    if (prepared?.space.commitTo(this.#space)) return this.#replay(prepared);
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
     this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.now = this.#timeMs;
     return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
-  }
-
-  #takePrepared(prepared: PreparedEntry, { command }: Entry): PreparedEntry | undefined {
-    this.#prepared = undefined;
-    const isCurrent = prepared.version === this.#version && prepared.tellsNew === this.tellsNew;
-    return isCurrent && Buffer.compare(prepared.command, command) === 0 ? prepared : undefined;
   }
 
   #absorb({ timeMs, changes, notifications, replies }: PreparedEntry): readonly Reply[] {
@@ -314,6 +306,16 @@ export class LmdbStore implements Store {
     // A precomputed entry holds the command of a single client.
     this.#applier.operationIndex = 0;
     if (this.onChange && this.isListening()) replayNotifications(notifications, this.onChange);
+    return replies;
+  }
+
+  #replay({ space, notifications, replies }: RecordedEntry): readonly Reply[] {
+    [this.#timeMs, this.#space.now] = [space.now, space.now];
+    if (this.isListening())
+      for (const { operationIndex, change } of notifications) {
+        this.#applier.operationIndex = operationIndex;
+        this.onChange?.(...change);
+      }
     return replies;
   }
 

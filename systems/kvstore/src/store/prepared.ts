@@ -43,6 +43,16 @@ export interface PreparedEntry extends Pick<BaseState, "version" | "timeMs" | "t
   readonly replies: readonly Reply[];
 }
 
+/** Whether the result was computed for this command, and from the store's present data. */
+export const isResultOf = (
+  result: Pick<PreparedEntry, "command" | "version" | "tellsNew">,
+  command: Uint8Array,
+  store: Pick<BaseState, "version" | "tellsNew">,
+): boolean =>
+  result.version === store.version &&
+  result.tellsNew === store.tellsNew &&
+  Buffer.compare(result.command, command) === 0;
+
 const [OPERATION, ALL, REMOVED, CHANGED, NEW, DATABASE] = [0, 1, 2, 3, 4, 5];
 const CHUNK_BYTES = 256 * 1024;
 /** Enough of a value to tell its expiry and its type. */

@@ -132,6 +132,11 @@ export class RowLog {
     return bytes[varintEnd(bytes, position & (CHUNK_BYTES - 1))] !== 0;
   }
 
+  isResizableAt(position: number): boolean {
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    return isResizableAt(bytes, varintEnd(bytes, position & (CHUNK_BYTES - 1)));
+  }
+
   /** The key as text, which sorts as its bytes do. */
   keyTextAt(position: number): string {
     return keyTextIn((this.#chunks[position >>> CHUNK_BITS] as Chunk).bytes, position & (CHUNK_BYTES - 1));
@@ -149,12 +154,17 @@ export class RowLog {
   }
 
   /** Passes the newest row of each key to `onRow`, in no particular order; `stored` is undefined for a removal. */
-  forEachRow(onRow: (key: Buffer, stored: Buffer | undefined, hash: number) => void): void {
+  forEachRow(onRow: (key: Buffer, stored: Buffer | undefined, hash: number, position: number) => void): void {
     for (let slot = 0; slot < this.#hashTable.length; slot += 2) {
       const position = (this.#hashTable[slot + 1] as number) - 1;
       if (position < 0) continue;
       const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
-      onRow(keyIn(bytes, position & (CHUNK_BYTES - 1)), this.storedAt(position), this.#hashTable[slot] as number);
+      onRow(
+        keyIn(bytes, position & (CHUNK_BYTES - 1)),
+        this.storedAt(position),
+        this.#hashTable[slot] as number,
+        position,
+      );
     }
   }
 

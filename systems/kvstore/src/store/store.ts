@@ -1,4 +1,5 @@
 /** The store: kvstore's state machine, which applies the replicated log and serves reads that need no log entry. */
+
 import { mkdir } from "node:fs/promises";
 import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
@@ -7,6 +8,7 @@ import type { Reply } from "../reply.ts";
 import { detectCrashLoop } from "./crash-loop.ts";
 import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
+import type { RecordedEntry } from "./dry-run-record.ts";
 import type { Keyspace, ReadableDatabase, Warn } from "./keyspace.ts";
 import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
@@ -20,7 +22,10 @@ import type { SlotOwnership } from "./slot-ownership.ts";
 
 /** A throwaway overlay of the data, for dry runs. */
 export type ScratchKeyspace = Omit<Keyspace, "runner"> &
-  Pick<LayeredKeyspace, "onChange" | "runner" | "changedBytes" | "changes" | "absorb" | "scratch">;
+  Pick<
+    LayeredKeyspace,
+    "onChange" | "tellsNew" | "commitTo" | "runner" | "changedBytes" | "changes" | "absorb" | "scratch"
+  >;
 
 /**
  * Applied entries are first held in memory. They are written to LMDB soon after, or by `flush`. `applied()` includes
@@ -43,7 +48,7 @@ export interface Store extends StateMachine {
   /** The present data, for precomputing a slow entry on a worker thread (prepared.ts). */
   baseState(): BaseState;
   /** Supplies the precomputed result of the next entry. It is ignored if the entry or the data differ. */
-  setPrepared(prepared: PreparedEntry): void;
+  setPrepared(prepared: PreparedEntry | RecordedEntry): void;
   /** Called for each key that changes while entries are applied. */
   onChange: ChangeListener | undefined;
   /** Which hash slots this shard owns. Don't use it while `isRestoring`. */
