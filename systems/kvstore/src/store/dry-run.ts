@@ -13,6 +13,7 @@ import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
 import type { OperationRunner } from "./keyspace.ts";
+import type { ChangeListener } from "./layered-keyspace.ts";
 import {
   LONG,
   MAX_ATTEMPT_MS,
@@ -70,10 +71,13 @@ export class DryRun implements OperationRunner {
     const record = new DryRunRecord(this.space, version);
     const { onChange } = this.space;
     this.space.tellsNew = tellsNew;
-    this.space.onChange = (...change) => {
+    // V8 allocates a function that is assigned straight to a property in the old generation. From there it would keep
+    // the whole batch alive until the next full collection.
+    const listener: ChangeListener = (...change) => {
       record.changed(change);
       onChange?.(...change);
     };
+    this.space.onChange = listener;
     this.#record = record;
     return record;
   }
