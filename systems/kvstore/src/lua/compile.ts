@@ -1,7 +1,9 @@
 /**
  * Compiles Lua 5.1 to closures: each node of the syntax tree (ast.ts) becomes a function of the call's stack frame
- * (frame.ts). No JavaScript source is generated from a script, so a script can only reach Lua values.
+ * (frame.ts), or an operand of one (operand.ts). No JavaScript source is generated from a script, so a script can only
+ * reach Lua values.
  */
+
 import {
   type Assignment,
   type Call,
@@ -18,20 +20,20 @@ import {
 import {
   type Box,
   BREAK,
-  boxOf,
-  constant,
+  boxesOf,
+  declare,
   describe,
   type Evaluate,
   type EvaluateAll,
   type Frame,
   isMultiValue,
   type Run,
-  setterOf,
 } from "./frame.ts";
 import { genericFor, numericFor, repeatLoop, whileLoop } from "./loops.ts";
 import type { Machine } from "./machine.ts";
-import { assign, BINARY, call, index, UNARY } from "./operators.ts";
-import { isMethod, type Reference, Scopes } from "./scopes.ts";
+import { Operand } from "./operand.ts";
+import { assign, binary, callAt, index, UNARY } from "./operators.ts";
+import { isMethod, type Reference, Scopes, type Variable } from "./scopes.ts";
 import { block, valuesAndRest, valuesOf } from "./sequences.ts";
 import { LuaTable } from "./table.ts";
 import { isTrue, LuaError, type LuaFunction, NOTHING, type Value } from "./values.ts";
@@ -98,21 +100,21 @@ class Compiler {
       case "IfStatement":
         return this.#if(node.clauses);
       case "WhileStatement":
-        return whileLoop(this.#machine, this.#condition(node.condition), this.#block(node.body));
+        return whileLoop(this.#machine, this.#expression(node.condition), this.#block(node.body));
       case "RepeatStatement":
-        return repeatLoop(this.#machine, this.#block(node.body), this.#condition(node.condition));
+        return repeatLoop(this.#machine, this.#block(node.body), this.#expression(node.condition));
       case "ForNumericStatement":
         return numericFor(
           this.#machine,
           [node.start, node.end, ...(node.step ? [node.step] : [])].map((bound) => this.#expression(bound)),
-          setterOf(this.#scopes.variableOf(node.variable)),
+          this.#scopes.variableOf(node.variable),
           this.#block(node.body),
         );
       case "ForGenericStatement":
         return genericFor(
           this.#machine,
           this.#expressionList(node.iterators),
-          node.variables.map((name) => setterOf(this.#scopes.variableOf(name))),
+          node.variables.map(this.#scopes.variableOf),
           this.#block(node.body),
         );
       case "DoStatement":
@@ -124,20 +126,17 @@ class Compiler {
     }
   }
 
-  #local({ variables, init }: Local): Run {
-    const declare = variables.map((name) => setterOf(this.#scopes.variableOf(name)));
-    const [first] = declare;
-    if (first && declare.length === 1 && init.length === 1) {
-      const evaluate = this.#expression(init[0] as Expression);
-      return (frame) => {
-        first(frame, evaluate(frame));
-        return undefined;
-      };
+  #local({ variables: names, init }: Local): Run {
+    const variables = names.map(this.#scopes.variableOf);
+    const [first] = variables;
+    if (first && variables.length === 1 && init.length === 1) {
+      const value = this.#expression(init[0] as Expression);
+      return (frame) => void declare(frame, first, value.read(frame));
     }
     const values = this.#expressionList(init);
     return (frame) => {
       const found = values(frame);
-      for (let i = 0; i < declare.length; i++) declare[i]?.(frame, found[i]);
+      for (let i = 0; i < variables.length; i++) declare(frame, variables[i] as Variable, found[i]);
       return undefined;
     };
   }
@@ -157,13 +156,13 @@ class Compiler {
   }
 
   /** The expressions of the left side are evaluated before the right side, and the value is assigned last. */
-  #assignOne(node: Target, value: Evaluate): Run {
+  #assignOne(node: Target, value: Operand): Run {
     if (node.type === "Identifier") {
       const set = this.#assigner(node);
-      return (frame) => void set(frame, value(frame));
+      return (frame) => void set(frame, value.read(frame));
     }
     const [base, key, label] = this.#field(node);
-    return (frame) => void assign(this.#machine, base(frame), key(frame), value(frame), label);
+    return (frame) => void assign(this.#machine, base.read(frame), key.read(frame), value.read(frame), label);
   }
 
   /** Compiles one target of a multiple assignment. All targets are evaluated first, each to a setter for its value. */
@@ -174,14 +173,15 @@ class Compiler {
     }
     const [base, key, label] = this.#field(node);
     return (frame: Frame) => {
-      const [object, at] = [base(frame), key(frame)];
+      const [object, at] = [base.read(frame), key.read(frame)];
       return (value: Value) => assign(this.#machine, object, at, value, label);
     };
   }
 
   /** Compiles the `a` and `b` of `a[b]` or `a.b`. `label` describes `a` in error messages. */
-  #field(node: Field): readonly [base: Evaluate, key: Evaluate, label: string] {
-    const key = node.type === "MemberExpression" ? constant(node.identifier.name) : this.#expression(node.index);
+  #field(node: Field): readonly [base: Operand, key: Operand, label: string] {
+    const key =
+      node.type === "MemberExpression" ? Operand.constant(node.identifier.name) : this.#expression(node.index);
     return [this.#expression(node.base), key, describe(node.base, this.#scopes.referenceOf)];
   }
 
@@ -203,33 +203,27 @@ class Compiler {
     const make = this.#function(node);
     if (node.isLocal && node.identifier?.type === "Identifier") {
       const variable = this.#scopes.variableOf(node.identifier);
-      const declare = setterOf(variable);
       return (frame) => {
         // Declare the variable first, since the function may call itself.
-        declare(frame, undefined);
+        declare(frame, variable, undefined);
         const closure = make(frame);
         if (variable.isCaptured) (frame.slots[variable.slot] as Box).value = closure;
         else frame.slots[variable.slot] = closure;
         return undefined;
       };
     }
-    return this.#assignOne(node.identifier as Target, make);
+    return this.#assignOne(node.identifier as Target, Operand.computed(make));
   }
 
   #if(clauses: readonly Clause[]): Run {
     const rows = clauses.map((clause) => ({
-      holds: clause.type === "ElseClause" ? () => true : this.#condition(clause.condition),
+      condition: clause.type === "ElseClause" ? Operand.constant(true) : this.#expression(clause.condition),
       run: this.#block(clause.body),
     }));
     return (frame) => {
-      for (const { holds, run } of rows) if (holds(frame)) return run(frame);
+      for (const { condition, run } of rows) if (isTrue(condition.read(frame))) return run(frame);
       return undefined;
     };
-  }
-
-  #condition(node: Expression): (frame: Frame) => boolean {
-    const evaluate = this.#expression(node);
-    return (frame) => isTrue(evaluate(frame));
   }
 
   /** All values of a list of expressions. Only the last expression may have several. */
@@ -244,18 +238,25 @@ class Compiler {
     return node.type === "VarargLiteral" ? ({ rest }) => rest : this.#call(node as Call);
   }
 
-  #expression(node: Expression): Evaluate {
+  #expression(node: Expression): Operand {
     switch (node.type) {
       case "StringLiteral":
       case "NumericLiteral":
       case "BooleanLiteral":
-        return constant(node.value);
+        return Operand.constant(node.value);
       case "NilLiteral":
-        return constant(undefined);
-      case "VarargLiteral":
-        return ({ rest }) => rest[0];
+        return Operand.constant(undefined);
       case "Identifier":
         return this.#variable(node, this.#scopes.referenceOf(node));
+      default:
+        return Operand.computed(this.#computation(node));
+    }
+  }
+
+  #computation(node: Expression): Evaluate {
+    switch (node.type) {
+      case "VarargLiteral":
+        return ({ rest }) => rest[0];
       case "FunctionDeclaration":
         return this.#function(node);
       case "MemberExpression":
@@ -266,42 +267,36 @@ class Compiler {
       case "UnaryExpression": {
         const run = UNARY.get(node.operator) as NonNullable<ReturnType<typeof UNARY.get>>;
         const value = this.#expression(node.argument);
-        return (frame) => run(this.#machine, value(frame));
+        return (frame) => run(this.#machine, value.read(frame));
       }
-      case "BinaryExpression": {
-        const run = BINARY.get(node.operator) as NonNullable<ReturnType<typeof BINARY.get>>;
-        const [left, right] = [this.#expression(node.left), this.#expression(node.right)];
-        return (frame) => run(this.#machine, left(frame), right(frame));
-      }
+      case "BinaryExpression":
+        return binary(this.#machine, node.operator, this.#expression(node.left), this.#expression(node.right));
       case "LogicalExpression": {
         const [left, right] = [this.#expression(node.left), this.#expression(node.right)];
         const shortCircuitsOn = node.operator === "or";
         return (frame) => {
-          const value = left(frame);
-          return isTrue(value) === shortCircuitsOn ? value : right(frame);
+          const value = left.read(frame);
+          return isTrue(value) === shortCircuitsOn ? value : right.read(frame);
         };
       }
       default: {
-        const evaluate = this.#call(node);
+        const evaluate = this.#call(node as Call);
         return (frame) => evaluate(frame)[0];
       }
     }
   }
 
-  #variable({ name }: Identifier, reference: Reference): Evaluate {
-    if (reference.kind === "captured") return ({ captured }) => (captured[reference.index] as Box).value;
-    if (reference.kind === "global") return () => index(this.#machine, this.#globals, name);
-    const { variable } = reference;
-    if (variable.isCaptured) return ({ slots }) => (slots[variable.slot] as Box).value;
-    return ({ slots }) => slots[variable.slot] as Value;
+  #variable({ name }: Identifier, reference: Reference): Operand {
+    if (reference.kind !== "global") return Operand.variable(reference);
+    return Operand.computed(() => index(this.#machine, this.#globals, name));
   }
 
   #index(node: Field): Evaluate {
     const [base, key, label] = this.#field(node);
     return (frame) => {
-      const object = base(frame);
-      if (object instanceof LuaTable && !object.metatable) return object.get(key(frame));
-      return index(this.#machine, object, key(frame), label);
+      const object = base.read(frame);
+      if (object instanceof LuaTable && !object.metatable) return object.get(key.read(frame));
+      return index(this.#machine, object, key.read(frame), label);
     };
   }
 
@@ -311,14 +306,14 @@ class Compiler {
     const initializers = (rest ? fields.slice(0, -1) : fields).map((field) => {
       const value = this.#expression(field.value);
       if (field.type === "TableKey") return { key: this.#expression(field.key), value };
-      return { key: field.type === "TableKeyString" ? constant(field.key.name) : undefined, value };
+      return { key: field.type === "TableKeyString" ? Operand.constant(field.key.name) : undefined, value };
     });
     return (frame) => {
       const table = new LuaTable();
       const items: Value[] = [];
       for (const { key, value } of initializers)
-        if (key) assign(this.#machine, table, key(frame), value(frame));
-        else items.push(value(frame));
+        if (key) assign(this.#machine, table, key.read(frame), value.read(frame));
+        else items.push(value.read(frame));
       if (rest) for (const value of rest(frame)) items.push(value);
       table.setItems(items);
       return table;
@@ -334,22 +329,15 @@ class Compiler {
         : this.#expressionList([node.type === "TableCallExpression" ? node.arguments : node.argument]);
     const { base } = node;
     const label = describe(base, this.#scopes.referenceOf);
-    const run = (callee: Value, values: readonly Value[]): readonly Value[] => {
-      machine.line = line;
-      const results = call(machine, callee, values, label);
-      // Restore the line number, which the callee has changed.
-      machine.line = line;
-      return results;
-    };
     if (base.type === "MemberExpression" && base.indexer === ":") {
       const object = this.#expression(base.base);
       return (frame) => {
-        const self = object(frame);
-        return run(index(machine, self, base.identifier.name), [self, ...args(frame)]);
+        const self = object.read(frame);
+        return callAt(machine, line, index(machine, self, base.identifier.name), [self, ...args(frame)], label);
       };
     }
     const callee = this.#expression(base);
-    return (frame) => run(callee(frame), args(frame));
+    return (frame) => callAt(machine, line, callee.read(frame), args(frame), label);
   }
 
   #function(node: FunctionNode): Evaluate {
@@ -357,17 +345,15 @@ class Compiler {
     const scope = this.#scopes.scopeOf(node);
     const run = this.#block(node.body);
     const named = node.parameters.filter((parameter) => parameter.type === "Identifier");
-    const parameters = [...(isMethod(node) ? [node] : []), ...named].map((name) =>
-      setterOf(this.#scopes.variableOf(name)),
-    );
+    const parameters = [...(isMethod(node) ? [node] : []), ...named].map(this.#scopes.variableOf);
     const hasRest = named.length < node.parameters.length;
     return (outer) => {
-      const captured = scope.captures.map((reference) => boxOf(reference, outer));
+      const captured = boxesOf(scope.captures, outer);
       return (args) => {
         machine.enter();
         const rest = hasRest ? args.slice(parameters.length) : NOTHING;
         const frame: Frame = { slots: new Array(scope.slots), captured, rest };
-        for (let i = 0; i < parameters.length; i++) parameters[i]?.(frame, args[i]);
+        for (let i = 0; i < parameters.length; i++) declare(frame, parameters[i] as Variable, args[i]);
         try {
           return run(frame) ?? NOTHING;
         } finally {

@@ -23,20 +23,19 @@ export type Run = (frame: Frame) => readonly Value[] | undefined;
 
 export const BREAK: readonly Value[] = [];
 
-export const constant =
-  (value: Value): Evaluate =>
-  () =>
-    value;
-
 /** If inner functions use the variable, each execution of its declaration makes a new box. */
-export function setterOf(variable: Variable): (frame: Frame, value: Value) => void {
-  const { slot } = variable;
-  return ({ slots }, value) => {
-    slots[slot] = variable.isCaptured ? { value } : value;
-  };
+export function declare({ slots }: Frame, { slot, isCaptured }: Variable, value: Value): void {
+  slots[slot] = isCaptured ? { value } : value;
 }
 
-export const boxOf = (reference: Reference, { slots, captured }: Frame): Box =>
+/** The variables that a function captures when it is made in this frame. */
+export function boxesOf(references: readonly Reference[], frame: Frame): Box[] {
+  const boxes = new Array<Box>(references.length);
+  for (let i = 0; i < boxes.length; i++) boxes[i] = boxOf(references[i] as Reference, frame);
+  return boxes;
+}
+
+const boxOf = (reference: Reference, { slots, captured }: Frame): Box =>
   (reference.kind === "captured"
     ? captured[reference.index]
     : slots[(reference as Extract<Reference, { kind: "local" }>).variable.slot]) as Box;

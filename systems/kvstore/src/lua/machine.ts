@@ -1,4 +1,5 @@
 /** The Lua interpreter's state during one script run: the current line, and the remaining time and memory. */
+import { performance } from "node:perf_hooks";
 import { usedBytes } from "../memory.ts";
 import { JSON_DEFAULTS, type JsonSettings } from "./json-defaults.ts";
 import { LuaError, type Value } from "./values.ts";

@@ -1,5 +1,7 @@
 /** Lua's operators, indexing, assignment and calls, with their metamethods ("events", such as `__add`). */
+import type { Evaluate } from "./frame.ts";
 import type { Machine } from "./machine.ts";
+import type { Operand } from "./operand.ts";
 import { LuaTable } from "./table.ts";
 import { isTrue, LuaError, toNumber, toText, typeOf, type Value } from "./values.ts";
 
@@ -68,16 +70,22 @@ function concat(machine: Machine, a: Value, b: Value): Value {
   throw machine.error(`attempt to concatenate a ${typeOf(left === undefined ? a : b)} value`);
 }
 
-export const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
+const BINARY: ReadonlyMap<string, Operator> = new Map<string, Operator>([
   ...Object.entries(NUMERIC).map(([sign, [event, run]]) => [sign, arithmetic(event, run)] as const),
-  ["==", (_, a, b) => areEqual(a, b)],
-  ["~=", (_, a, b) => !areEqual(a, b)],
   ["<", isLess],
   [">", (machine, a, b) => isLess(machine, b, a)],
   ["<=", (machine, a, b) => compareOrder(machine, "__le", a, b)],
   [">=", (machine, a, b) => compareOrder(machine, "__le", b, a)],
-  ["..", concat],
 ]);
+
+/** Compiles a binary expression. The most common operators have closures of their own, into which V8 inlines them. */
+export function binary(machine: Machine, operator: string, left: Operand, right: Operand): Evaluate {
+  if (operator === "==") return (frame) => areEqual(left.read(frame), right.read(frame));
+  if (operator === "~=") return (frame) => !areEqual(left.read(frame), right.read(frame));
+  if (operator === "..") return (frame) => concat(machine, left.read(frame), right.read(frame));
+  const run = BINARY.get(operator) as Operator;
+  return (frame) => run(machine, left.read(frame), right.read(frame));
+}
 
 export const UNARY: ReadonlyMap<string, (machine: Machine, value: Value) => Value> = new Map([
   ["not", (_: Machine, value: Value): Value => !isTrue(value)],
@@ -150,4 +158,19 @@ export function call(machine: Machine, callee: Value, args: readonly Value[], la
   const run = metamethod(callee, "__call");
   if (typeof run === "function") return run([callee, ...args]);
   throw machine.error(`attempt to call ${describeValue(callee, label)}`);
+}
+
+/** Like `call`, for a call in this line of the program. */
+export function callAt(
+  machine: Machine,
+  line: number,
+  callee: Value,
+  args: readonly Value[],
+  label: string,
+): readonly Value[] {
+  machine.line = line;
+  const results = call(machine, callee, args, label);
+  // Restore the line number, which the callee has changed.
+  machine.line = line;
+  return results;
 }

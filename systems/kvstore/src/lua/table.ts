@@ -64,6 +64,7 @@ export class LuaTable {
 
   /** Sets the items of a constructor such as `{1, nil, 3}`, whose length may reach beyond a nil. */
   setItems(items: readonly Value[]): void {
+    if (items.length === 0) return;
     const length = lengthOf(items);
     // A placeholder keeps the items after a nil in the array.
     for (let i = 0; i < items.length; i++) this.set(i + 1, i < length ? (items[i] ?? false) : items[i]);
@@ -73,6 +74,11 @@ export class LuaTable {
   /** The table's length in Lua's sense: the last item before a nil. */
   get length(): number {
     return this.#array.length;
+  }
+
+  /** Whether the table has never had anything but `items`. */
+  get isList(): boolean {
+    return this.#entries === undefined;
   }
 
   /** The items from 1 to `length`. */

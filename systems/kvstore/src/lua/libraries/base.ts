@@ -91,7 +91,9 @@ function unpack(args: Arguments): readonly Value[] {
   const table = args.table(1);
   const [from, to] = [args.integer(2, 1), args.integer(3, table.length)];
   if (to - from >= MAX_UNPACKED) throw args.machine.error("too many results to unpack");
-  return Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => table.get(from + i));
+  const values: Value[] = [];
+  for (let i = 0; i <= to - from; i++) values.push(table.get(from + i));
+  return values;
 }
 
 export const BASE_LIBRARY: Library = {

@@ -1,4 +1,5 @@
 /** Lua's `cmsgpack`. Strings are treated as bytes. The hex numbers are MessagePack's format tags (msgpack.org). */
+import { fromLatin1 } from "../../buffers.ts";
 import type { Arguments, Library } from "../arguments.ts";
 import { LuaTable } from "../table.ts";
 import type { Value } from "../values.ts";
@@ -120,9 +121,10 @@ class Writer {
 class Reader {
   at: number;
   readonly #args: Arguments;
-  readonly #bytes: Buffer;
+  /** A Lua string. Taking parts of it is cheaper than decoding each from a Buffer. */
+  readonly #bytes: string;
 
-  constructor(args: Arguments, bytes: Buffer, at: number) {
+  constructor(args: Arguments, bytes: string, at: number) {
     this.#args = args;
     this.#bytes = bytes;
     this.at = at;
@@ -147,29 +149,38 @@ class Reader {
   }
 
   take(size: number): Buffer {
-    const at = this.#skip(size);
-    return this.#bytes.subarray(at, this.at);
+    return fromLatin1(this.#text(size));
   }
 
-  text = (sizeBytes: number): string => this.#text(this.#unsigned(sizeBytes));
-  list = (sizeBytes: number, depth: number): Value => this.#list(this.#unsigned(sizeBytes), depth);
-  map = (sizeBytes: number, depth: number): Value => this.#map(this.#unsigned(sizeBytes), depth);
+  text(sizeBytes: number): string {
+    return this.#text(this.#unsigned(sizeBytes));
+  }
+
+  list(sizeBytes: number, depth: number): Value {
+    return this.#list(this.#unsigned(sizeBytes), depth);
+  }
+
+  map(sizeBytes: number, depth: number): Value {
+    return this.#map(this.#unsigned(sizeBytes), depth);
+  }
 
   /** Returns where the next `size` bytes begin, and advances past them. */
   #skip(size: number): number {
     const at = this.at;
-    if (at + size > this.#bytes.length) throw this.#args.machine.error("Missing bytes in input.");
+    if (at < 0 || at + size > this.#bytes.length) throw this.#args.machine.error("Missing bytes in input.");
     this.at += size;
     return at;
   }
 
   #unsigned(size: number): number {
-    return this.#bytes.readUIntBE(this.#skip(size), size);
+    let value = 0;
+    for (let at = this.#skip(size); at < this.at; at++) value = value * 256 + this.#bytes.charCodeAt(at);
+    return value;
   }
 
   #text(length: number): string {
     const at = this.#skip(length);
-    return this.#bytes.toString("latin1", at, this.at);
+    return this.#bytes.slice(at, this.at);
   }
 
   #checkDepth(depth: number): void {
@@ -220,7 +231,7 @@ const READERS: Readonly<Record<number, (reader: Reader, depth: number) => Value>
 
 /** Reads at most `limit` values, beginning at `offset`. */
 function read(args: Arguments, limit: number, offset: number): { readonly values: Value[]; readonly next: number } {
-  const reader = new Reader(args, Buffer.from(args.text(1), "latin1"), offset);
+  const reader = new Reader(args, args.text(1), offset);
   const values: Value[] = [];
   while (!reader.atEnd && values.length < limit) values.push(reader.value());
   return { values, next: reader.atEnd ? -1 : reader.at };
