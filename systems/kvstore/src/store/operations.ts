@@ -4,7 +4,7 @@
  * operation must return an answer for any arguments. Answer and effect must depend only on arguments and keyspace.
  */
 
-import { EMPTY, wordOf } from "../buffers.ts";
+import { EMPTY, fromLatin1, wordOf } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
   MAX_REPLY_BYTES,
@@ -80,7 +80,7 @@ function increment(space: Keyspace, args: Args): Reply {
   if (before === undefined || by === undefined) return NOT_AN_INTEGER;
   const after = before + by;
   if (after !== BigInt.asIntN(64, after)) return WOULD_OVERFLOW;
-  replaceValue(space, key, old, Buffer.from(String(after)));
+  replaceValue(space, key, old, fromLatin1(String(after)));
   return after;
 }
 

@@ -2,6 +2,7 @@
  * The memtable: the latest change of each key that is not yet in LMDB. "Beneath" it are older memtables and LMDB.
  * Writes only append to a hashed log (row-log.ts); the keys are sorted lazily, as Latin-1 text, when a scan needs them.
  */
+import { fromLatin1 } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
 import { hashOf } from "./key-hash.ts";
@@ -203,14 +204,14 @@ export class Overlay {
     for (const keyText of isReverse ? this.#sortKeys().downwards(last) : this.#sortKeys().upwards(first)) {
       if (isReverse ? first !== undefined && keyText < first : last !== undefined && keyText > last) return;
       if ((afterStart && keyText === first) || (!includeEnd && keyText === last)) continue;
-      const key = keyFromText(keyText);
+      const key = fromLatin1(keyText);
       yield { key, stored: this.#storedOf(key) };
     }
   }
 
   /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
   *expiringBefore(time: number): Generator<ExpiringKey> {
-    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: keyFromText(id), expiresAt };
+    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: fromLatin1(id), expiresAt };
   }
 
   #trackNewKey(key: Uint8Array, countBefore: number): void {
@@ -227,14 +228,14 @@ export class Overlay {
     const keyText = this.#rows.keyTextAt(position);
     let lower = this.#beneath.get(keyText);
     if (lower === undefined) {
-      lower = peek(keyFromText(keyText));
+      lower = peek(fromLatin1(keyText));
       this.#beneath.set(keyText, lower);
     }
     return lower;
   }
 
   #newExpiryHeap(): ExpiryHeap {
-    return new ExpiryHeap((keyText, expiresAt) => expiryOf(this.#storedOf(keyFromText(keyText))) === expiresAt);
+    return new ExpiryHeap((keyText, expiresAt) => expiryOf(this.#storedOf(fromLatin1(keyText))) === expiresAt);
   }
 
   /** Inserts a few new keys one by one. Many are appended and sorted, which is fast since the rest is in order. */
@@ -260,7 +261,5 @@ function chargeChange(bytes: number): void {
 }
 
 const expiryOf = (stored: Uint8Array | undefined): number | undefined => stored && firstExpiryIn(stored as Buffer);
-
-const keyFromText = (keyText: string): Buffer => Buffer.from(keyText, "latin1");
 
 const keyTextOf = (key: Uint8Array): string => (key as Buffer).toString("latin1");

@@ -20,7 +20,16 @@ export const at = (args: Args, index: number): Buffer => args[index] ?? EMPTY;
 /** The word as Redis' errors quote it: up to the first zero byte. */
 export const quoted = (word: Buffer | undefined): string => String(word).split("\0", 1)[0] as string;
 
-export const keyword = (word: Buffer | undefined): string => (word ? wordOf(word).toUpperCase() : "");
+const LOWER_CASE_A = 0x61;
+const MAX_KEYWORD_BYTES = 24;
+
+/** The word in upper case. Clients mostly send it so, and then it needs no conversion, which calls into native code. */
+export function keyword(word: Buffer | undefined): string {
+  if (!word) return "";
+  let isUpperCase = word.length <= MAX_KEYWORD_BYTES;
+  for (let i = 0; isUpperCase && i < word.length; i++) isUpperCase = (word[i] as number) < LOWER_CASE_A;
+  return isUpperCase ? wordOf(word) : wordOf(word).toUpperCase();
+}
 
 /** Parses an integer. Values beyond 2^53 are rounded, which is harmless: no collection here has so many members. */
 export function integer(word: Buffer | undefined, errorReply: ReplyError | string = NOT_AN_INTEGER): number {

@@ -13,11 +13,11 @@
  * one item, so there are never more nodes than items.
  */
 import { Buffer } from "node:buffer";
-import { copyOf } from "../../buffers.ts";
-import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
+import { copyOf, EMPTY } from "../../buffers.ts";
+import { type Span, setUint48, spanOf, uint32At, uint48At } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareItemAt, compareSpan, itemAt, itemEnd, itemOffset, itemOffsets } from "./runs.ts";
+import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemOffset } from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -34,7 +34,7 @@ export interface Root {
 }
 
 export function rootIn(typeMeta: Buffer): Root {
-  return { height: typeMeta[0] ?? 0, id: uint48At(typeMeta, 1), lastId: uint48At(typeMeta, 1 + ID_BYTES) };
+  return { id: uint48At(typeMeta, 1), height: typeMeta[0] ?? 0, lastId: uint48At(typeMeta, 1 + ID_BYTES) };
 }
 
 export function rootBytes({ id, height, lastId }: Root): Buffer {
@@ -66,19 +66,18 @@ export class CountedBTreeReader {
   }
 
   /**
-   * Items from an index to the end or, in reverse, to the start. Finish iterating before you change anything. Each leaf
-   * is copied, so that later in-place changes do not affect the items.
+   * Up to `limit` items from an index to the end or, in reverse, to the start. Finish iterating before you change
+   * anything. The items are copied from each leaf, so that later in-place changes do not affect them.
    */
-  *from(index: number, isReverse = false): Generator<Buffer> {
-    for (let next = index; next >= 0 && next < this.itemCount; ) {
+  *from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Generator<Buffer> {
+    for (let next = index, left = limit; left > 0 && next >= 0 && next < this.itemCount; ) {
       const { leaf, first } = this.#leafAt(next);
-      const run = copyOf(viewOf(leaf));
-      if (isReverse) {
-        const starts = itemOffsets(run);
-        for (; next >= first; next--) yield meteredItem(itemAt(run, starts[next - first] as number));
-      } else
-        for (let at = itemOffset(run, next - first); at < run.length; at = itemEnd(run, at), next++)
-          yield meteredItem(itemAt(run, at));
+      const count = isReverse ? Math.min(left, next - first + 1) : left;
+      const items = copyItems(leaf, next - first - (isReverse ? count - 1 : 0), count);
+      if (isReverse) items.reverse();
+      for (let i = 0; i < items.length; i++) yield meteredItem(items[i] as Buffer);
+      next += isReverse ? -items.length : items.length;
+      left -= items.length;
     }
   }
 
@@ -193,15 +192,15 @@ export class InnerNode {
   }
 
   children(): Child[] {
-    return Array.from({ length: this.size }, (_, i) => ({
-      id: this.childId(i),
-      count: this.itemsUnder(i),
-      separator: this.#separatorOf(i),
-    }));
+    const children: Child[] = [];
+    for (let i = 0; i < this.size; i++)
+      children.push({ id: this.childId(i), count: this.itemsUnder(i), separator: this.#separatorOf(i) });
+    return children;
   }
 
   #separatorOf(child: number): Buffer {
-    return this.#bytes.subarray(this.#separatorOffset(child), this.#separatorOffset(child + 1));
+    const [start, end] = [this.#separatorOffset(child), this.#separatorOffset(child + 1)];
+    return start === end ? EMPTY : this.#bytes.subarray(start, end);
   }
 
   /** Where the child's separator begins, which is where the previous child's separator ends. */

@@ -2,8 +2,18 @@
  * Inserts into and removes from the counted B+ tree of a large list or sorted set (counted-btree-reader.ts). Nearly all
  * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
  */
-import { EMPTY } from "../../buffers.ts";
-import { type Span, setUint48, sizedLength, spanOf, varintAt, varintEnd, viewOf, writeSized } from "../bytes.ts";
+import { copyInto, EMPTY } from "../../buffers.ts";
+import {
+  type Span,
+  setUint32,
+  setUint48,
+  sizedLength,
+  spanOf,
+  varintAt,
+  varintEnd,
+  viewOf,
+  writeSized,
+} from "../bytes.ts";
 import {
   CHILD_BYTES,
   type Child,
@@ -161,7 +171,7 @@ export class CountedBTree extends CountedBTreeReader {
     let level = nodes;
     while (level.length > 1) {
       level = this.#writeInner(this.#newId(), level, "end");
-      this.root = { ...this.root, height: this.root.height + 1 };
+      this.root = { id: this.root.id, height: this.root.height + 1, lastId: this.root.lastId };
     }
     const id = level[0]?.id ?? this.#newId();
     this.root = { id, height: level.length === 0 ? 0 : this.root.height, lastId: this.root.lastId };
@@ -186,7 +196,7 @@ export class CountedBTree extends CountedBTreeReader {
       removed === 0 && this.#isSorted ? node.childForItem(items[0] as Buffer) : node.childForIndex(index).child;
     const first = node.itemsBefore(child);
     if (index + removed > first + node.itemsUnder(child)) return this.#removeAcross(id, height, node, change);
-    const nodes = this.#spliceSubtree(node.childId(child), height - 1, { ...change, index: index - first });
+    const nodes = this.#spliceSubtree(node.childId(child), height - 1, { index: index - first, removed, items });
     if (nodes.length === 1) {
       const difference = items.length - removed;
       const count = node.itemsBefore(node.size) + difference;
@@ -285,7 +295,7 @@ export class CountedBTree extends CountedBTreeReader {
 
   #newId(): number {
     const lastId = this.root.lastId + 1;
-    this.root = { ...this.root, lastId };
+    this.root = { id: this.root.id, height: this.root.height, lastId };
     return lastId;
   }
 }
@@ -309,7 +319,7 @@ function lowerBoundOffset({ bytes, start, end }: Span, item: Buffer): number {
 }
 
 const withSeparator = ([first, ...others]: readonly Child[], { separator }: Child): Child[] =>
-  first ? [{ ...first, separator }, ...others] : [];
+  first ? [{ id: first.id, count: first.count, separator }, ...others] : [];
 
 const sideOf = (index: number, positions: number): Side =>
   index >= positions - 1 ? "end" : index === 0 ? "start" : "middle";
@@ -322,13 +332,16 @@ function separatorBetween(last: Buffer, first: Buffer): Buffer {
 }
 
 function encodeInnerNode(children: readonly Child[]): Buffer {
-  const table = Buffer.allocUnsafe(2 + children.length * CHILD_BYTES);
-  table.writeUInt16BE(children.length, 0);
+  const separatorsAt = 2 + children.length * CHILD_BYTES;
+  const node = Buffer.allocUnsafe(children.reduce((size, { separator }) => size + separator.length, separatorsAt));
+  let at = node.writeUInt16BE(children.length, 0);
   let end = 0;
-  for (const [i, { id, separator }] of children.entries()) {
+  for (const { id, separator } of children) {
+    copyInto(node, separator, separatorsAt + end);
     end += separator.length;
-    setUint48(table, id, 2 + i * CHILD_BYTES);
-    table.writeUInt32BE(end, 2 + i * CHILD_BYTES + ID_BYTES);
+    setUint48(node, id, at);
+    setUint32(node, end, at + ID_BYTES);
+    at += CHILD_BYTES;
   }
-  return Buffer.concat([table, ...children.map(({ separator }) => separator)]);
+  return node;
 }

@@ -1,6 +1,6 @@
 /** Commands that change hashes. */
 
-import { EMPTY } from "../../buffers.ts";
+import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, OK, type Reply, ReplyError, WOULD_OVERFLOW } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -9,12 +9,12 @@ import { type Args, at } from "./arguments.ts";
 import { openHash } from "./fields/hash.ts";
 
 /** Arguments: the key, then fields and values in turn. The fields lose their expiries. Returns how many are new. */
-const setFields: Edit = (space, [key = EMPTY, ...pairs]) => {
-  const hash = openHash(space, key);
+const setFields: Edit = (space, args) => {
+  const hash = openHash(space, at(args, 0));
   let added = 0;
-  for (let i = 0; i + 1 < pairs.length; i += 2) {
-    if (hash.set(pairs[i] as Buffer, pairs[i + 1] as Buffer)) added++;
-    else hash.persist?.(pairs[i] as Buffer);
+  for (let i = 1; i + 1 < args.length; i += 2) {
+    if (hash.set(at(args, i), at(args, i + 1))) added++;
+    else hash.persist?.(at(args, i));
   }
   hash.save();
   return added;
@@ -40,7 +40,7 @@ function add(space: Keyspace, [key = EMPTY, field = EMPTY]: Args, sum: (old: Buf
   const hash = openHash(space, key);
   const result = sum(hash.get(field));
   if (result instanceof ReplyError) return result;
-  hash.set(field, Buffer.from(String(result)));
+  hash.set(field, fromLatin1(String(result)));
   hash.save();
   return result;
 }

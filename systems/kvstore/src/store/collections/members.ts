@@ -150,7 +150,7 @@ export class Members implements ReadableMembers {
   set(name: Buffer, value: Buffer, isNew = this.get(name) === undefined): boolean {
     if (isNew) this.#size++;
     if (this.#packed && !this.#canStayPacked(name, value)) this.#unpack();
-    if (this.#packed) this.#packed = this.#repacked(this.#packed, [name, value], isNew);
+    if (this.#packed) this.#packed = this.#repacked(this.#packed, name, value, isNew);
     else putMember(this.#unpacked as CollectionParts, this.#partKeyOf(name), name, value);
     return isNew;
   }
@@ -200,7 +200,7 @@ export class Members implements ReadableMembers {
   }
 
   /** A changed member keeps its place unless `insertionOffset` moves it. */
-  #repacked(run: Buffer, [name, value]: Member, isNew: boolean): Buffer {
+  #repacked(run: Buffer, name: Buffer, value: Buffer, isNew: boolean): Buffer {
     const { insertionOffset } = this.#limits;
     if (!isNew) {
       const at = itemEnd(run, pairOffset(run, name));

@@ -60,6 +60,18 @@ export class PartsReader {
     return key;
   }
 
+  /** Up to `limit` full keys, as `keyFor` makes them, from `start` (inclusive) to `end` (exclusive). */
+  keysBetween(table: number, start: Uint8Array, end: Uint8Array | undefined, limit: number): Buffer[] {
+    const rows = this.#parts.range({
+      start: partKey(this.id, table, start),
+      end: end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY),
+      includeEnd: false,
+      keysOnly: true,
+      limit,
+    });
+    return Array.from(rows, ({ key }) => key);
+  }
+
   /** The parts in byte order of their keys, or in reverse. Finish the walk before you change anything. */
   *range(table: number, { start, end, includeEnd = true, ...query }: RangeQuery = {}): Generator<Part> {
     const rows = this.#parts.range({

@@ -1,8 +1,9 @@
 /** Parses the ranges of ZRANGE and related commands (by rank, score or name), and finds them in a sorted set. */
+import { EMPTY } from "../../buffers.ts";
 import { SYNTAX_ERROR } from "../../reply.ts";
-import { type Args, indexRangeWithin, integer, readOptions, refusal } from "./arguments.ts";
+import { type Args, indexRangeWithin, integer, keyword, refusal } from "./arguments.ts";
 import { firstIndex } from "./runs.ts";
-import { parseBound, SCORE_BYTES, scoreBytes } from "./scores.ts";
+import { parseBound, parseDecimal, SCORE_BYTES, scoreBytes } from "./scores.ts";
 import { nameIn, type ReadableSortedSet } from "./sorted.ts";
 
 export type RangeKind = "rank" | "score" | "name";
@@ -20,20 +21,22 @@ export function rangeOf(kind: RangeKind, first: Buffer | undefined, last: Buffer
     return ({ size }) => indexRangeWithin(size, from, to);
   }
   const parse = kind === "score" ? scoreBound : nameBound;
-  const [low, high] = [parse(first, true), parse(last, false)];
+  const [low, high] = [parse(first ?? EMPTY, true), parse(last ?? EMPTY, false)];
   return (sorted) => {
     const from = low(sorted);
     return [from, Math.max(from, high(sorted))];
   };
 }
 
+const OPENING_PARENTHESIS = 0x28;
+
 type RankLookup = (sorted: ReadableSortedSet) => number;
 
 /** Parses `1`, `(1` (exclusive) or `-inf`. */
-function scoreBound(word: Buffer | undefined, isLow: boolean): RankLookup {
-  const text = word?.toString("latin1") ?? "";
-  const isOpen = text.startsWith("(");
-  const score = parseBound(isOpen ? text.slice(1) : text);
+function scoreBound(word: Buffer, isLow: boolean): RankLookup {
+  const isOpen = word[0] === OPENING_PARENTHESIS;
+  const number = isOpen ? word.subarray(1) : word;
+  const score = parseDecimal(number) ?? parseBound(number.toString("latin1"));
   if (score === undefined) throw refusal("min or max is not a float");
   const item = isOpen === isLow ? afterScore(score) : scoreBytes(score);
   return (sorted) => sorted.rankOf(item);
@@ -42,7 +45,9 @@ function scoreBound(word: Buffer | undefined, isLow: boolean): RankLookup {
 /** The bytes of the next higher score, as a search key that sorts after all items with this score. */
 function afterScore(score: number): Buffer {
   const bytes = scoreBytes(score);
-  bytes.writeBigUInt64BE(bytes.readBigUInt64BE() + 1n);
+  let at = SCORE_BYTES - 1;
+  while (bytes[at] === 0xff) bytes[at--] = 0;
+  bytes[at] = (bytes[at] as number) + 1;
   return bytes;
 }
 
@@ -50,11 +55,10 @@ function afterScore(score: number): Buffer {
  * Parses `[name`, `(name` (exclusive), and `-` and `+` for the ends. The result only makes sense if the names are in
  * order, as they are among members with equal scores.
  */
-function nameBound(word: Buffer | undefined, isLow: boolean): RankLookup {
-  const sign = String.fromCharCode(word?.[0] ?? 0);
+function nameBound(word: Buffer, isLow: boolean): RankLookup {
+  const sign = String.fromCharCode(word[0] ?? 0);
   const isEnd = sign === "-" || sign === "+";
-  if (!word || (isEnd && word.length > 1) || !"-+[(".includes(sign))
-    throw refusal("min or max not valid string range item");
+  if ((isEnd && word.length > 1) || !"-+[(".includes(sign)) throw refusal("min or max not valid string range item");
   if (isEnd) return ({ size }) => (sign === "-" ? 0 : size);
   const startsAfterName = (sign === "(") === isLow;
   const name = startsAfterName ? Buffer.concat([word.subarray(1), Buffer.of(0)]) : word.subarray(1);
@@ -81,19 +85,19 @@ export interface Selection {
 }
 
 /** Parses min max [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]. Refuses options that `form` decides. */
-export function selectionOf([first, last, ...words]: Args, form: RangeForm): Selection {
+export function selectionOf(words: Args, form: RangeForm): Selection {
+  const [first, last] = words;
   let { kind, isReverse } = form;
   let [withScores, offset, limit] = [false, 0, -1];
-  if (words.length > 0)
-    readOptions(words, {
-      ...(!form.isStored && { WITHSCORES: [0, () => (withScores = true)] }),
-      LIMIT: [2, (from, count) => ([offset, limit] = [integer(from), integer(count)])],
-      ...(isReverse === undefined && { REV: [0, () => (isReverse = true)] }),
-      ...(kind === undefined && {
-        BYLEX: [0, () => (kind = kindOnce(kind, "name"))],
-        BYSCORE: [0, () => (kind = kindOnce(kind, "score"))],
-      }),
-    });
+  for (let i = 2; i < words.length; i++) {
+    const option = keyword(words[i]);
+    if (option === "WITHSCORES" && !form.isStored) withScores = true;
+    else if (option === "LIMIT" && i + 2 < words.length) [offset, limit] = [integer(words[++i]), integer(words[++i])];
+    else if (option === "REV" && form.isReverse === undefined) isReverse = true;
+    else if (option === "BYLEX" && kind === undefined) kind = "name";
+    else if (option === "BYSCORE" && kind === undefined) kind = "score";
+    else throw refusal(SYNTAX_ERROR);
+  }
   kind ??= "rank";
   if (limit !== -1 && kind === "rank")
     throw refusal("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
@@ -103,11 +107,6 @@ export function selectionOf([first, last, ...words]: Args, form: RangeForm): Sel
   return { withScores, select: (sorted) => itemsInRange(sorted, range(sorted), { kind, isReverse, offset, limit }) };
 }
 
-function kindOnce(before: RangeKind | undefined, kind: RangeKind): RangeKind {
-  if (before !== undefined) throw refusal(SYNTAX_ERROR);
-  return kind;
-}
-
 interface RangeOptions {
   readonly kind: RangeKind | undefined;
   readonly isReverse: boolean | undefined;
@@ -115,17 +114,13 @@ interface RangeOptions {
   readonly limit: number;
 }
 
-function* itemsInRange(
+function itemsInRange(
   sorted: ReadableSortedSet,
   indexes: IndexRange,
   { kind, isReverse, offset, limit }: RangeOptions,
-): Generator<Buffer> {
+): Iterable<Buffer> {
   // In reverse order, ranks count from the last member.
   const [from, to] = isReverse && kind === "rank" ? [sorted.size - indexes[1], sorted.size - indexes[0]] : indexes;
-  let left = offset < 0 ? 0 : Math.min(to - from - offset, limit < 0 ? Number.POSITIVE_INFINITY : limit);
-  if (left <= 0) return;
-  for (const item of sorted.from(isReverse ? to - 1 - offset : from + offset, isReverse)) {
-    yield item;
-    if (--left <= 0) return;
-  }
+  const count = offset < 0 ? 0 : Math.min(to - from - offset, limit < 0 ? Number.POSITIVE_INFINITY : limit);
+  return count <= 0 ? [] : sorted.from(isReverse ? to - 1 - offset : from + offset, isReverse, count);
 }

@@ -5,8 +5,9 @@
 
 import { Buffer } from "node:buffer";
 import { copyRange, EMPTY } from "../../buffers.ts";
-import { sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
+import { type Span, sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
+import { Views } from "../views.ts";
 
 /** A node's capacity: small enough to rewrite with every change, large enough to keep the tree flat. */
 const MAX_ENTRIES = 64;
@@ -48,7 +49,15 @@ export function splitToFit<T>(entries: readonly T[], bytesOf: (entry: T) => numb
   return pieces;
 }
 
-const runBytes = (items: readonly Uint8Array[]): number => items.reduce((size, item) => size + sizedLength(item), 0);
+export const runBytes = (items: readonly Uint8Array[]): number =>
+  items.reduce((size, item) => size + sizedLength(item), 0);
+
+/** Returns the offset after the items. */
+export function writeRun(target: Buffer, items: readonly Uint8Array[], offset: number): number {
+  let at = offset;
+  for (const item of items) at = writeSized(target, item, at);
+  return at;
+}
 
 export const encodeRun = (items: readonly Uint8Array[]): Buffer => spliceRun(EMPTY, 0, 0, items);
 
@@ -58,13 +67,14 @@ export function spliceRun(run: Buffer, from: number, to: number, items: readonly
   chargeSteps(0, length);
   const next = Buffer.allocUnsafe(length);
   copyRange(next, 0, run, 0, from);
-  let at = from;
-  for (const item of items) at = writeSized(next, item, at);
-  copyRange(next, at, run, to, run.length);
+  copyRange(next, writeRun(next, items, from), run, to, run.length);
   return next;
 }
 
-export const itemEnd = (run: Buffer, start: number): number => varintEnd(run, start) + varintAt(run, start);
+export function itemEnd(run: Buffer, start: number): number {
+  const first = run[start] as number;
+  return first < 0x80 ? start + 1 + first : varintEnd(run, start) + varintAt(run, start);
+}
 
 export function itemAt(run: Buffer, start: number): Buffer {
   const from = varintEnd(run, start);
@@ -92,9 +102,28 @@ export function countItems(run: Buffer): number {
   return count;
 }
 
-export function decodeRun(run: Buffer): Buffer[] {
+function itemsIn(run: Buffer): Buffer[] {
+  const views = new Views(run);
   const items: Buffer[] = [];
-  for (let at = 0; at < run.length; at = itemEnd(run, at)) items.push(itemAt(run, at));
+  for (let at = 0; at < run.length; at = itemEnd(run, at)) {
+    const from = varintEnd(run, at);
+    items.push(views.of(from, Math.min(varintAt(run, at), run.length - from)));
+  }
+  return items;
+}
+
+/** Copies of up to `count` items, from the one at this index on. */
+export function copyItems({ bytes, start, end }: Span, index: number, count: number): Buffer[] {
+  const from = itemOffset(bytes, index, start);
+  let to = from;
+  for (let left = count; left > 0 && to < end; left--) to = itemEnd(bytes, to);
+  const copy = Buffer.allocUnsafe(to - from);
+  copyRange(copy, 0, bytes, from, to);
+  return itemsIn(copy);
+}
+
+export function decodeRun(run: Buffer): Buffer[] {
+  const items = itemsIn(run);
   chargeSteps(items.length / 8);
   chargeMemory((items.length * OBJECT_BYTES) / 2);
   return items;

@@ -2,6 +2,7 @@
  * Scores are 64-bit floating-point numbers. They are read and printed as Redis does, and stored as bytes that sort as
  * the numbers do.
  */
+import { Buffer } from "node:buffer";
 import { setUint32, uint32At } from "../bytes.ts";
 
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;

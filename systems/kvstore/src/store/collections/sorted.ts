@@ -8,6 +8,7 @@ import { Buffer } from "node:buffer";
 import { copyInto, EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
+import { upTo } from "./bounds.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, isPacked } from "./head.ts";
@@ -25,6 +26,8 @@ export interface ScoredMember {
 }
 
 export interface ReadableSortedSet extends ReadableItems {
+  /** Like that of `ReadableItems`, but ends after `limit` items. */
+  from(index: number, isReverse?: boolean, limit?: number): Iterable<Buffer>;
   /** How many items are less than this one. */
   rankOf(item: Buffer): number;
 }
@@ -65,7 +68,11 @@ class PackedSortedSet implements ReadableSortedSet {
     return itemOfMember([itemAt(this.#run, at), itemAt(this.#run, itemEnd(this.#run, at))]);
   }
 
-  *from(index: number, isReverse = false): Generator<Buffer> {
+  from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Iterable<Buffer> {
+    return upTo(limit, this.#from(index, isReverse));
+  }
+
+  *#from(index: number, isReverse: boolean): Generator<Buffer> {
     const run = this.#run;
     if (isReverse)
       for (const pair of pairsIn(run.subarray(0, itemOffset(run, 2 * index + 2))).reverse()) yield itemOfMember(pair);
@@ -113,11 +120,10 @@ export class SortedSet {
 
   /** `old` is the member's present score, as `scoreOf` returns it. */
   set(name: Buffer, score: number, old: number | undefined): void {
-    const item = itemOf(name, score);
     this.#members.set(name, scoreBytes(score), old === undefined);
     if (this.#tree) {
       if (old !== undefined) this.#tree.delete(itemOf(name, old));
-      this.#tree.add(item);
+      this.#tree.add(itemOf(name, score));
     } else this.#buildTree();
   }
 

@@ -1,15 +1,15 @@
 /** Commands that change streams, except for their groups. */
 import { OK, type Reply, ReplyError, wrongArity } from "../../../reply.ts";
 import type { Edit } from "../../edit.ts";
-import { integer, readOptions, refusal } from "../arguments.ts";
+import { at, integer, readOptions, refusal } from "../arguments.ts";
 import { type Id, idOf, LAST_ID, msOf, sequenceOf, textOfId } from "./ids.ts";
 import { idIn, trimmingIn, type WantedId } from "./options.ts";
-import { EMPTY_META, Stream, type StreamMeta } from "./stream.ts";
+import { EMPTY_META, Stream } from "./stream.ts";
 
 const MAX_SEQUENCE = 2n ** 64n - 1n;
 const EXHAUSTED = "The stream has exhausted the last possible ID, unable to add more items";
 
-function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number): Id {
+function nextId({ id, isPartial }: WantedId, lastId: Id, now: number): Id {
   if (lastId === LAST_ID) throw refusal(EXHAUSTED);
   const ms = BigInt(now);
   if (id === undefined) return ms > msOf(lastId) ? idOf(ms, 0n) : lastId + 1n;
@@ -21,14 +21,15 @@ function nextId({ id, isPartial }: WantedId, { lastId }: StreamMeta, now: number
 }
 
 /** XADD key [NOMKSTREAM] [trimming] id field value ... */
-const add: Edit = (space, [key, ...words]) => {
-  const { trimming, createsStream, wanted, rest: fields } = trimmingIn(words, true);
+const add: Edit = (space, args) => {
+  const key = at(args, 0);
+  const { trimming, createsStream, wanted, rest: fields } = trimmingIn(args.slice(1), true);
   if (fields.length === 0 || fields.length % 2 !== 0) return wrongArity("xadd");
   if (wanted.id === 0n && !wanted.isPartial) throw refusal("The ID specified in XADD must be greater than 0-0");
-  const stream = Stream.at(space, key as Buffer);
+  const stream = Stream.at(space, key);
   if (!stream && !createsStream) return null;
-  const id = nextId(wanted, stream?.meta ?? EMPTY_META, space.now);
-  const changed = stream ?? Stream.make(space, key as Buffer);
+  const id = nextId(wanted, stream?.lastId ?? EMPTY_META.lastId, space.now);
+  const changed = stream ?? Stream.make(space, key);
   changed.append(id, fields);
   if (trimming) changed.trim(trimming);
   changed.save();

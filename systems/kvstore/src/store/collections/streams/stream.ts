@@ -2,12 +2,14 @@
  * The storage of a Redis stream: entries in order of their ids, each with fields and values. They are in rows of their
  * own (parts.ts), and the key's row holds the last id.
  */
+
 import { Buffer } from "node:buffer";
+import { copyOf, copyRange } from "../../../buffers.ts";
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
 import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
-import { CollectionParts, newCollection, type Part, PartsReader } from "../parts.ts";
-import { decodeRun, encodeRun } from "../runs.ts";
+import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "../parts.ts";
+import { decodeRun, runBytes, writeRun } from "../runs.ts";
 import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
 
 /** The table of entries; groups.ts defines those of groups. */
@@ -77,22 +79,26 @@ const entryOf = ({ key, value }: Part): StreamEntry => ({ id: idIn(key), fields:
 
 export const EMPTY_META: StreamMeta = { lastId: 0n, maxDeletedId: 0n, added: 0, firstId: 0n };
 
+/** Offsets in the encoded `StreamMeta`, which begins with the last id. */
+const ADDED_AT = 2 * ID_BYTES;
+const FIRST_ID_AT = ADDED_AT + 6;
+
 const decodeMeta = (bytes: Buffer): StreamMeta => ({
   lastId: idIn(bytes, 0),
   maxDeletedId: idIn(bytes, ID_BYTES),
-  added: uint48At(bytes, 2 * ID_BYTES),
-  firstId: idIn(bytes, 2 * ID_BYTES + 6),
+  added: uint48At(bytes, ADDED_AT),
+  firstId: idIn(bytes, FIRST_ID_AT),
 });
 
 /** XSETID can set any count. Higher ones are stored as this. */
 const MAX_ADDED = 2 ** 48 - 1;
 
 function encodeMeta({ lastId, maxDeletedId, added, firstId }: StreamMeta): Buffer {
-  const bytes = Buffer.allocUnsafe(3 * ID_BYTES + 6);
+  const bytes = Buffer.allocUnsafe(FIRST_ID_AT + ID_BYTES);
   writeId(bytes, lastId, 0);
   writeId(bytes, maxDeletedId, ID_BYTES);
-  setUint48(bytes, Math.min(added, MAX_ADDED), 2 * ID_BYTES);
-  writeId(bytes, firstId, 2 * ID_BYTES + 6);
+  setUint48(bytes, Math.min(added, MAX_ADDED), ADDED_AT);
+  writeId(bytes, firstId, FIRST_ID_AT);
   return bytes;
 }
 
@@ -110,7 +116,10 @@ export function readStream(space: ReadableKeyspace, key: Uint8Array): StreamRead
 export class Stream {
   readonly parts: CollectionParts;
   size: number;
-  meta: StreamMeta;
+  /** Kept encoded: converting the ids costs more than appending an entry, which needs only one of them. */
+  #meta: Buffer;
+  /** It may exceed `MAX_ADDED` until the stream is saved. */
+  #added: number;
   readonly #space: Keyspace;
   readonly #key: Uint8Array;
   readonly #changes: number;
@@ -123,7 +132,8 @@ export class Stream {
     this.parts = head ? new CollectionParts(space.parts, head.id) : newCollection(space.parts);
     this.size = head?.size ?? 0;
     this.#changes = head?.changes ?? 0;
-    this.meta = head ? decodeMeta(head.typeMeta) : EMPTY_META;
+    this.#meta = head ? copyOf(head.typeMeta) : encodeMeta(EMPTY_META);
+    this.#added = uint48At(this.#meta, ADDED_AT);
   }
 
   static at(space: Keyspace, key: Uint8Array): Stream | undefined {
@@ -136,15 +146,30 @@ export class Stream {
     return new Stream(space, key);
   }
 
+  get meta(): StreamMeta {
+    return decodeMeta(this.#meta);
+  }
+
+  set meta(meta: StreamMeta) {
+    this.#meta = encodeMeta(meta);
+    this.#added = meta.added;
+  }
+
+  get lastId(): Id {
+    return idIn(this.#meta);
+  }
+
   get reader(): StreamReader {
     return new StreamReader(this.parts, this.size, this.meta);
   }
 
   append(id: Id, fields: readonly Buffer[]): void {
-    this.parts.put(ENTRIES, idBytes(id), encodeRun(fields));
+    const key = this.parts.keyFor(ENTRIES, ID_BYTES);
+    writeId(key, id, PREFIX_BYTES);
+    writeRun(this.parts.allocateBy(key, runBytes(fields)), fields, 0);
     this.size++;
-    const { maxDeletedId, added, firstId } = this.meta;
-    this.meta = { lastId: id, maxDeletedId, added: added + 1, firstId };
+    copyRange(this.#meta, 0, key, PREFIX_BYTES, key.length);
+    setUint48(this.#meta, Math.min(++this.#added, MAX_ADDED), ADDED_AT);
   }
 
   /** Returns whether the entry existed. */
@@ -153,7 +178,7 @@ export class Stream {
     if (!this.parts.get(ENTRIES, key)) return false;
     this.parts.remove(ENTRIES, key);
     this.size--;
-    if (id > this.meta.maxDeletedId) this.meta = { ...this.meta, maxDeletedId: id };
+    if (id > idIn(this.#meta, ID_BYTES)) writeId(this.#meta, id, ID_BYTES);
     return true;
   }
 
@@ -162,25 +187,25 @@ export class Stream {
     const max = Math.min(limit, length === undefined ? this.size : this.size - length);
     const surplus = isApproximate && length !== undefined ? this.#inBlocks(max) : max;
     if (surplus <= 0 || (minId !== undefined && minId <= this.meta.firstId)) return 0;
-    const span = { start: idBytes(this.meta.firstId), ...(minId !== undefined && { end: idBytes(minId - 1n) }) };
-    const old = [...this.parts.range(ENTRIES, { ...span, limit: surplus, keysOnly: true })];
-    for (const { key } of old) this.parts.remove(ENTRIES, key);
+    const end = minId === undefined ? undefined : idBytes(minId);
+    const old = this.parts.keysBetween(ENTRIES, this.#meta.subarray(FIRST_ID_AT), end, surplus);
+    for (const key of old) this.parts.removeBy(key);
     this.size -= old.length;
     const last = old.at(-1);
-    if (last) this.meta = { ...this.meta, firstId: idIn(last.key) + 1n };
+    if (last) writeId(this.#meta, idIn(last, PREFIX_BYTES) + 1n, FIRST_ID_AT);
     return old.length;
   }
 
   /** Rounds `max` down to whole blocks of the oldest entries, so that most approximate trims have nothing to do. */
   #inBlocks(max: number): number {
     if (max >= this.size) return this.size;
-    const first = BLOCK - ((this.meta.added - this.size) % BLOCK);
+    const first = BLOCK - ((this.#added - this.size) % BLOCK);
     return max < first ? 0 : max - ((max - first) % BLOCK);
   }
 
   save(): void {
     const { id } = this.parts;
-    const head = { id, size: this.size, changes: this.#changes + 1, typeMeta: encodeMeta(this.meta) };
+    const head = { id, size: this.size, changes: this.#changes + 1, typeMeta: this.#meta };
     putHead(this.#space, this.#key, "stream", head, this.#storedRow);
     // The stream may be changed and saved again.
     this.#storedRow = undefined;
