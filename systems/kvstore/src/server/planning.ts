@@ -4,6 +4,7 @@
  * are served, and commands that cost too much are refused. Since no other batch is in flight, nothing can change the
  * data in between.
  */
+import { performance } from "node:perf_hooks";
 import { ReplyError } from "../reply.ts";
 import type { DryRun } from "../store/dry-run.ts";
 import { type Operation, operationSize } from "../store/entry.ts";

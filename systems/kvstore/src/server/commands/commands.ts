@@ -41,7 +41,13 @@ const inGroup = (group: Group, ...commands: readonly Command[]): Command[] =>
 
 const find = (name: string): Command | undefined => findCommand(name);
 
-export const COMMANDS: readonly Command[] = [
+/** Gives all commands the same fields in the same order. V8 reads a field slowly from objects of many shapes. */
+function withOneShape(commands: readonly Command[]): Command[] {
+  const blanks = [...new Set(commands.flatMap(Object.keys))].map((field) => [field, undefined]);
+  return commands.map((command) => Object.assign(Object.fromEntries(blanks), command));
+}
+
+export const COMMANDS: readonly Command[] = withOneShape([
   ...inGroup("string", ...STRING_COMMANDS, LCS_COMMAND, ...LEGACY_COMMANDS),
   ...inGroup("bitmap", ...BIT_COMMANDS),
   ...inGroup("hash", ...HASH_COMMANDS),
@@ -69,7 +75,7 @@ export const COMMANDS: readonly Command[] = [
   ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, MODULE_COMMAND),
   ...inGroup("server", STAGED_RESTORE_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
-];
+]);
 
 /** Names in lower and in upper case, as clients usually write them. Any other spelling needs a slower lookup. */
 const BY_NAME = new Map(

@@ -1,5 +1,5 @@
 /** Builds command table entries for writes to collections. The store implements them by name (store/edits.ts). */
-import type { ReplyError } from "../../reply.ts";
+import { ReplyError } from "../../reply.ts";
 import { operationOn } from "../../store/operations.ts";
 import { COLLECTIONS_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
@@ -19,10 +19,18 @@ export const edit = ({ prepare, ...definition }: EditDefinition): WriteCommand =
     kind: "write",
     plan: (args, now) => {
       const prepared = prepare ? prepare(args, now) : args;
-      return "message" in prepared ? prepared : operationOn("edit", [name, ...prepared]);
+      return prepared instanceof ReplyError ? prepared : operationOn("edit", withName(name, prepared));
     },
   };
 };
+
+/** Like `[name, ...args]`, whose array would grow and so take several times the memory. */
+function withName(name: Buffer, args: Args): Args {
+  const words = new Array<Buffer>(1 + args.length);
+  words[0] = name;
+  for (let i = 0; i < args.length; i++) words[i + 1] = args[i] as Buffer;
+  return words;
+}
 
 /** An `asRead` for commands that only change something if one of these words is among the arguments. */
 export const readOnlyUnless =

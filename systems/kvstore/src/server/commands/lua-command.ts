@@ -4,6 +4,7 @@
  * its time slice, `planLong` runs it again in a worker thread.
  */
 
+import { performance } from "node:perf_hooks";
 import { latin1 } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";

@@ -3,6 +3,7 @@
  * writes are collected, and later applied by every member.
  */
 
+import { performance } from "node:perf_hooks";
 import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
@@ -23,7 +24,7 @@ import { mayWrite } from "../session/may-write.ts";
 import { readOrOffload, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 
-/** Returns the command with that name, or the reason why scripts may not call it. */
+/** Returns the command with that name in any case, or the reason why scripts may not call it. */
 export type Resolve = (name: string, args: Args) => Command | ReplyError;
 
 /** The maximum size of a script's writes, since they all go into one log entry. */
@@ -74,19 +75,24 @@ export class ScriptCalls implements ScriptHost {
   }
 
   callFromThread(words: readonly string[]): MaybePromise<Value> {
-    const name = (words[0] as string).toLowerCase();
+    const name = words[0] as string;
     const args = new Array<Buffer>(words.length - 1);
     for (let i = 0; i < args.length; i++) args[i] = fromLatin1(words[i + 1] as string);
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
-    const { commandStats, monitors } = this.#session.server;
-    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
+    const { monitors } = this.#session.server;
+    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name.toLowerCase(), args);
     const startedAt = performance.now();
-    return andThen(this.#run(name, command, args), (reply) => {
-      if (this.#clusterCheck) abortIfWrongSlot(reply);
-      commandStats.inScript(command, args, reply, performance.now() - startedAt);
-      return toLua(reply, this.respVersion);
-    });
+    const reply = this.#run(name, command, args);
+    return reply instanceof Promise
+      ? reply.then((later) => this.#finish(command, args, later, startedAt))
+      : this.#finish(command, args, reply, startedAt);
+  }
+
+  #finish(command: Command, args: Args, reply: Reply, startedAt: number): Value {
+    if (this.#clusterCheck) abortIfWrongSlot(reply);
+    this.#session.server.commandStats.inScript(command, args, reply, performance.now() - startedAt);
+    return toLua(reply, this.respVersion);
   }
 
   mayCall([name = "", ...texts]: readonly string[]): boolean | undefined {

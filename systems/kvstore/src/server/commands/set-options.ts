@@ -33,6 +33,7 @@ export function setOptions(command: string, allowed: string, args: Args, now: nu
 }
 
 const clashes = (flags: string, flag: string): boolean =>
+  flags !== "" &&
   EXCLUSIVE_GROUPS.some(
     (group) => group.includes(flag) && [...flags].some((other) => other !== flag && group.includes(other)),
   );

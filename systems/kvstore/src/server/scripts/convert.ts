@@ -126,6 +126,7 @@ const firstNil = (items: readonly Value[]): number | undefined => {
 
 /** Converts tables with a field that names a type of reply, such as `ok` or `err`. */
 function specialReply(table: LuaTable, depth: number, conversion: Conversion): Reply | undefined {
+  if (table.isList) return undefined;
   const [error, status, double, map, set] = ["err", "ok", "double", "map", "set"].map((name) => table.get(name));
   if (typeof error === "string") return new ReplyError(fromLatin1(error).toString());
   if (typeof status === "string") return new SimpleString(status.replace(/[\r\n]/g, " "));

@@ -97,6 +97,7 @@ export function redisLibrary(machine: Machine, host: () => ScriptHost): LuaTable
 
 function wordsIn({ machine, values }: Arguments): readonly string[] {
   if (values.length === 0) throw redisError(machine, "Please specify at least one argument for this redis lib call");
+  if (values.every((value) => typeof value === "string")) return values;
   return values.map((value) => {
     // Convert numbers with all digits; Lua's own conversion has only 14.
     const text = typeof value === "number" && !Number.isNaN(value) ? formatScore(value) : toText(value);

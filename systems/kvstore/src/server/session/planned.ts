@@ -4,6 +4,7 @@
  * time slice is discarded and restarted as a "long plan": asynchronously and in a batch of its own, while other writes
  * wait.
  */
+import { performance } from "node:perf_hooks";
 import type { LeaseLogError } from "@coracle/lease-log";
 import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
@@ -13,7 +14,7 @@ import type { RespVersion } from "../../resp/encode.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { operationOn, runOperation } from "../../store/operations.ts";
-import { type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
+import { type MaybePromise, mapInTurns, nextTurn } from "../../turns.ts";
 import { failureReply } from "../access.ts";
 import type { Backend } from "../backend.ts";
 import {
@@ -60,12 +61,16 @@ export function runPlanned(
     const proposal = proposalOf(session, () => outcome, resolve);
     const run: Plan = (all, now) => {
       const space = all.database(session.database);
-      const turn = Turn.byClock(longScript.timeSliceMs / 2);
-      const result = plan(session, args, { space, now, deadline: performance.now() + longScript.timeSliceMs });
+      const startedAt = performance.now();
+      const result = plan(session, args, { space, now, deadline: startedAt + longScript.timeSliceMs });
       if (result === LONG) throw RESTART;
       outcome = result;
       // A read-only plan is acknowledged without yielding. If it took long, let others run before its side effects.
-      if (outcome.afterCommit?.length && outcome.operations.length === 0 && turn.isOver())
+      if (
+        outcome.afterCommit?.length &&
+        outcome.operations.length === 0 &&
+        performance.now() - startedAt >= longScript.timeSliceMs / 2
+      )
         outcome = { ...outcome, afterCommit: [nextTurn, ...outcome.afterCommit] };
       return outcome.operations;
     };
@@ -87,7 +92,8 @@ export function runPlanned(
       if (planLong && (error === RESTART || error instanceof ScriptLimitError)) proposer.proposeLong(runLong, proposal);
       else proposal.failed(error);
     };
-    proposer.propose(run, { ...proposal, failed });
+    const { acknowledged, barrier } = proposal;
+    proposer.propose(run, { author: session, barrier, acknowledged, failed });
   });
 }
 

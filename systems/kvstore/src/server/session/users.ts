@@ -136,7 +136,7 @@ export class Users {
   /** Like `denial`, for a command in a script. `name` must be in lower case. */
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
     if (session.client.user === DEFAULT_USER) return undefined;
-    const command = this.catalog.get(name);
+    const command = this.catalog.get(name.toLowerCase());
     const denial = command && this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
     this.#log(session, denial, "lua");

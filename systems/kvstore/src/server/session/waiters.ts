@@ -112,6 +112,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 
   touched(database: number | undefined, key: Uint8Array | undefined, isGone: boolean): void {
+    if (this.#byKey.size === 0) return;
     for (const keyId of this.#idsToWake(database, key, isGone)) this.#readyKeys.add(keyId);
   }
 
@@ -120,6 +121,7 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   }
 
   serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean {
+    if (this.#readyKeys.size === 0) return true;
     const context: ExecutionContext = { space, now, deadline: performance.now() + SERVE_MS };
     const maxBatchLength = batch.length + MAX_SERVED_PER_BATCH;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
