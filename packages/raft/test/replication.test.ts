@@ -81,6 +81,25 @@ describe("5.3: log replication", () => {
     expect(group.step("c", { type: "durable", write: 2 }).sends).toEqual([{ to: "b", message: reply }]);
   });
 
+  it("a follower answers probes, but a new commit index only on a new connection", () => {
+    const group = new Cores("abc");
+    group.say("a", "c", {
+      type: "append",
+      term: 2,
+      prevIndex: 1,
+      prevTerm: 1,
+      entries: [entry(2, 2), entry(3, 2)],
+      commit: 1,
+    });
+    const empty = (commit: number) =>
+      group.say("a", "c", { type: "append", term: 2, prevIndex: 3, prevTerm: 2, entries: [], commit });
+    const reply = { type: "append-reply", term: 2, match: 3 };
+    expect(empty(2)).toEqual([]);
+    expect(empty(2)).toEqual([reply]);
+    group.step("c", { type: "peer-up", id: "a" });
+    expect(empty(3)).toEqual([reply]);
+  });
+
   it("a follower acknowledges a delayed append of entries that it has already compacted", () => {
     const group = new Cores("abc");
     group.elect("a");

@@ -23,15 +23,15 @@ it("three members exchange the expected messages for an election, a write and a 
     c (a: append): write 2/2
     c (durable): a <- holds 2
     a (b: append-reply): b <- append 2 after 2/2 [] commit 2; apply to 2
-    b (a: append): a <- holds 2; apply to 2
+    b (a: append): apply to 2
     a (propose): write 3/2; b <- append 2 after 2/2 [3/2] commit 2; c <- append 2 after 2/2 [3/2] commit 2
     b (a: append): write 3/2
     b (durable): a <- holds 3
     c (a: append): write 3/2; apply to 2
     c (durable): a <- holds 3
     a (b: append-reply): b <- append 2 after 3/2 [] commit 3; c <- append 2 after 3/2 [] commit 3; apply to 3
-    b (a: append): a <- holds 3; apply to 3
-    c (a: append): a <- holds 3; apply to 3
+    b (a: append): apply to 3
+    c (a: append): apply to 3
     a (read): b <- heartbeat 2 round 1 commit 3; c <- heartbeat 2 round 1 commit 3
     b (a: heartbeat): a <- round 1
     c (a: heartbeat): a <- round 1
@@ -62,12 +62,12 @@ it("after a failover, the old leader's unreplicated entries are overwritten", ()
     c (b: append): write 3/3; apply to 2
     c (durable): b <- holds 3
     b (c: append-reply): c <- append 3 after 3/3 [] commit 3; apply to 3
-    c (b: append): b <- holds 3; apply to 3
+    c (b: append): apply to 3
     b (propose): write 4/3; c <- append 3 after 3/3 [4/3] commit 3
     c (b: append): write 4/3
     c (durable): b <- holds 4
     b (c: append-reply): c <- append 3 after 4/3 [] commit 4; apply to 4
-    c (b: append): b <- holds 4; apply to 4
+    c (b: append): apply to 4
     b (peer-up): a <- append 3 after 2/2 [3/3 4/3] commit 4
     a (b: append): persist term 3 vote -; write 3/3 4/3
     a (durable): b <- holds 4; apply to 4"

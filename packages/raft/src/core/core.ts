@@ -17,7 +17,7 @@ import { onPeerBusy } from "./busy.ts";
 import { onChange } from "./change.ts";
 import { compact } from "./compaction.ts";
 import { campaign, isSticky, onLeaderLost, onVote, onVoteReply, tickElection } from "./election.ts";
-import { acknowledge, onAppend, onHeartbeat, onSnapshot } from "./follower.ts";
+import { acknowledge, forgetReplies, onAppend, onHeartbeat, onSnapshot } from "./follower.ts";
 import { advanceCommit, onAppendReply, onHeartbeatReply, propose, tickLeader } from "./leader.ts";
 import { RaftLog } from "./log.ts";
 import { memberOf } from "./membership.ts";
@@ -179,7 +179,10 @@ const INPUT_HANDLERS: Handlers<Input, []> = {
     step.out.refused = onRead(step, id);
   },
   durable: (step, { write }) => onDurable(step, write),
-  "peer-up": (step, { id }) => ifLeading(step, (leading) => onPeerUp(step, leading, id)),
+  "peer-up": (step, { id }) => {
+    forgetReplies(step.node, id);
+    ifLeading(step, (leading) => onPeerUp(step, leading, id));
+  },
   "peer-down": (step, { id }) => onPeerDown(step, id),
   "peer-busy": ({ node }, { id }) => onPeerBusy(node, id),
   snapshot: (step, { from, term, meta }) => {

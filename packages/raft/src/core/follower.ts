@@ -43,9 +43,16 @@ export function onAppend(step: Step, from: string, append: Append): void {
   );
   const conflict = newEntries[0]?.index;
   if (conflict !== undefined) appendEntries(step, append.entries.slice(conflict - append.entries[0]!.index));
+  // The leader waits for no reply to a new commit index. If this is a probe too, the next heartbeat ends its wait.
+  const isCommitNotice = append.entries.length === 0 && Math.min(append.commit, through) > node.commit;
   commitTo(step, Math.min(append.commit, through));
   matchThrough(node, from, through);
-  acknowledge(step, true);
+  acknowledge(step, !isCommitNotice);
+}
+
+/** Call this when a connection begins: replies may have been lost, and the leader will probe. */
+export function forgetReplies({ ack }: Node, peer: string): void {
+  if (ack?.to === peer) ack.sent = -1;
 }
 
 /** Notes how far this log matches the leader's. Within a term this only grows, in whatever order appends arrive. */
@@ -55,15 +62,16 @@ function matchThrough(node: Node, from: string, through: number): void {
 }
 
 /**
- * Tells the leader how much of the matching log is durable here. After an append, answers only if all of it is durable,
- * and even if the leader knows that already, because a probe may be waiting. Otherwise reports only progress.
+ * Tells the leader how much of the matching log is durable here. With `isAwaited`, answers only if all of it is
+ * durable, and even if the leader knows that already, because a probe may be waiting. Otherwise reports only
+ * progress.
  */
-export function acknowledge(step: Step, isReplyToAppend: boolean): void {
+export function acknowledge(step: Step, isAwaited: boolean): void {
   const { node } = step;
   const { ack } = node;
   if (!ack || node.role !== "follower" || node.leader !== ack.to) return;
   const match = Math.min(ack.through, node.durable);
-  if (isReplyToAppend ? match < ack.through : match <= ack.sent) return;
+  if (isAwaited ? match < ack.through : match <= ack.sent) return;
   ack.sent = match;
   send(step, ack.to, { type: "append-reply", term: node.term, match });
 }

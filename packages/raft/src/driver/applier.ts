@@ -53,6 +53,12 @@ export class Applier {
     this.#applyPending();
   }
 
+  /** Like `advance`, but first lets the messages leave that were sent in this turn. */
+  advanceAfterSends(index: number): void {
+    this.#target = index;
+    setImmediate(() => this.#applyPending());
+  }
+
   /** Replaces the state. Entries up to the snapshot's index that are not applied yet never will be. */
   restore(meta: SnapshotMeta, chunks: () => AsyncIterable<Uint8Array>): void {
     this.#restore = { meta, chunks };

@@ -7,9 +7,10 @@ import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { Member, MemberChange, OpenRaft, RaftStatus } from "../types.ts";
 import { Applier } from "./applier.ts";
-import { decodeMessage, encodeMessage } from "./codec.ts";
+import { decodeMessage } from "./codec.ts";
 import { Forwarder } from "./forwarder.ts";
 import { LeaderCalls } from "./leader-calls.ts";
+import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadBarriers, unlessAborted } from "./reads.ts";
@@ -21,6 +22,7 @@ import { Snapshotter } from "./snapshotter.ts";
 import { warnOfStall } from "./stall-warning.ts";
 import { Stepper } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
+import { wireOptionsOf } from "./wire-options.ts";
 
 export interface DriverDependencies {
   readonly settings: Settings;
@@ -36,6 +38,7 @@ export class RaftDriver implements OpenRaft {
   readonly #snapshots: SnapshotStore;
   readonly #stepper: Stepper;
   readonly #endpoint: WireEndpoint;
+  readonly #outbox: Outbox;
   readonly #peers: Peers;
   readonly #applier: Applier;
   readonly #proposals: Proposals;
@@ -67,6 +70,7 @@ export class RaftDriver implements OpenRaft {
       fail: (error) => this.#fail(error),
     });
     this.#endpoint = this.#createEndpoint();
+    this.#outbox = new Outbox(this.#endpoint);
     this.#peers = new Peers(settings.id, this.#endpoint);
     this.#applier = new Applier(core, settings.stateMachine, settings.stateMachine.applied(), {
       applied: (entries, results) => this.#onApplied(entries, results),
@@ -77,8 +81,8 @@ export class RaftDriver implements OpenRaft {
     // The 48 random bits tell this process's proposals from all others in the log.
     this.#proposals = new Proposals(limits, Math.floor(random() * 2 ** 48));
     this.#forwarder = new Forwarder(
-      { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint },
-      { maxBytes: limits.maxAppendBytes, timeoutMs: timing.requestMs },
+      { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint, outbox: this.#outbox },
+      { maxBytes: limits.maxAppendBytes, timeoutMs: timing.requestMs, maxRequests: settings.wire.maxRequests },
     );
     this.#calls = new LeaderCalls(
       { core, stepper: this.#stepper, endpoint: this.#endpoint, applier: this.#applier },
@@ -118,10 +122,8 @@ export class RaftDriver implements OpenRaft {
     if (this.#stopping) return;
     this.#peers.set(this.#core.membership.members);
     const { tickMs } = this.#settings.timing;
-    this.#ticker = setInterval(() => this.#tick(), tickMs);
-    this.#expiryTimer = setInterval(() => this.#expire(), 250);
-    this.#ticker.unref();
-    this.#expiryTimer.unref();
+    this.#ticker = setInterval(() => this.#tick(), tickMs).unref();
+    this.#expiryTimer = setInterval(() => this.#expire(), 250).unref();
   }
 
   stop(): Promise<void> {
@@ -234,22 +236,9 @@ export class RaftDriver implements OpenRaft {
   }
 
   #createEndpoint(): WireEndpoint {
-    const { id, clusterId, listen, connect, busyConnect, tls, proof, random, timing, limits, wire, logger } =
-      this.#settings;
-    const busy = { everyMs: timing.heartbeatMs, maxMs: timing.maxStallMs, connect: busyConnect };
+    const { logger } = this.#settings;
     return createEndpoint({
-      protocol: "raft/1",
-      cluster: clusterId,
-      id,
-      listen: listen !== undefined,
-      ...listen,
-      connect,
-      tls,
-      proof,
-      busy: connect && !busyConnect ? undefined : busy,
-      random,
-      flush: "turn",
-      limits: { ...wire, maxFrameBytes: wire.maxFrameBytes ?? limits.maxCommandBytes + limits.maxAppendBytes + 65_536 },
+      ...wireOptionsOf(this.#settings),
       handlers: {
         message: (from, payload) => this.#submit({ type: "message", from, message: decodeMessage(payload) }),
         request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
@@ -272,7 +261,7 @@ export class RaftDriver implements OpenRaft {
   }
 
   readonly #requestHandlers = {
-    propose: (payload: Buffer) => this.#forwarder.acceptForwarded(payload),
+    propose: (from: string, payload: Buffer) => this.#forwarder.acceptForwarded(from, payload),
     readIndex: () => this.#calls.readIndexAsLeader(),
     change: (change: MemberChange) => this.#calls.changeAsLeader(change),
     transfer: (to: string | undefined) => this.#calls.transferAsLeader(to),
@@ -294,6 +283,7 @@ export class RaftDriver implements OpenRaft {
   #expire(): void {
     this.#proposals.expire(performance.now() - this.#settings.timing.requestMs);
     this.#reads.expire();
+    this.#forwarder.flushReceipts();
   }
 
   /** A new term, vote or snapshot must be durable before the batch is performed. Entries alone need not be. */
@@ -311,14 +301,21 @@ export class RaftDriver implements OpenRaft {
   #perform(batch: Batch): void {
     const { hardState, install, append, sends, applyTo, reads, lostReads, transferFailed } = batch;
     if (append) this.#append(append, hardState !== undefined || install !== undefined);
-    for (const { to, message } of sends) this.#endpoint.send(to, encodeMessage(message));
+    for (const { to, message } of sends) this.#outbox.send(to, message);
     for (const to of batch.snapshots) void this.#sendSnapshot(to);
     if (install) this.#restore(install);
-    if (applyTo !== undefined) this.#applier.advance(applyTo);
+    if (applyTo !== undefined) this.#apply(applyTo);
     if (reads.length > 0 || lostReads.length > 0) this.#calls.settleReads(reads, lostReads);
     if (transferFailed !== undefined) this.#calls.transferFailed(transferFailed);
     if (batch.stalled) warnOfStall(this.#settings, batch.stalled, this.status());
     if (batch.isChanged) this.#onStatusChanged();
+  }
+
+  #apply(index: number): void {
+    const isOnlyFollowerWaiting =
+      this.#core.isLeading && this.#outbox.proposer !== undefined && this.#proposals.count === 0;
+    if (isOnlyFollowerWaiting) this.#applier.advanceAfterSends(index);
+    else this.#applier.advance(index);
   }
 
   /** `isDurable`: `#persist` has already written the entries, together with the term, vote or snapshot. */

@@ -3,7 +3,9 @@ import { type WireEndpoint, workAtEndOfTurn } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import { RaftError } from "../errors.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
+import type { Outbox } from "./outbox.ts";
 import type { Proposal, Proposals } from "./proposals.ts";
+import { Receipts } from "./receipts.ts";
 import { fromWireError } from "./remote-errors.ts";
 import type { Stepper } from "./stepper.ts";
 
@@ -14,6 +16,8 @@ export class Forwarder {
   readonly #stepper: Stepper;
   readonly #proposals: Proposals;
   readonly #endpoint: WireEndpoint;
+  readonly #outbox: Outbox;
+  readonly #receipts: Receipts;
   readonly #maxBytes: number;
   readonly #timeoutMs: number;
   #isScheduled = false;
@@ -24,13 +28,16 @@ export class Forwarder {
       stepper,
       proposals,
       endpoint,
-    }: { core: Core; stepper: Stepper; proposals: Proposals; endpoint: WireEndpoint },
-    { maxBytes, timeoutMs }: { maxBytes: number; timeoutMs: number },
+      outbox,
+    }: { core: Core; stepper: Stepper; proposals: Proposals; endpoint: WireEndpoint; outbox: Outbox },
+    { maxBytes, timeoutMs, maxRequests }: { maxBytes: number; timeoutMs: number; maxRequests: number | undefined },
   ) {
     this.#core = core;
     this.#stepper = stepper;
     this.#proposals = proposals;
     this.#endpoint = endpoint;
+    this.#outbox = outbox;
+    this.#receipts = new Receipts(maxRequests);
     this.#maxBytes = maxBytes;
     this.#timeoutMs = timeoutMs;
   }
@@ -60,6 +67,7 @@ export class Forwarder {
     let isAccepted = true;
     const { term } = this.#core;
     this.#proposals.sent(proposals, term);
+    this.#outbox.proposer = undefined;
     this.#stepper.submit(
       { type: "propose", commands: proposals.map(({ bytes }) => bytes) },
       ({ accepted, refused }) => {
@@ -92,15 +100,21 @@ export class Forwarder {
   }
 
   /** Accepts a follower's proposals if this member leads in the term they name. A rejection means: not appended. */
-  async acceptForwarded(payload: Uint8Array): Promise<Uint8Array> {
+  async acceptForwarded(from: string, payload: Uint8Array): Promise<Uint8Array> {
     const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
     const term = bytes.readUIntBE(0, TERM_BYTES);
     const commands = decodeEntries(bytes, TERM_BYTES, 1).flatMap(({ command }) => command ?? []);
+    this.#outbox.proposer = from;
     await new Promise<void>((resolve, reject) => {
       this.#stepper.submit({ type: "propose", commands, term }, ({ refused }) =>
-        refused ? reject(new RaftError(refused.code, refused.message)) : resolve(),
+        refused ? reject(new RaftError(refused.code, refused.message)) : this.#receipts.add(payload.length, resolve),
       );
     });
     return new Uint8Array(0);
+  }
+
+  /** Call this a few times a second. */
+  flushReceipts(): void {
+    this.#receipts.flush();
   }
 }

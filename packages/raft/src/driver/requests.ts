@@ -6,7 +6,7 @@ import { toWireError } from "./remote-errors.ts";
 export const APPLICATION_PREFIX = "system:";
 
 export interface RequestHandlers {
-  propose(payload: Buffer): Promise<Uint8Array>;
+  propose(from: string, payload: Buffer): Promise<Uint8Array>;
   readIndex(): Promise<number>;
   change(change: MemberChange): Promise<number>;
   transfer(to: string | undefined): Promise<void>;
@@ -16,8 +16,10 @@ export interface RequestHandlers {
 
 const NOTHING = new Uint8Array(0);
 
-const METHODS: Readonly<Record<string, (handlers: RequestHandlers, payload: Buffer) => Promise<Uint8Array>>> = {
-  propose: (handlers, payload) => handlers.propose(payload),
+const METHODS: Readonly<
+  Record<string, (handlers: RequestHandlers, payload: Buffer, from: string) => Promise<Uint8Array>>
+> = {
+  propose: (handlers, payload, from) => handlers.propose(from, payload),
   "read-index": async (handlers) => encodeIndex(await handlers.readIndex()),
   change: async (handlers, payload) => encodeIndex(await handlers.change(readChange(payload))),
   transfer: async (handlers, payload) => {
@@ -39,7 +41,7 @@ export async function handleRequest(
       return await handlers.application(from, method.slice(APPLICATION_PREFIX.length), payload, signal);
     const handler = Object.hasOwn(METHODS, method) ? METHODS[method] : undefined;
     if (!handler) throw new RaftError("invalid", `there is no method "${method}"`);
-    return await handler(handlers, payload);
+    return await handler(handlers, payload, from);
   } catch (error) {
     throw toWireError(error);
   }
