@@ -27,9 +27,10 @@ import {
 import { HpackDecoder } from "./hpack.ts";
 import { HpackError } from "./hpack-error.ts";
 import type { Http2Limits } from "./limits.ts";
+import { Pings } from "./pings.ts";
 import { plainReply } from "./replies.ts";
 import { CALL_WINDOW, CONNECTION_WINDOW, initialWindowOf, serverPreface } from "./settings.ts";
-import type { Stream, StreamConnection } from "./stream.ts";
+import { type Stream, type StreamConnection, totalLength } from "./stream.ts";
 import { WebStream } from "./web-stream.ts";
 import { WriteBatcher } from "./write-batcher.ts";
 
@@ -64,6 +65,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   #lastStreamId = 0;
   readonly #budget: ConnectionBudget;
   readonly #controlFrames = new ControlFrameLimiter();
+  readonly #pings = new Pings((bytes) => this.write(bytes));
   /** Number of calls that were cancelled while work on them was under way. */
   #cancelledInFlight = 0;
   /** Set by `isCongested`: a call has met back-pressure, so all calls are resumed when the socket drains. */
@@ -120,11 +122,11 @@ export class Connection implements StreamConnection, LimitedConnection {
 
   writeResponse(...parts: readonly Buffer[]): void {
     this.#controlFrames.earn();
-    for (const part of parts) {
-      this.transferredBytes += part.length;
-      this.#handlers.callStats.sentBytes += part.length;
-      this.#writeBatcher.push(part);
-    }
+    const bytes = totalLength(parts);
+    this.transferredBytes += bytes;
+    this.#handlers.callStats.sentBytes += bytes;
+    this.#pings.beforeResponse(bytes);
+    for (const part of parts) this.#writeBatcher.push(part);
   }
 
   hasRoomFor(bytes: number): boolean {
@@ -166,6 +168,7 @@ export class Connection implements StreamConnection, LimitedConnection {
   #onClosed(): void {
     this.#isClosed = true;
     clearTimeout(this.#prefaceTimer);
+    this.#pings.close();
     this.#writeBatcher.close();
     for (const call of [...this.#calls.values()]) call.abandon();
     this.#calls.clear();
@@ -360,9 +363,8 @@ export class Connection implements StreamConnection, LimitedConnection {
   }
 
   #onPing(flags: number, payload: Buffer): void {
-    if (payload.length !== 8) throw new ConnectionError(http2Error.frameSize);
     this.#controlFrames.spend();
-    if ((flags & flag.ack) === 0) this.write(frame(frameType.ping, flag.ack, 0, payload));
+    this.#pings.receive(flags, payload);
   }
 
   #sendGoaway(code: number): void {
