@@ -17,15 +17,40 @@ export interface RecordHeader {
   readonly undurable: number;
 }
 
-export function encodeRecord(index: number, undurable: number, payload: Uint8Array): Buffer {
-  const record = Buffer.allocUnsafe(RECORD_HEADER_BYTES + payload.length);
-  record.writeUInt32LE(payload.length, 4);
-  writeIndex(record, index, 8);
-  record.writeUInt32LE(Math.min(undurable, 0xffff_ffff), 16);
-  record.set(payload, RECORD_HEADER_BYTES);
-  record.writeUInt32LE(crc32c(record.subarray(4)), 0);
-  return record;
+const MAX_REUSED_BYTES = 2 << 20;
+
+/** Encodes batches of records into one reused buffer, so that a busy log leaves little garbage. */
+export class RecordEncoder {
+  #buffer = Buffer.alloc(0);
+
+  /** The bytes are valid until the next call. */
+  encode(payloads: readonly Uint8Array[], firstIndex: number, durableIndex: number): Buffer {
+    const bytes = this.#allocate(payloads.reduce((sum, { length }) => sum + RECORD_HEADER_BYTES + length, 0));
+    let at = 0;
+    let index = firstIndex;
+    for (const payload of payloads) {
+      const end = at + RECORD_HEADER_BYTES + payload.length;
+      bytes.writeUInt32LE(payload.length, at + 4);
+      writeIndex(bytes, index, at + 8);
+      bytes.writeUInt32LE(Math.min(index - 1 - durableIndex, 0xffff_ffff), at + 16);
+      bytes.set(payload, at + RECORD_HEADER_BYTES);
+      bytes.writeUInt32LE(crc32c(bytes.subarray(at + 4, end)), at);
+      at = end;
+      index++;
+    }
+    return bytes;
+  }
+
+  #allocate(length: number): Buffer {
+    if (length > MAX_REUSED_BYTES) return Buffer.allocUnsafe(length);
+    if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(Math.min(2 * length, MAX_REUSED_BYTES));
+    return this.#buffer.subarray(0, length);
+  }
 }
+
+/** The size of the record at `offset`, with its header. */
+export const recordBytesAt = (buffer: Buffer, offset: number): number =>
+  RECORD_HEADER_BYTES + buffer.readUInt32LE(offset + 4);
 
 /** Reads the header at `offset` without checking it; undefined if the buffer ends within it. */
 export function readHeader(buffer: Buffer, offset: number): RecordHeader | undefined {

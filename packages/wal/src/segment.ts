@@ -7,7 +7,7 @@ import { constants, write } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { WalError } from "./errors.ts";
-import { RECORD_HEADER_BYTES, readHeader, readIndex, verifyRecord, writeIndex } from "./record.ts";
+import { RECORD_HEADER_BYTES, readHeader, readIndex, recordBytesAt, verifyRecord, writeIndex } from "./record.ts";
 import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
 
 const magic = Buffer.from("CORACLE1", "latin1");
@@ -33,6 +33,10 @@ const PREALLOCATE_MAX_BYTES = 256 << 10;
  * bytes are freed for that segment's header, so they cover at least one whole file system block.
  */
 const SPARE_BYTES = 8192;
+
+/** Never written to, so it takes no memory. */
+const ZEROS = Buffer.alloc(2 << 20);
+const zeros = (length: number): Buffer => (length > ZEROS.length ? Buffer.alloc(length) : ZEROS.subarray(0, length));
 
 const segmentName = (firstIndex: number): string => `${firstIndex.toString(16).padStart(14, "0")}.wal`;
 const firstIndexOf = (path: string): number => Number.parseInt(basename(path), 16);
@@ -164,13 +168,12 @@ export class Segment {
   }
 
   /** Appends encoded records, and resolves once they are durable. If it rejects, the segment's end is unchanged. */
-  async append(records: readonly Buffer[]): Promise<void> {
-    const batch = records.length === 1 ? (records[0] as Buffer) : Buffer.concat(records);
+  async append(batch: Buffer): Promise<void> {
     const end = this.end + batch.length;
     if (end + this.#reserveBytes + SPARE_BYTES > this.#fileBytes) await this.#preallocate(end);
     await this.#writeAll(batch, this.end);
     if (DURABLE_WRITES === 0) await this.#file.datasync();
-    for (const record of records) this.#advance(record.length);
+    for (const start = this.end; this.end < end; ) this.#advance(recordBytesAt(batch, this.end - start));
   }
 
   /**
@@ -182,7 +185,7 @@ export class Segment {
     const aheadBytes = Math.min(Math.max(needed, PREALLOCATE_MIN_BYTES), PREALLOCATE_MAX_BYTES);
     const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytes;
     this.#fileBytes = to;
-    await this.#writeAll(Buffer.alloc(to - from), from).catch(async (error: unknown) => {
+    await this.#writeAll(zeros(to - from), from).catch(async (error: unknown) => {
       // Record the file's real size, so that the next append tries again to fill the reserve.
       this.#fileBytes = (await this.#file.stat()).size;
       if (needed > this.end && needed + SPARE_BYTES > this.#fileBytes) throw error;

@@ -42,7 +42,7 @@ export interface Wal {
    * Assigns the next indexes synchronously, in the order of the calls. Resolves with the last of them once all records
    * are durable. The caller must not change the bytes before that.
    */
-  append(records: readonly Uint8Array[]): Promise<number>;
+  append(records: readonly Uint8Array[], options?: AppendOptions): Promise<number>;
   /**
    * Returns records from `from` on, durable or not: the first one whatever its size, then as many as fit into
    * `maxBytes`. Empty past the end. Rejects with `compacted` before `firstIndex`.
@@ -72,3 +72,11 @@ export interface Wal {
 
 /** The operations that shorten a log. */
 export type Compactor = Pick<Wal, "roll" | "dropBefore">;
+
+export interface AppendOptions {
+  /**
+   * Lets an idle log start the write within the call, so that the disk works while the caller computes. By default, it
+   * waits for the next microtask, so that further appends can share the write.
+   */
+  readonly startsNow?: boolean;
+}

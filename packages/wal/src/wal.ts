@@ -11,10 +11,10 @@ import { join } from "node:path";
 import { isNoSpace } from "@coracle/base";
 import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
-import { encodeRecord } from "./record.ts";
+import { RecordEncoder } from "./record.ts";
 import { syncFolder } from "./replace.ts";
 import { Segment } from "./segment.ts";
-import type { Compactor, Wal, WalOptions } from "./types.ts";
+import type { AppendOptions, Compactor, Wal, WalOptions } from "./types.ts";
 
 const MEBIBYTE = 1 << 20;
 
@@ -68,7 +68,7 @@ async function recoverSegments({ dir, reserveBytes, scansLazily }: Required<WalO
 }
 
 /** A queued operation. With `records` it is an append, which may share its sync with neighbouring appends. */
-interface Operation {
+interface Operation extends AppendOptions {
   readonly records?: readonly Uint8Array[];
   readonly firstIndex: number;
   readonly run?: () => Promise<void>;
@@ -84,6 +84,7 @@ class SegmentedWal implements Wal {
   readonly #options: Required<WalOptions>;
   readonly #segments: Segment[];
   readonly #unlock: () => Promise<void>;
+  readonly #encoder = new RecordEncoder();
   #queue: Operation[] = [];
   #draining: Promise<void> | undefined;
   /** Never rejects. */
@@ -127,7 +128,7 @@ class SegmentedWal implements Wal {
     return this.#segments.at(-1) as Segment;
   }
 
-  async append(records: readonly Uint8Array[]): Promise<number> {
+  async append(records: readonly Uint8Array[], { startsNow = false }: AppendOptions = {}): Promise<number> {
     const oversized = records.find((record) => record.length > this.#options.maxRecordBytes);
     if (oversized)
       throw new WalError(
@@ -137,7 +138,7 @@ class SegmentedWal implements Wal {
     if (records.length === 0) return this.lastIndex;
     const firstIndex = this.#nextIndex;
     const last = firstIndex + records.length - 1;
-    await this.#enqueue({ records, firstIndex }, () => {
+    await this.#enqueue({ records, firstIndex, startsNow }, () => {
       this.#nextIndex = last + 1;
     });
     return last;
@@ -236,7 +237,7 @@ class SegmentedWal implements Wal {
 
   async #drain(): Promise<void> {
     // Yield once, so that all calls made before the next microtask join the first batch.
-    await Promise.resolve();
+    if (!this.#queue[0]?.startsNow) await Promise.resolve();
     while (this.#queue.length > 0) {
       this.#currentBatch = this.#runBatch(this.#takeBatch());
       await this.#currentBatch;
@@ -331,12 +332,9 @@ class SegmentedWal implements Wal {
     // With a reserve, the present segment still has space on a full disk, so don't wait for a new one.
     if (this.#lastSegment.end >= this.#options.segmentBytes)
       await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
-    const encoded: Buffer[] = [];
-    for (const { records = [], firstIndex } of batch)
-      for (const [position, record] of records.entries()) {
-        const index = firstIndex + position;
-        encoded.push(encodeRecord(index, index - 1 - this.#durableIndex, record));
-      }
+    const payloads: Uint8Array[] = [];
+    for (const { records = [] } of batch) for (const record of records) payloads.push(record);
+    const encoded = this.#encoder.encode(payloads, (batch[0] as Operation).firstIndex, this.#durableIndex);
     const segment = this.#lastSegment;
     await segment.append(encoded);
     this.#durableIndex = segment.nextIndex - 1;

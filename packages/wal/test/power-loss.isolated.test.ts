@@ -65,7 +65,10 @@ describe("power loss", () => {
       if (what === "append") {
         const fresh = Array.from({ length: 1 + random.int(3) }, (_, i) => `step ${step}.${i}`);
         records = [...records, ...fresh];
-        await wal.append(fresh.map((text) => Buffer.from(text)));
+        await wal.append(
+          fresh.map((text) => Buffer.from(text)),
+          { startsNow: step % 2 === 0 },
+        );
       } else if (what === "truncate") {
         const index = Math.max(wal.firstIndex - 1, wal.lastIndex - random.int(8));
         records = records.slice(0, index);

@@ -42,6 +42,19 @@ describe("append and read", () => {
     await again.close();
   });
 
+  it.each([
+    [false, 2],
+    [true, 1],
+  ])("with startsNow %s, the first write holds %i of two appends", async (startsNow, count) => {
+    const wal = await open();
+    const [first, second] = ["a", "b"].map((record) => wal.append([text(record)], { startsNow }));
+    await first;
+    expect(wal.durableIndex).toBe(count);
+    await second;
+    expect(await all(wal)).toEqual(["a", "b"]);
+    await wal.close();
+  });
+
   it("reads records that are not durable yet, within the byte limit but always at least one", async () => {
     const wal = await open();
     const appended = wal.append([text("x".repeat(200_000)), text("small"), text("y".repeat(100))]);

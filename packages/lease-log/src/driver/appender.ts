@@ -33,7 +33,8 @@ export class Appender {
   append(append: NonNullable<EffectBatch["append"]>, payload: InputPayload): void {
     const block = this.#blockOf(append, payload);
     if (payload.proposals) this.#proposals.appended(block.first, payload.proposals);
-    this.#storage.append(block).then(
+    // A replica applies earlier entries next, and its disk should work meanwhile.
+    this.#storage.append(block, { startsNow: payload.block !== undefined }).then(
       () => this.#reportDurable(),
       (cause: unknown) =>
         this.#hooks.fail(new LeaseLogError("failed", `the log can't be written: ${String(cause)}`, { cause })),

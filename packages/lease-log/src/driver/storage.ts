@@ -4,7 +4,7 @@
  * "incomplete" if it may lack acknowledged writes; such a member never leads.
  */
 import { join } from "node:path";
-import { openWal, type Wal, WalError } from "@coracle/wal";
+import { type AppendOptions, openWal, type Wal, WalError } from "@coracle/wal";
 import type { Meta, RecoveredState } from "../core/types.ts";
 import { LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";
@@ -118,9 +118,9 @@ export class Storage {
   }
 
   /** Starts to write the block; resolves once it is durable. */
-  append(block: Block): Promise<unknown> {
+  append(block: Block, options?: AppendOptions): Promise<unknown> {
     this.#cacheAndIndex(block);
-    return this.#wal.append(recordsOf(block));
+    return this.#wal.append(recordsOf(block), options);
   }
 
   #cacheAndIndex(block: Block): void {
