@@ -5,8 +5,8 @@ import { openLmdb } from "../src/store/lmdb-file.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { RowCache } from "../src/store/row-cache.ts";
 import { cacheBytesFor } from "../src/store/row-cache-size.ts";
-import { newestRows } from "../src/store/row-format.ts";
 import { RowLog } from "../src/store/row-log.ts";
+import { newestRows } from "../src/store/row-sort.ts";
 import { storedValue } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 
@@ -122,6 +122,7 @@ describe("the row cache", () => {
     for (const name of ["a", "b", "c"]) cache.adopt(log(name));
     for (const key of ["a 0", "a 19999", "b 7", "c 19999"]) expect(get(key)).toBe(key);
     cache.drop(bytes("a 0"));
+    cache.prefetch(["a 0", "b 7", "absent", ""].map((key) => bytes(key)));
     expect(get("a 0")).toBeUndefined();
     for (let i = 0; i < 10; i++) cache.adopt(log(`d${i}`));
     expect([get("a 1"), get("d9 1")]).toEqual([undefined, "d9 1"]);
@@ -156,6 +157,15 @@ it.each([
   const log = new RowLog();
   for (const key of keys.map((text) => bytes(text, "latin1"))) log.set(key, key, hashOf(key));
   expect(Array.from(newestRows(log.copy()), ({ stored }) => stored?.toString("latin1"))).toEqual(keys.toSorted());
+});
+
+it.each([1, 2, 3])("thousands of rows with shared prefixes are written in key order (seed %i)", (seed) => {
+  const random = new Random(seed);
+  const piece = () => random.pick(["\0", "\xff", "a", "user:", "x".repeat(130), String.fromCharCode(random.int(256))]);
+  const keys = Array.from({ length: 4000 }, () => Array.from({ length: random.int(8) }, piece).join(""));
+  const log = new RowLog();
+  for (const key of keys.map((text) => bytes(text, "latin1"))) log.set(key, key, hashOf(key));
+  expect(Array.from(newestRows(log.copy()), ({ key }) => key.toString("latin1"))).toEqual([...new Set(keys)].sort());
 });
 
 describe("rows whose length changes in place", () => {

@@ -11,7 +11,7 @@ import { openLmdb, partsOf } from "./lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
 import type { CommitTask, SweepTask, TableChanges, Task, ThreadData, WriterAnswer } from "./lmdb-writer.ts";
 import { writePosition, writeRestoreState, writeTime } from "./meta-table.ts";
-import { newestRows } from "./row-format.ts";
+import { newestRows } from "./row-sort.ts";
 
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;

@@ -11,7 +11,6 @@
  * which is padded to three bytes that end in 0. No ordinary varint ends that way.
  */
 import { type Span, varintAt, varintEnd } from "./bytes.ts";
-import { Views } from "./views.ts";
 
 export const CHUNK_BITS = 18;
 export const CHUNK_BYTES = 1 << CHUNK_BITS;
@@ -58,47 +57,6 @@ export interface ChangedRow {
   readonly key: Buffer;
   /** Undefined for a tombstone. */
   readonly stored: Buffer | undefined;
-}
-
-/** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts: chunks, positions }: RowCopy): Generator<ChangedRow> {
-  const views = chunks.map((chunk) => new Views(chunk));
-  for (const position of inKeyOrder(views, positions)) {
-    const chunk = views[position >>> CHUNK_BITS] as Views;
-    const at = position & (CHUNK_BYTES - 1);
-    const valueSizeAt = varintEnd(chunk.bytes, at);
-    const keyAt = varintEnd(chunk.bytes, valueSizeAt);
-    const keyLength = varintAt(chunk.bytes, at);
-    const valueSize = varintAt(chunk.bytes, valueSizeAt);
-    const stored = valueSize === 0 ? undefined : chunk.of(keyAt + keyLength, valueSize - 1);
-    yield { key: chunk.of(keyAt, keyLength), stored };
-  }
-}
-
-function inKeyOrder(chunks: readonly Views[], positions: Int32Array): Int32Array {
-  const chunkOf = (position: number): Buffer => (chunks[position >>> CHUNK_BITS] as Views).bytes;
-  const writeOrder = positions.toSorted();
-  const followsPrevious = (position: number, i: number): boolean => {
-    const previous = writeOrder[i - 1] as number;
-    return isBefore(chunkOf(previous), previous & (CHUNK_BYTES - 1), chunkOf(position), position & (CHUNK_BYTES - 1));
-  };
-  // Slot migrations and restores already write their rows in key order.
-  if (writeOrder.every((position, i) => i === 0 || followsPrevious(position, i))) return writeOrder;
-  const keys = Array.from(writeOrder, (position) => keyTextIn(chunkOf(position), position & (CHUNK_BYTES - 1)));
-  const indexes = keys.map((_, index) => index).sort((a, b) => ((keys[a] as string) < (keys[b] as string) ? -1 : 1));
-  return writeOrder.map((_, i) => writeOrder[indexes[i] as number] as number);
-}
-
-function isBefore(first: Buffer, firstAt: number, second: Buffer, secondAt: number): boolean {
-  const firstLength = varintAt(first, firstAt);
-  const secondLength = varintAt(second, secondAt);
-  const firstKeyAt = varintEnd(first, varintEnd(first, firstAt));
-  const secondKeyAt = varintEnd(second, varintEnd(second, secondAt));
-  for (let i = 0; i < firstLength && i < secondLength; i++) {
-    const difference = (first[firstKeyAt + i] as number) - (second[secondKeyAt + i] as number);
-    if (difference !== 0) return difference < 0;
-  }
-  return firstLength < secondLength;
 }
 
 /** The keys of all rows, as views, in no order. */
