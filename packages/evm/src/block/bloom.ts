@@ -18,10 +18,21 @@ function add(bloom: Bytes, value: Bytes): void {
 /** Shared by all transactions without logs, which are the majority. */
 const emptyBloom: Bytes = new Uint8Array(BLOOM_SIZE);
 
+/** Filters are cut from slabs, because a buffer for each takes longer to allocate and to collect than to fill. */
+const SLAB_BYTES = 32 * BLOOM_SIZE;
+let slab = new ArrayBuffer(0);
+let slabUsed = 0;
+
+function allocateBloom(): Bytes {
+  if (slabUsed >= slab.byteLength) [slab, slabUsed] = [new ArrayBuffer(SLAB_BYTES), 0];
+  slabUsed += BLOOM_SIZE;
+  return new Uint8Array(slab, slabUsed - BLOOM_SIZE, BLOOM_SIZE);
+}
+
 /** Returns the 256-byte bloom filter of the logs. Callers must not modify it. */
 export function bloomOf(logs: readonly Log[]): Bytes {
   if (logs.length === 0) return emptyBloom;
-  const bloom = new Uint8Array(BLOOM_SIZE);
+  const bloom = allocateBloom();
   for (const { address, topics } of logs) {
     add(bloom, address);
     for (const topic of topics) add(bloom, topic);

@@ -17,7 +17,7 @@ import {
 } from "./block.ts";
 import type { Header } from "./header.ts";
 import { validateOmmers } from "./ommers.ts";
-import { receiptsRootOf } from "./receipt.ts";
+import { packedReceiptsRoot, packReceipts } from "./receipt.ts";
 import { type BlockEnd, BlockRun, type RunContext } from "./run.ts";
 import { validateHeader } from "./validate.ts";
 
@@ -34,6 +34,8 @@ export interface ProcessContext<State> extends Omit<RunContext, "rootAfter"> {
 
 export interface ProcessedBlock<State> extends Pick<BlockEnd, "changes" | "receipts" | "burnt"> {
   readonly state: State;
+  /** The receipts as a chain stores them. */
+  readonly packedReceipts?: Bytes;
 }
 
 /**
@@ -62,8 +64,24 @@ export function executeBlock<State extends { readonly root: Hash }>(
     throw invalid(header, `it has more than ${MAX_BLOCK_BYTES} bytes`);
   requireSame(header, bodyRootsOf(block));
   recoverSenders(transactions, context.senderOf);
+  const { changes, receipts, burnt, fields } = runTransactions(context, block, transactions);
+  const packedReceipts = packReceipts(receipts);
+  requireSame(header, { ...fields, receiptsRoot: packedReceiptsRoot(packedReceipts) });
+  const state = context.draft(changes);
+  requireSame(header, { stateRoot: state.root });
+  return { changes, receipts, packedReceipts, burnt, state };
+}
+
+function runTransactions(
+  context: Omit<ProcessContext<{ readonly root: Hash }>, "blockOf">,
+  block: Omit<Block, "transactions">,
+  transactions: Iterable<Transaction>,
+): BlockEnd {
+  const { header } = block;
+  const rules = context.forks.rulesOf(header);
   const run = new BlockRun({ ...context, rootAfter: (changes) => context.draft(changes).root }, header);
-  for (const [index, transaction] of transactions.entries()) {
+  let index = 0;
+  for (const transaction of transactions) {
     try {
       const isSystem = index === 0 && context.hasSystemTransactions && isSystemTransaction(transaction, rules.chainId);
       if (!isSystem) checkTransaction(transaction, rules);
@@ -71,12 +89,9 @@ export function executeBlock<State extends { readonly root: Hash }>(
     } catch (error) {
       throw invalid(header, `transaction ${index} can't be in it: ${(error as Error).message}`, error);
     }
+    index++;
   }
-  const { changes, receipts, burnt, fields } = run.finish(block);
-  requireSame(header, { ...fields, receiptsRoot: receiptsRootOf(receipts) });
-  const state = context.draft(changes);
-  requireSame(header, { stateRoot: state.root });
-  return { changes, receipts, burnt, state };
+  return run.finish(block);
 }
 
 /** EIP-7934: the largest block that the network relays, minus a reserve for the beacon chain's data. */

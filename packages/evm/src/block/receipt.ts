@@ -1,7 +1,7 @@
 import { toCanonicalInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
-import { encodeTyped } from "../rlp/encode.ts";
+import { encodeTyped, encodeTypedList, type RlpInput } from "../rlp/encode.ts";
 import { trieRoot } from "../trie/root.ts";
 import type { Bytes, Hash, Log } from "../types.ts";
 
@@ -19,19 +19,15 @@ export interface Receipt {
   readonly logs: readonly Log[];
 }
 
-/** Caches encoded receipts: they are needed for the block's root, and soon afterwards to store them. */
-const encoded = new WeakMap<Receipt, Bytes>();
-
 /** Encodes a receipt as the block's receipt trie and `debug_getRawReceipts` have it. */
-export function encodeReceipt(receipt: Receipt): Bytes {
-  const known = encoded.get(receipt) ?? encode(receipt);
-  encoded.set(receipt, known);
-  return known;
-}
+export const encodeReceipt = (receipt: Receipt): Bytes => encodeTyped(receipt.type, fieldsOf(receipt));
 
-function encode({ type, status, stateRoot, cumulativeGasUsed, logsBloom, logs }: Receipt): Bytes {
+/** Encodes a block's receipts as they are stored: a list of strings, each as from `encodeReceipt`. */
+export const packReceipts = (receipts: readonly Receipt[]): Bytes => encodeTypedList(receipts, fieldsOf);
+
+function fieldsOf({ status, stateRoot, cumulativeGasUsed, logsBloom, logs }: Receipt): RlpInput {
   const written = logs.map(({ address, topics, data }) => [address, topics, data]);
-  return encodeTyped(type, [stateRoot ?? status ?? 0, cumulativeGasUsed, logsBloom, written]);
+  return [stateRoot ?? status ?? 0, cumulativeGasUsed, logsBloom, written];
 }
 
 /** Throws `malformed` for anything that `encodeReceipt` does not produce. */
@@ -51,7 +47,10 @@ export function decodeReceipt(bytes: Bytes): Receipt {
   };
 }
 
-export const receiptsRootOf = (receipts: readonly Receipt[]): Hash => trieRoot(receipts.map(encodeReceipt));
+export const receiptsRootOf = (receipts: readonly Receipt[]): Hash => packedReceiptsRoot(packReceipts(receipts));
+
+export const packedReceiptsRoot = (packed: Bytes): Hash =>
+  trieRoot(decodeRlp(packed, { maxItems: packed.length }) as Bytes[]);
 
 function readStatus(bytes: Bytes): 0 | 1 {
   if (bytes.length === 0) return 0;

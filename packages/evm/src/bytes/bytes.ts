@@ -24,3 +24,6 @@ export function areEqual(a: Bytes, b: Bytes): boolean {
   for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false;
   return true;
 }
+
+/** Returns a view that is not a `Buffer`. Those are slower to slice, and code that sees both kinds is compiled again. */
+export const plainView = ({ buffer, byteOffset, length }: Bytes): Bytes => new Uint8Array(buffer, byteOffset, length);

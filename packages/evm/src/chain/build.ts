@@ -2,8 +2,6 @@
 import type { Withdrawal } from "../block/block.ts";
 import { nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
 import { type Header, hashHeader } from "../block/header.ts";
-import { type Body, bodyRootsOf } from "../block/process.ts";
-import { type Receipt, receiptsRootOf } from "../block/receipt.ts";
 import type { BlockRun, BlockStart, RunContext } from "../block/run.ts";
 import { EvmError } from "../errors.ts";
 import { InvalidTransaction } from "../execute/errors.ts";
@@ -122,9 +120,3 @@ function tryExecute(run: BlockRun, transaction: Transaction, pool: Pool<Transact
     return false;
   }
 }
-
-/** The header's fields that depend on the body and the receipts. */
-export const bodyFieldsOf = ({ receipts, ...body }: Body & { readonly receipts: readonly Receipt[] }) => ({
-  ...bodyRootsOf(body),
-  receiptsRoot: receiptsRootOf(receipts),
-});

@@ -1,9 +1,8 @@
 import { type Block, decodeBlock, encodeBlock } from "../block/block.ts";
 import { encodeHeader, hashHeader } from "../block/header.ts";
-import { decodeReceipt, encodeReceipt, type Receipt } from "../block/receipt.ts";
+import { decodeReceipt, packReceipts, type Receipt } from "../block/receipt.ts";
 import { concat } from "../bytes/bytes.ts";
 import { asRlpBytes, asRlpList, decodeRlp } from "../rlp/decode.ts";
-import { encodeRlp } from "../rlp/encode.ts";
 import { decodeTransaction } from "../transaction/codec.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Bytes } from "../types.ts";
@@ -13,15 +12,17 @@ import type { StoredBlock } from "./store.ts";
 export interface ExecutedBlock {
   readonly block: Block;
   readonly receipts: readonly Receipt[];
+  /** The receipts as they are stored, if they were encoded already. */
+  readonly packedReceipts?: Bytes | undefined;
 }
 
 /** Encodes a block as the store keeps it and as threads exchange it. */
-export const packBlock = ({ block, receipts }: ExecutedBlock): StoredBlock => ({
+export const packBlock = ({ block, receipts, packedReceipts }: ExecutedBlock): StoredBlock => ({
   hash: hashHeader(block.header),
   header: encodeHeader(block.header),
   block: encodeBlock(block),
   senders: concat(...block.transactions.map(({ sender }) => sender)),
-  receipts: packReceipts(receipts),
+  receipts: packedReceipts ?? packReceipts(receipts),
 });
 
 export const unpackBlock = ({ block, senders }: Pick<StoredBlock, "block" | "senders">): Block =>
@@ -29,8 +30,6 @@ export const unpackBlock = ({ block, senders }: Pick<StoredBlock, "block" | "sen
 
 const splitSenders = (senders: Bytes): readonly Address[] =>
   Array.from({ length: senders.length / 20 }, (_, index) => senders.slice(index * 20, index * 20 + 20));
-
-const packReceipts = (receipts: readonly Receipt[]): Bytes => encodeRlp(receipts.map(encodeReceipt));
 
 export const unpackReceipts = (packed: Bytes): readonly Receipt[] =>
   asRlpList(decodeRlp(packed)).map((item) => decodeReceipt(asRlpBytes(item)));

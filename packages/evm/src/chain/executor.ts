@@ -1,6 +1,7 @@
 import type { Block } from "../block/block.ts";
 import type { Header } from "../block/header.ts";
-import { executeBlock, MAX_BLOCK_BYTES, processBlock } from "../block/process.ts";
+import { bodyRootsOf, executeBlock, MAX_BLOCK_BYTES, processBlock } from "../block/process.ts";
+import { packedReceiptsRoot, packReceipts } from "../block/receipt.ts";
 import { type BlockEnd, BlockRun, type BlockStart } from "../block/run.ts";
 import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
@@ -12,7 +13,7 @@ import type { StateStore } from "../state/store.ts";
 import { SYSTEM_SENDER, systemTransaction } from "../transaction/system.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Hash, StateChanges, StateReader } from "../types.ts";
-import { type BlockTemplate, blockStartAfter, bodyFieldsOf, fillFromPool, transactAll } from "./build.ts";
+import { type BlockTemplate, blockStartAfter, fillFromPool, transactAll } from "./build.ts";
 import type { Candidate } from "./chain.ts";
 import type { StoredChain } from "./reader.ts";
 
@@ -60,16 +61,18 @@ export class Executor {
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
     const draft = state.states.draft(state.root, end.changes);
+    const packedReceipts = packReceipts(end.receipts);
     const header: Header = {
       ...start,
       ...end.fields,
-      ...bodyFieldsOf({ transactions, receipts: end.receipts, withdrawals }),
+      ...bodyRootsOf({ transactions, withdrawals }),
+      receiptsRoot: packedReceiptsRoot(packedReceipts),
       stateRoot: draft.root,
       extraData: template.extraData ?? new Uint8Array(),
       nonce: new Uint8Array(8),
     };
     const block = { header, transactions, ommers: [], ...(withdrawals && { withdrawals }) };
-    return { block, receipts: end.receipts, burnt: end.burnt, state: draft, changed: changedBy(end) };
+    return { block, receipts: end.receipts, packedReceipts, burnt: end.burnt, state: draft, changed: changedBy(end) };
   }
 
   #systemTransactions({ systemCall }: BlockTemplate, state: StateReader): readonly Transaction[] {
@@ -101,6 +104,7 @@ export class Executor {
     return {
       block,
       receipts: processed.receipts,
+      packedReceipts: processed.packedReceipts,
       burnt: processed.burnt,
       state: processed.state,
       changed: changedBy(processed),

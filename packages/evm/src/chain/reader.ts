@@ -1,7 +1,9 @@
 import type { AccountProof, ChainReader, Heads, StateDraft } from "../backend.ts";
 import type { Block } from "../block/block.ts";
 import { bloomOfHeader, decodeHeader, type Header } from "../block/header.ts";
+import { EncodedBlock } from "../block/indexed.ts";
 import type { Receipt } from "../block/receipt.ts";
+import { plainView } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { Draft } from "../state/draft.ts";
@@ -58,6 +60,12 @@ export class StoredChain implements ChainReader {
   receipts(hash: Hash): readonly Receipt[] | undefined {
     const receipts = this.#store.read("receipts", hash);
     return receipts && unpackReceipts(receipts);
+  }
+
+  indexedBlock(hash: Hash): EncodedBlock | undefined {
+    const parts = ["block", "senders", "receipts"] as const;
+    const [block, senders, receipts] = parts.map((part) => this.#store.read(part, hash));
+    return block && senders && receipts && new EncodedBlock(plainView(block), plainView(senders), plainView(receipts));
   }
 
   position(transaction: Hash): Position | undefined {

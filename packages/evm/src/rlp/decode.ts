@@ -48,6 +48,18 @@ export function splitRlpList(bytes: Bytes, maxItems = Number.POSITIVE_INFINITY):
   return items;
 }
 
+/** For the list that begins at `at`: where each of its items begins, and then where the list ends. */
+export function itemOffsets(bytes: Bytes, at: number): number[] {
+  const { isList, start, end } = readHead(bytes, at, bytes.length);
+  if (!isList) throw expected("a list");
+  const offsets = [start];
+  for (let next = start; next < end; offsets.push(next)) next = readHead(bytes, next, end).end;
+  return offsets;
+}
+
+/** The position after the prefix of the item that begins at `at`. */
+export const payloadOffset = (bytes: Bytes, at: number): number => readHead(bytes, at, bytes.length).start;
+
 /**
  * A list whose items are read by index, as strictly as `decodeRlp` reads them. It makes no views of integers, which
  * would take most of the time for decoding a transaction. The inside of a nested list is checked only when it is read.

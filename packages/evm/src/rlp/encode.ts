@@ -6,6 +6,8 @@ import type { Bytes } from "../types.ts";
 export type RlpInput = Bytes | bigint | number | readonly RlpInput[];
 
 const INITIAL_BYTES = 1 << 16;
+/** A buffer that has grown is kept up to this size, so that it need not grow again for each block. */
+const MAX_KEPT_BYTES = 3 << 20;
 /**
  * The output is written backwards, from the end of this buffer. An item's length comes before it but is known only
  * after it was written. So each value is visited only once, however deep it is nested.
@@ -24,12 +26,31 @@ export function encodeRlp(input: RlpInput): Bytes {
 /** Encodes a transaction or receipt (EIP-2718): the type's byte, except for legacy type 0, and then the list. */
 export function encodeTyped(type: number, list: RlpInput): Bytes {
   at = output.length;
-  write(list);
-  if (type !== 0) {
-    reserve(1);
-    output[--at] = type;
-  }
+  writeTyped(type, list);
   return takeResult();
+}
+
+/** Encodes a list of strings, each as `encodeTyped` makes it, without allocating a buffer for each. */
+export function encodeTypedList<T extends { readonly type: number }>(
+  items: readonly T[],
+  fieldsOf: (item: T) => RlpInput,
+): Bytes {
+  at = output.length;
+  for (let index = items.length - 1; index >= 0; index--) {
+    const item = items[index] as T;
+    const before = written();
+    writeTyped(item.type, fieldsOf(item));
+    writeLength(written() - before, 0x80);
+  }
+  writeLength(written(), 0xc0);
+  return takeResult();
+}
+
+function writeTyped(type: number, list: RlpInput): void {
+  write(list);
+  if (type === 0) return;
+  reserve(1);
+  output[--at] = type;
 }
 
 /** Encodes a list whose items are already encoded. */
@@ -42,7 +63,7 @@ export function encodeRlpList(items: readonly Bytes[]): Bytes {
 
 function takeResult(): Bytes {
   const result = output.slice(at);
-  if (output.length > INITIAL_BYTES) useBuffer(new Uint8Array(INITIAL_BYTES));
+  if (output.length > MAX_KEPT_BYTES) useBuffer(new Uint8Array(INITIAL_BYTES));
   return result;
 }
 
@@ -78,12 +99,9 @@ function write(input: RlpInput): void {
 }
 
 function copy(bytes: Bytes): void {
-  const { length } = bytes;
-  reserve(length);
-  at -= length;
-  // For so few bytes a loop is faster than a call.
-  if (length > 40) output.set(bytes, at);
-  else for (let index = 0; index < length; index++) output[at + index] = bytes[index] as number;
+  reserve(bytes.length);
+  at -= bytes.length;
+  output.set(bytes, at);
 }
 
 function writeInteger(value: bigint | number): void {

@@ -8,6 +8,8 @@ const MAX_HEADERS = 1_024;
 const MAX_BLOCKS = 32;
 /** For whole blocks, and again for receipts. */
 const MAX_BYTES = 64 << 20;
+/** For blocks that stay encoded, which take a fifth of the memory. */
+const MAX_ENCODED_BYTES = 16 << 20;
 
 /** Estimates of the memory that decoded objects take. */
 const blockBytes = ({ transactions }: Block): number =>
@@ -29,6 +31,14 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     header: lruCached((hash) => chain.header(hash), MAX_HEADERS),
     block: lruCached((hash) => chain.block(hash), MAX_BLOCKS, blockBytes),
     receipts: lruCached((hash) => chain.receipts(hash), MAX_BLOCKS, receiptsBytes),
+    ...(chain.indexedBlock && {
+      indexedBlock: lruCached(
+        chain.indexedBlock.bind(chain),
+        MAX_BLOCKS,
+        ({ sizeBytes }) => sizeBytes,
+        MAX_ENCODED_BYTES,
+      ),
+    }),
     ...(chain.logsBloom && { logsBloom: chain.logsBloom.bind(chain) }),
     state: (hash) => chain.state(hash),
     draft: (parent, changes) => chain.draft(parent, changes),
@@ -39,12 +49,13 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
 
 /**
  * Caches results, and evicts the least recently used while there are more than `size` or they take more than
- * `MAX_BYTES`. The last one always stays. Missing blocks are not cached, because they may arrive later.
+ * `maxBytes`. The last one always stays. Missing blocks are not cached, because they may arrive later.
  */
 function lruCached<T>(
   read: (hash: Hash) => T | undefined,
   size: number,
   bytesOf: (value: T) => number = () => 0,
+  maxBytes = MAX_BYTES,
 ): (hash: Hash) => T | undefined {
   const cache = new Map<string, { readonly value: T; readonly bytes: number }>();
   let total = 0;
@@ -61,7 +72,7 @@ function lruCached<T>(
     const bytes = bytesOf(value);
     total += bytes;
     for (const [oldest, entry] of cache) {
-      if (cache.size < size && total <= MAX_BYTES) break;
+      if (cache.size < size && total <= maxBytes) break;
       cache.delete(oldest);
       total -= entry.bytes;
     }

@@ -1,12 +1,20 @@
 import type { ChainReader, PoolAccess } from "../backend.ts";
+import { type IndexedBlock, indexDecoded } from "../block/indexed.ts";
 import type { Hash } from "../types.ts";
 
 /** Returns a transaction of the canonical chain and its block. */
 export function findMined(chain: ChainReader, hash: Hash) {
   const position = chain.position(hash);
-  const block = position && chain.block(position.block);
-  const transaction = block?.transactions[position?.index ?? 0];
+  const block = position && indexedBlockOf(chain, position.block);
+  const transaction = block?.transaction(position?.index ?? 0);
   return position && block && transaction ? { ...position, value: block, transaction } : undefined;
+}
+
+function indexedBlockOf(chain: ChainReader, hash: Hash): IndexedBlock | undefined {
+  const indexed = chain.indexedBlock?.(hash);
+  if (indexed) return indexed;
+  const block = chain.block(hash);
+  return block && indexDecoded(block, chain.receipts(hash) ?? []);
 }
 
 /** Looks for a transaction on the chain, and then in the pool. */

@@ -1,6 +1,7 @@
 /** What the JSON-RPC methods that return receipts share. */
-import type { Block, ChainReader, Receipt } from "../backend.ts";
+import type { ChainReader, Receipt } from "../backend.ts";
 import { blobBaseFee } from "../block/fees.ts";
+import type { IndexedBlock } from "../block/indexed.ts";
 import type { Hash } from "../types.ts";
 import { logBytes, ResponseBudget } from "./budget.ts";
 import type { ReceiptContext } from "./format/receipt.ts";
@@ -15,15 +16,8 @@ export function requireRoomFor(receipts: readonly Receipt[], limits: Pick<RpcLim
   for (const { logs } of receipts) budget.spend(logs.reduce((sum, log) => sum + logBytes(log), RECEIPT_BYTES));
 }
 
-export const receiptContext = (
-  chain: ChainReader,
-  { header, transactions }: Block,
-  hash: Hash,
-  receipts: readonly Receipt[],
-): ReceiptContext => ({
-  header,
+export const receiptContext = (chain: ChainReader, block: IndexedBlock, hash: Hash): ReceiptContext => ({
+  block,
   hash,
-  transactions,
-  receipts,
-  blobBaseFee: blobBaseFee(header.excessBlobGas ?? 0n, chain.forks.rulesOf(header).blobs),
+  blobBaseFee: blobBaseFee(block.header.excessBlobGas ?? 0n, chain.forks.rulesOf(block.header).blobs),
 });

@@ -3,10 +3,12 @@ import { describe, expect, it } from "vitest";
 import { decodeBlock, encodeBlock, ommersHashOf, transactionsRootOf } from "../../src/block/block.ts";
 import { bloomOf, joinBlooms, mayContain } from "../../src/block/bloom.ts";
 import { bloomOfHeader, decodeHeader, encodeHeader, hashHeader } from "../../src/block/header.ts";
-import { decodeReceipt, encodeReceipt } from "../../src/block/receipt.ts";
-import { areEqual } from "../../src/bytes/bytes.ts";
+import { EncodedBlock, indexDecoded } from "../../src/block/indexed.ts";
+import { decodeReceipt, encodeReceipt, packReceipts } from "../../src/block/receipt.ts";
+import { areEqual, concat } from "../../src/bytes/bytes.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { EvmError } from "../../src/errors.ts";
+import { encodeRlp } from "../../src/rlp/encode.ts";
 import { decodeTransaction } from "../../src/transaction/codec.ts";
 import { signed } from "../transaction/signed.ts";
 
@@ -107,5 +109,35 @@ describe("a receipt", () => {
     const bloom = joinBlooms([bloomOf(logs), bloomOf([])]);
     expect([of(20, 1), of(32, 2), of(32, 3)].every((value) => mayContain(bloom, value))).toBe(true);
     expect([of(20, 2), of(32, 1)].some((value) => mayContain(bloom, value))).toBe(false);
+  });
+});
+
+describe("a block with receipts of all types", () => {
+  const receipts = transactions.map(({ type }, index) => {
+    const logs = Array(index % 3).fill({ address: of(20, index), topics: [of(32, 1)], data: of(40 * index) });
+    return { type, status: 1 as const, cumulativeGasUsed: 100n * BigInt(index + 1), logsBloom: bloomOf(logs), logs };
+  });
+  const senders = transactions.map((_, index) => of(20, index));
+  const stored = new EncodedBlock(encodeBlock(block), concat(...senders), packReceipts(receipts));
+
+  it("has them packed as a list of their encodings", () => {
+    expect(packReceipts(receipts)).toEqual(encodeRlp(receipts.map(encodeReceipt)));
+  });
+
+  it.each([
+    ["encoded", stored],
+    ["decoded", indexDecoded(block, receipts)],
+  ])("is read by index, in any order, when it is %s", (_, indexed) => {
+    expect(indexed.header).toEqual(prague);
+    for (const index of [2, ...transactions.keys()]) {
+      expect([indexed.transaction(index), indexed.receipt(index)]).toEqual([transactions[index], receipts[index]]);
+      expect(indexed.gasBefore(index)).toBe(100n * BigInt(index));
+      expect(indexed.logsBefore(index)).toBe(receipts.slice(0, index).flatMap(({ logs }) => logs).length);
+    }
+    expect([indexed.transaction(receipts.length), indexed.receipt(receipts.length)]).toEqual([undefined, undefined]);
+  });
+
+  it("takes its senders from the store", () => {
+    expect(senders.map((_, index) => stored.transaction(index)?.sender)).toEqual(senders);
   });
 });

@@ -129,17 +129,20 @@ function open(limits: Partial<RpcLimits> = {}) {
   const client = { send: () => true, dismiss: () => undefined, onClose: () => undefined };
   const context = { ...openContext(backend, resolveLimits(limits)), client };
   const decoded = vi.spyOn(context.chain, "block");
+  const indexed = vi.spyOn(context.chain, "indexedBlock");
   const executed = vi.spyOn(context.caller.machine, "begin");
   const ask = async (name: string, params: readonly unknown[]) =>
     resultText(await callMethod(context, undefined, name, params));
   const cost = async (name: string, params: readonly unknown[]) => {
     decoded.mockClear();
+    indexed.mockClear();
     const answer = await ask(name, params).catch((error) => {
       // A method may refuse, but not because the row's request is malformed.
       expect(error.code).not.toBe(codes.invalidParameters);
       return error.message;
     });
-    return { bytes: answer.length, blocks: decoded.mock.calls.length, executions: executed.mock.calls.length };
+    const blocks = decoded.mock.calls.length + indexed.mock.calls.length;
+    return { bytes: answer.length, blocks, executions: executed.mock.calls.length };
   };
   const tellHead = () => {
     for (const listener of listeners) listener({ type: "head", disconnected: [], connected: [chain.headHash] });

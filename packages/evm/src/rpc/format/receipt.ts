@@ -1,27 +1,26 @@
 /** Formats receipts and logs for JSON-RPC. */
 import type { Header, Receipt } from "../../backend.ts";
+import type { IndexedBlock } from "../../block/indexed.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { createdAddress } from "../../crypto/address.ts";
 import { GAS_PER_BLOB } from "../../forks/rules.ts";
-import type { Transaction } from "../../transaction/transaction.ts";
 import type { Hash, Log } from "../../types.ts";
 import type { Json } from "./header.ts";
 import { effectiveGasPrice } from "./transaction.ts";
 
 export interface ReceiptContext {
-  readonly header: Header;
+  readonly block: IndexedBlock;
   readonly hash: Hash;
-  readonly transactions: readonly Transaction[];
-  readonly receipts: readonly Receipt[];
   /** The price per unit of blob gas in this block, in wei. */
   readonly blobBaseFee: bigint;
 }
 
 /** Formats the receipt of the transaction at `index`. Several fields depend on the block and on earlier receipts. */
-export function formatReceipt(position: ReceiptContext, index: number): Json {
-  const { header, hash, receipts } = position;
-  const [transaction, receipt] = [position.transactions[index]!, receipts[index]!];
-  const before = receipts[index - 1]?.cumulativeGasUsed ?? 0n;
+export function formatReceipt(position: ReceiptContext, receipt: Receipt, index: number): Json {
+  const { block, hash } = position;
+  const { header } = block;
+  const transaction = block.transaction(index)!;
+  const logContext = { header, hash, transactionHash: transaction.hash, transactionIndex: index };
   return {
     blockHash: toHex(hash),
     blockNumber: toQuantity(header.number),
@@ -29,12 +28,12 @@ export function formatReceipt(position: ReceiptContext, index: number): Json {
     cumulativeGasUsed: toQuantity(receipt.cumulativeGasUsed),
     effectiveGasPrice: toQuantity(effectiveGasPrice(transaction, header.baseFeePerGas)),
     from: toHex(transaction.sender),
-    gasUsed: toQuantity(receipt.cumulativeGasUsed - before),
+    gasUsed: toQuantity(receipt.cumulativeGasUsed - block.gasBefore(index)),
     ...(transaction.type === 3 && {
       blobGasPrice: toQuantity(position.blobBaseFee),
       blobGasUsed: toQuantity(GAS_PER_BLOB * BigInt(transaction.blobVersionedHashes?.length ?? 0)),
     }),
-    logs: logsOf(position, index),
+    logs: receipt.logs.map((log, i) => formatLog(log, { ...logContext, logIndex: block.logsBefore(index) + i })),
     logsBloom: toHex(receipt.logsBloom),
     ...(receipt.stateRoot ? { root: toHex(receipt.stateRoot) } : { status: toQuantity(receipt.status ?? 0) }),
     to: transaction.to ? toHex(transaction.to) : null,
@@ -66,11 +65,3 @@ export const formatLog = ({ address, topics, data }: Log, position: LogContext, 
   logIndex: toQuantity(position.logIndex),
   removed: isRemoved,
 });
-
-function logsOf({ header, hash, transactions, receipts }: ReceiptContext, index: number): readonly Json[] {
-  const first = receipts.slice(0, index).reduce((sum, { logs }) => sum + logs.length, 0);
-  const transactionHash = transactions[index]!.hash;
-  return receipts[index]!.logs.map((log, i) =>
-    formatLog(log, { header, hash, transactionHash, transactionIndex: index, logIndex: first + i }),
-  );
-}

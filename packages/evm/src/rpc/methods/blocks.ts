@@ -1,6 +1,7 @@
 /** The JSON-RPC methods that read blocks, and transactions by their position in a block. */
 import type { Block, Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
+import { indexDecoded } from "../../block/indexed.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import {
   type BlockId,
@@ -96,15 +97,19 @@ export const blockMethods: Methods = {
     const found = isPending(id) ? await context.backend.pool.pendingBlock() : undefined;
     if (found) {
       requireRoomFor(found.receipts, context.limits);
-      const position = receiptContext(context.chain, found.block, hashHeader(found.block.header), found.receipts);
-      return found.receipts.map((_, index) => formatReceipt(position, index));
+      const position = receiptContext(
+        context.chain,
+        indexDecoded(found.block, found.receipts),
+        hashHeader(found.block.header),
+      );
+      return found.receipts.map((receipt, index) => formatReceipt(position, receipt, index));
     }
     const block = findWholeBlock(context.chain, id);
     if (!block) return null;
     const receipts = context.chain.receipts(block.hash);
     if (!receipts) throw failed("receipts of this block are not available");
     requireRoomFor(receipts, context.limits);
-    const position = receiptContext(context.chain, block.value, block.hash, receipts);
-    return receipts.map((_, index) => formatReceipt(position, index));
+    const position = receiptContext(context.chain, indexDecoded(block.value, receipts), block.hash);
+    return receipts.map((receipt, index) => formatReceipt(position, receipt, index));
   }),
 };

@@ -21,10 +21,10 @@ import { contentOf } from "./pool.ts";
 function receiptOf(context: Context, txHash: Hash) {
   const found = findMined(context.chain, txHash);
   if (!found) return null;
-  const receipts = context.chain.receipts(found.block);
-  if (!receipts) throw failed("receipts of this block are not available");
-  requireRoomFor(receipts.slice(found.index, found.index + 1), context.limits);
-  return formatReceipt(receiptContext(context.chain, found.value, found.block, receipts), found.index);
+  const receipt = found.value.receipt(found.index);
+  if (!receipt) throw failed("receipts of this block are not available");
+  requireRoomFor([receipt], context.limits);
+  return formatReceipt(receiptContext(context.chain, found.value, found.block), receipt, found.index);
 }
 
 /** Validates and submits a transaction. The slow checks run here, to keep them off the chain's thread. */
