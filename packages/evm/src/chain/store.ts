@@ -241,7 +241,7 @@ function heightKey(number: bigint): Buffer {
 }
 
 function encodePosition({ block, index }: Position): Bytes {
-  const bytes = Buffer.alloc(36);
+  const bytes = Buffer.allocUnsafe(36);
   bytes.set(block);
   bytes.writeUInt32BE(index, 32);
   return bytes;

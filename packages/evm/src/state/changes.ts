@@ -109,4 +109,4 @@ function slotChanges(
   return changes;
 }
 
-const inOrder = (changes: readonly Change[]): readonly Change[] => changes.toSorted(([a], [b]) => (a < b ? -1 : 1));
+const inOrder = (changes: readonly Change[]): readonly Change[] => changes.toSorted((a, b) => (a[0] < b[0] ? -1 : 1));

@@ -20,19 +20,27 @@ const scratch = Buffer.alloc(MAX_KEY_BYTES);
 
 /** Each row consists of the key's length, the key, the row's length and the row. */
 export function packRows(rows: readonly UndoRow[]): ReadonlyMap<number, Bytes> {
-  const buckets = new Map<number, Uint8Array[]>();
-  for (const [key, row = EMPTY] of rows) {
-    const keySize = writeRowKey(key, scratch, 0);
-    const entry = Buffer.allocUnsafe(1 + keySize + 4 + row.length);
-    entry[0] = keySize;
-    scratch.copy(entry, 1, 0, keySize);
-    entry.writeUInt32BE(row.length, 1 + keySize);
-    entry.set(row, 5 + keySize);
-    const bucket = buckets.get(bucketOf(key));
-    if (bucket) bucket.push(entry);
-    else buckets.set(bucketOf(key), [entry]);
+  const buckets = new Map<number, UndoRow[]>();
+  for (const row of rows) {
+    const number = bucketOf(row[0]);
+    const bucket = buckets.get(number);
+    if (bucket) bucket.push(row);
+    else buckets.set(number, [row]);
   }
-  return new Map(Array.from(buckets, ([number, entries]) => [number, Buffer.concat(entries)]));
+  return new Map(Array.from(buckets, ([number, bucket]) => [number, packBucket(bucket)]));
+}
+
+function packBucket(rows: readonly UndoRow[]): Bytes {
+  // A key has at most as many bytes as characters.
+  const packed = Buffer.allocUnsafe(rows.reduce((sum, [key, row = EMPTY]) => sum + 5 + key.length + row.length, 0));
+  let at = 0;
+  for (const [key, row = EMPTY] of rows) {
+    const keyEnd = writeRowKey(key, packed, at + 1);
+    packed[at] = keyEnd - at - 1;
+    packed.set(row, packed.writeUInt32BE(row.length, keyEnd));
+    at = keyEnd + 4 + row.length;
+  }
+  return packed.subarray(0, at);
 }
 
 /** Returns the replaced row. Empty if the block added the row, and undefined if the block did not change it. */

@@ -123,7 +123,7 @@ export function append(
   { rows, root, block, history }: { rows: Rows; root: Hash; block: BlockId; history: number },
 ): Version {
   const version: Version = { sequence: parent ? parent.sequence + 1 : 0, block, root };
-  const sortedRows = [...rows].sort(([a], [b]) => (a < b ? -1 : 1));
+  const sortedRows = [...rows].sort((a, b) => (a[0] < b[0] ? -1 : 1));
   backend.transact((writer) => {
     const { versions, archive: oldArchive } = parent ? undoAfter(writer, backend, parent) : NOTHING_KEPT;
     // Remove what an interrupted restore may have left behind.
