@@ -167,18 +167,25 @@ export class Submission {
     added: Transaction[],
   ): SubmitResult {
     const { node } = this.#options;
-    const hash = keccak256(raw);
-    if (node.pool.get(hash) || node.chain.reader.position(hash)) return { hash };
+    // The pool refuses a known transaction anyway, so looking for it first pays only if that may save a recovery.
+    const known = sender ? undefined : this.#ifKnown(raw);
+    if (known) return known;
     try {
       // Refuse blobs: this chain has no beacon chain that could store them.
       if (raw[0] === TYPE_BLOB) throw new PoolError("TYPE_NOT_SUPPORTED", "blob transactions are not accepted here");
-      added.push(this.#poolUndo.track(() => node.submit(raw, sender, admit)));
-      return { hash };
+      const transaction = this.#poolUndo.track(() => node.submit(raw, sender, admit));
+      added.push(transaction);
+      return { hash: transaction.hash };
     } catch (error) {
-      if (error instanceof PoolError || error instanceof EvmError)
-        return { error: { code: -32000, message: error.message } };
-      throw error;
+      if (!(error instanceof PoolError || error instanceof EvmError)) throw error;
+      return this.#ifKnown(raw) ?? { error: { code: -32000, message: error.message } };
     }
+  }
+
+  #ifKnown(raw: Bytes): SubmitResult | undefined {
+    const { pool, chain } = this.#options.node;
+    const hash = keccak256(raw);
+    return pool.get(hash) || chain.reader.position(hash) ? { hash } : undefined;
   }
 
   /** Proposes transactions of the pool as one entry. Rejects with `not-leader`. */
