@@ -55,7 +55,7 @@ export { ChainNode, type NodeOptions } from "./chain/node.ts";
 export { type ChainOptions, openChain } from "./chain/open.ts";
 export { backendSource, type ThreadChain } from "./chain/thread.ts";
 export { type ChainView, openView } from "./chain/view.ts";
-export { type WitnessOptions, witnessOf } from "./chain/witness-thread.ts";
+export { type WitnessOptions, WitnessThread, witnessOf } from "./chain/witness-thread.ts";
 export { createdAddress, toChecksumAddress } from "./crypto/address.ts";
 export { EMPTY_CODE_HASH, keccak256 } from "./crypto/keccak.ts";
 export { addressOfKey, isLowS, publicKeyOf, recoverAddress, type Signature, sign } from "./crypto/signature.ts";

@@ -1,8 +1,9 @@
 /** Validates and executes a block, and checks its header against the results. */
-import { areEqual } from "../bytes/bytes.ts";
+import { areEqual, plainView } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
 import { checkTransaction } from "../transaction/check.ts";
+import { decodeTransaction } from "../transaction/codec.ts";
 import { recoverSenders } from "../transaction/senders.ts";
 import { isSystemTransaction } from "../transaction/system.ts";
 import type { Transaction } from "../transaction/transaction.ts";
@@ -70,6 +71,22 @@ export function executeBlock<State extends { readonly root: Hash }>(
   const state = context.draft(changes);
   requireSame(header, { stateRoot: state.root });
   return { changes, receipts, packedReceipts, burnt, state };
+}
+
+/** Executes a block of this node's own store again. Compares its gas and its state, but not its lists' roots. */
+export function repeatBlock<State extends { readonly root: Hash }>(
+  context: Omit<ProcessContext<State>, "blockOf">,
+  block: Block,
+): State {
+  const { changes, fields } = runTransactions(context, block, decodeEach(block.transactions));
+  const state = context.draft(changes);
+  requireSame(block.header, { ...fields, stateRoot: state.root });
+  return state;
+}
+
+/** A stored transaction would keep its decoded fields as long as the block lives, for the collector to copy. */
+function* decodeEach(stored: readonly Transaction[]): Generator<Transaction> {
+  for (const { encoded, sender } of stored) yield decodeTransaction(plainView(encoded), sender);
 }
 
 function runTransactions(

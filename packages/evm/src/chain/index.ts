@@ -35,4 +35,4 @@ export { ChainNode, type NodeOptions } from "./node.ts";
 export { type ChainOptions, openChain } from "./open.ts";
 export { backendSource, type ThreadChain } from "./thread.ts";
 export { type ChainView, openView } from "./view.ts";
-export { type WitnessOptions, witnessOf } from "./witness-thread.ts";
+export { type WitnessOptions, WitnessThread, witnessOf } from "./witness-thread.ts";

@@ -5,7 +5,7 @@ import { EvmError } from "../errors.ts";
 import { createMachine } from "../execute/create-machine.ts";
 import { precompiles } from "../precompiles/precompiles.ts";
 import type { StateStore } from "../state/store.ts";
-import type { Hash } from "../types.ts";
+import type { Bytes, Hash } from "../types.ts";
 import { WitnessRecorder } from "../witness/record.ts";
 import { type RunOptions, runBlocks } from "../witness/run.ts";
 import type { Witness } from "../witness/witness.ts";
@@ -35,8 +35,15 @@ export function makeWitness(
   const headerAt = (number: bigint): Header => requireFound(chain.header(hashAt(number)), number);
   const parent = headerAt(first - 1n);
   const recorder = new WitnessRecorder(states.rows(parent.stateRoot), options.maxBytes);
-  const blocks: Block[] = [];
-  for (let number = first; number <= last; number++) blocks.push(requireFound(chain.block(hashAt(number)), number));
+  const blocks: Bytes[] = [];
+  /** One at a time, because decoded blocks need several times the memory. */
+  function* readBlocks(): Generator<Block> {
+    for (let number = first; number <= last; number++) {
+      const block = requireFound(chain.block(hashAt(number)), number);
+      blocks.push(encodeBlock(block));
+      yield block;
+    }
+  }
   let earliest = parent.number;
   const preState = {
     parent,
@@ -50,11 +57,11 @@ export function makeWitness(
   // Use a new machine, because a machine does not read code again that it has already seen. Don't translate: if a
   // contract runs out of gas, only the interpreter reads everything that any other machine might read.
   const machine = createMachine({ precompiles, translate: false });
-  runBlocks(preState, blocks, { ...options, machine });
+  runBlocks(preState, readBlocks(), { ...options, machine }, "trusted");
   const headers: Header[] = [];
   for (let number = earliest; number <= parent.number; number++) headers.push(headerAt(number));
   return {
-    blocks: blocks.map(encodeBlock),
+    blocks,
     headers: headers.map(encodeHeader),
     nodes: recorder.nodes,
     codes: recorder.codes,

@@ -1,6 +1,7 @@
 /** Creates an execution witness (the state that some blocks read, with proofs) on a worker thread. */
 import { Worker } from "node:worker_threads";
-import { compiledUrl, nextMessage, ThreadError } from "@coracle/base/threads";
+import { createSerialQueue } from "@coracle/base/async";
+import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";
 import type { GenesisConfig } from "../forks/schedule.ts";
 import type { Bytes } from "../types.ts";
@@ -17,35 +18,71 @@ export interface WitnessOptions extends BlockRange {
   readonly rebuild?: RebuildOptions | undefined;
 }
 
-export interface WorkerOptions extends WitnessOptions {
+export type WitnessChain = Pick<WitnessOptions, "dir" | "config">;
+type WitnessRequest = Omit<WitnessOptions, keyof WitnessChain>;
+
+export interface WitnessJob extends WitnessRequest {
   /** A shared flag, set to 1 to cancel. */
   readonly stop: Int32Array;
 }
 
 /** The thread's answer. Errors are sent with their code, because they would lose it otherwise. */
-export type WitnessAnswer = { readonly witness: Bytes } | { readonly code: EvmError["code"]; readonly message: string };
+export type WitnessAnswer =
+  | { readonly witness: Bytes; readonly isReusable: boolean }
+  | { readonly code: EvmError["code"]; readonly message: string };
 
 const threadUrl = compiledUrl("./witness-worker.js", import.meta.url);
+
+/** A new thread spends half a second on loading and compiling, more than a full batch of payments then takes. */
+const IDLE_MS = 30_000;
+
+/** Creates the witnesses of one chain on a thread that stays while they follow each other closely. */
+export class WitnessThread {
+  readonly #thread: JobThread<WitnessJob, WitnessAnswer>;
+  readonly #serially = createSerialQueue();
+
+  constructor({ dir, config }: WitnessChain) {
+    this.#thread = new JobThread(() => new Worker(threadUrl, { workerData: { dir, config } }), { idleMs: IDLE_MS });
+  }
+
+  /** Like `witnessOf`. Calls take turns. */
+  make(request: WitnessRequest, signal?: AbortSignal): Promise<Bytes> {
+    return this.#serially(() => this.#make(request, signal));
+  }
+
+  /** Ends the thread after the earlier calls. Do so before the chain closes. A later call starts it again. */
+  stop(): Promise<void> {
+    return this.#serially(() => this.#thread.end());
+  }
+
+  async #make(request: WitnessRequest, signal?: AbortSignal): Promise<Bytes> {
+    signal?.throwIfAborted();
+    const stop = new Int32Array(new SharedArrayBuffer(4));
+    let ended: Promise<void> | undefined;
+    const cancel = () => {
+      // Terminating the worker during a rebuild would leave its folder locked, so wait until it has seen `stop`.
+      if (request.rebuild) Atomics.store(stop, 0, 1);
+      else ended = this.#thread.end();
+    };
+    signal?.addEventListener("abort", cancel);
+    const answer = await this.#thread.call({ ...request, stop });
+    signal?.removeEventListener("abort", cancel);
+    await ended;
+    if (!("witness" in answer && answer.isReusable)) await this.#thread.end();
+    signal?.throwIfAborted();
+    if (answer instanceof ThreadError) throw new EvmError("corrupt", "The thread that makes witnesses has ended.");
+    if (answer instanceof Error) throw answer;
+    if ("witness" in answer) return answer.witness;
+    throw new EvmError(answer.code, answer.message);
+  }
+}
 
 /**
  * Creates the encoded witness of some blocks on another thread, while the chain continues. Rejects with `unknown-state`
  * if the state before them is no longer kept, with `too-large` for more than `maxBytes`, and with the signal's reason
  * if it aborts.
  */
-export async function witnessOf(options: WitnessOptions, signal?: AbortSignal): Promise<Bytes> {
-  signal?.throwIfAborted();
-  const stop = new Int32Array(new SharedArrayBuffer(4));
-  const worker = new Worker(threadUrl, { workerData: { ...options, stop } satisfies WorkerOptions });
-  const end = () => Atomics.store(stop, 0, 1);
-  signal?.addEventListener("abort", end);
-  // Terminating the worker during a rebuild would leave its folder locked, so wait until it has seen `stop`.
-  const answer = await nextMessage<WitnessAnswer>(worker, { signal: options.rebuild ? undefined : signal });
-  signal?.removeEventListener("abort", end);
-  // The thread would not end by itself, because it has the chain's files open.
-  await worker.terminate();
-  signal?.throwIfAborted();
-  if (answer instanceof ThreadError) throw new EvmError("corrupt", "The thread that makes witnesses has ended.");
-  if (answer instanceof Error) throw answer;
-  if ("witness" in answer) return answer.witness;
-  throw new EvmError(answer.code, answer.message);
+export function witnessOf({ dir, config, ...request }: WitnessOptions, signal?: AbortSignal): Promise<Bytes> {
+  const thread = new WitnessThread({ dir, config });
+  return thread.make(request, signal).finally(() => thread.stop());
 }

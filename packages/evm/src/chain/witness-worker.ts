@@ -1,5 +1,5 @@
 /**
- * The thread that `witnessOf` starts. It never yields to the event loop while it reads the chain's states, so all of
+ * The thread of a `WitnessThread`. It never yields to the event loop while it reads the chain's states, so all of
  * them are from the same moment.
  */
 import { join } from "node:path";
@@ -13,19 +13,28 @@ import { makeWitness } from "./make-witness.ts";
 import { StoredChain } from "./reader.ts";
 import { beginAtCheckpoint, rebuildState } from "./rebuild-state.ts";
 import { ChainStore } from "./store.ts";
-import type { WitnessAnswer, WorkerOptions } from "./witness-thread.ts";
+import type { WitnessAnswer, WitnessChain, WitnessJob } from "./witness-thread.ts";
 
 const MAX_BYTES = 256 * 1024 * 1024;
+/**
+ * The thread stays after witnesses of these sizes. After a smaller one the chain is nearly idle, and a larger one leaves
+ * much garbage: either way, its memory is worth more than the time to start again.
+ */
+const REUSE_BYTES = { min: 256 << 10, max: 16 << 20 };
 
-const { dir, config, maxBytes = MAX_BYTES, rebuild, stop, ...range } = workerData as WorkerOptions;
+const { dir, config } = workerData as WitnessChain;
+const forks = ForkSchedule.from(config);
+const states = openStateStore({ dir: join(dir, "state"), readOnly: true });
+const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true });
+const chain = new StoredChain(store, states, forks);
 
-async function answer(): Promise<WitnessAnswer> {
-  const forks = ForkSchedule.from(config);
-  const states = openStateStore({ dir: join(dir, "state"), readOnly: true });
-  const chain = new StoredChain(new ChainStore(join(dir, "blocks"), { isReadOnly: true }), states, forks);
+async function answer({ maxBytes = MAX_BYTES, rebuild, stop, ...range }: WitnessJob): Promise<WitnessAnswer> {
+  store.refresh();
+  states.refresh();
   const make = (states: StateStore) => encodeWitness(makeWitness({ chain, states }, range, { forks, maxBytes }));
   try {
-    return { witness: make(states) };
+    const witness = make(states);
+    return { witness, isReusable: witness.length >= REUSE_BYTES.min && witness.length <= REUSE_BYTES.max };
   } catch (error) {
     if (!(error instanceof EvmError)) throw error;
     const { code, message } = error;
@@ -34,7 +43,8 @@ async function answer(): Promise<WitnessAnswer> {
   try {
     await beginAtCheckpoint(chain, range.first - 1n, rebuild);
     const isStopped = () => Atomics.load(stop, 0) === 1;
-    return { witness: make(rebuildState(chain, range.first - 1n, { ...rebuild, isStopped })) };
+    // Only the thread's end closes the rebuilt state.
+    return { witness: make(rebuildState(chain, range.first - 1n, { ...rebuild, isStopped })), isReusable: false };
   } catch (error) {
     if (error instanceof EvmError) return { code: error.code, message: error.message };
     throw error;
@@ -42,4 +52,4 @@ async function answer(): Promise<WitnessAnswer> {
 }
 
 await loadFastCurves();
-parentPort?.postMessage(await answer());
+parentPort?.on("message", async (job: WitnessJob) => parentPort?.postMessage(await answer(job)));

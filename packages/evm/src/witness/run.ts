@@ -1,7 +1,7 @@
 /** Executes a range of blocks on the state's tries, as both making and verifying an execution witness require. */
 import type { Block } from "../block/block.ts";
 import { type Header, hashHeader } from "../block/header.ts";
-import { processBlock } from "../block/process.ts";
+import { processBlock, repeatBlock } from "../block/process.ts";
 import { EvmError } from "../errors.ts";
 import type { Machine } from "../execute/machine.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
@@ -26,8 +26,16 @@ export interface RunOptions {
   readonly hasSystemTransactions?: boolean;
 }
 
-/** Executes successive blocks. Returns the last header. Throws `invalid-block` if a block breaks a rule. */
-export function runBlocks(preState: PreState, blocks: Iterable<Block>, options: RunOptions): Header {
+/**
+ * Executes successive blocks. Returns the last header. Throws `invalid-block` if a block breaks a rule. Blocks that are
+ * `trusted` come from this node's store, and get only the checks of `repeatBlock`.
+ */
+export function runBlocks(
+  preState: PreState,
+  blocks: Iterable<Block>,
+  options: RunOptions,
+  source: "trusted" | "untrusted" = "untrusted",
+): Header {
   const { forks, hasSystemTransactions, machine } = options;
   const rows = new Map<RowKey, Bytes | undefined>();
   const view = new Overlay(new TrieStateReader(preState.tries), rows);
@@ -45,8 +53,10 @@ export function runBlocks(preState: PreState, blocks: Iterable<Block>, options: 
       blockOf: () => undefined,
       draft: (changes: Parameters<typeof applyChanges>[2]) => applyChanges(view, parent.stateRoot, changes),
     };
-    const { state } = unwrapStateErrors(() => processBlock(context, parent, block));
-    for (const [key, row] of state.state.rows) rows.set(key, row);
+    const { state } = unwrapStateErrors(() =>
+      source === "trusted" ? repeatBlock(context, block) : processBlock(context, parent, block).state,
+    );
+    for (const [key, row] of state.rows) rows.set(key, row);
     parent = block.header;
     hashes.set(parent.number, hashHeader(parent));
   }

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import { toWord } from "../../src/bytes/integers.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
-import { witnessOf } from "../../src/chain/witness-thread.ts";
+import { WitnessThread, witnessOf } from "../../src/chain/witness-thread.ts";
 import { createdAddress } from "../../src/crypto/address.ts";
 import { developmentGenesis } from "../../src/dev/genesis.ts";
 import { createMachine } from "../../src/execute/create-machine.ts";
@@ -162,6 +162,24 @@ it("a witness made on a worker thread covers a range of consecutive blocks", asy
   expect(witness.blocks.length).toBe(Number(last));
   expect(rig.check(witness)).toBe(rig.rootAt(last));
   expect(() => rig.chain.witness({ first: 1n, last }, 1000)).toThrow("does not fit");
+}, 60_000);
+
+it("a witness thread stays after a busy block, sees later blocks, and ends when a call is aborted", async () => {
+  const onWorker = vi.fn();
+  process.on("worker", onWorker);
+  const thread = new WitnessThread({ dir: rig.dir, config: rig.genesis.config });
+  for (let round = 0; round < 2; round++) {
+    for (let count = 0; count < 3; count++) rig.send({ data: new Uint8Array(100_000), gasLimit: 2_000_000n });
+    const { number } = rig.mine();
+    expect(rig.check(decodeWitness(await thread.make({ first: number, last: number })))).toBe(rig.rootAt(number));
+  }
+  process.off("worker", onWorker);
+  expect(onWorker).toHaveBeenCalledOnce();
+  const [worker] = onWorker.mock.calls[0]!;
+  const aborting = new AbortController();
+  vi.spyOn(worker, "postMessage").mockImplementation(() => aborting.abort("enough"));
+  await expect(thread.make({ first: 1n, last: 1n }, aborting.signal)).rejects.toBe("enough");
+  expect(worker.threadId).toBe(-1);
 }, 60_000);
 
 it("a witness can be made for blocks whose state was pruned, by rebuilding that state", async () => {

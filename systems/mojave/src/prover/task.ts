@@ -1,6 +1,6 @@
 /** Configures the leader's task that gets batches proven. */
 import { join } from "node:path";
-import { type Address, type Chain, fromHex, witnessOf } from "@coracle/evm";
+import { type Address, type Chain, fromHex, WitnessThread } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
@@ -26,7 +26,8 @@ export interface ProofTaskOptions {
 export function proofTask(options: ProofTaskOptions): LeaderTask {
   const { provers, dir, chainDir, chain, checkpoints, network } = options;
   const { genesis } = network;
-  return createProofCoordinator({
+  const thread = new WitnessThread({ dir: chainDir, config: genesis.config });
+  const coordinator = createProofCoordinator({
     provers,
     token: readSecret("PROVER_TOKEN"),
     accounts: accountsIn(process.env.PROVER_ACCOUNTS),
@@ -36,9 +37,10 @@ export function proofTask(options: ProofTaskOptions): LeaderTask {
       const base = checkpoints.upTo(first - 1n);
       const checkpoint = base === undefined ? undefined : checkpoints.fileOf(base);
       const rebuild = mayRebuild ? { dir: join(dir, "rebuilt"), genesis, checkpoint } : undefined;
-      return witnessOf({ dir: chainDir, config: genesis.config, first, last, rebuild }, signal);
+      return thread.make({ first, last, rebuild }, signal);
     },
   });
+  return { ...coordinator, run: (term) => coordinator.run(term).finally(() => thread.stop()) };
 }
 
 function accountsIn(list = ""): readonly Address[] | undefined {
