@@ -57,11 +57,14 @@ export function missingBlocks(tree: HeaderTree, limit: number, target: Entry): E
   if (target.isInvalid) return found;
   const start = firstUnlinked(tree, target);
   const end = Math.min(target.height, start + DOWNLOAD_WINDOW - 1);
-  const branch: Entry[] = [];
-  for (let at = target.ancestor(end); at && at.height >= start; at = at.parent) branch.push(at);
-  for (const entry of branch.reverse()) {
-    if (found.length >= limit) break;
-    if (!entry.hasBlock && !isPruned(entry)) found.push(entry);
+  // Entries point only to their parents. So walk down in parts, each as long as all before it, until there are enough.
+  for (let from = start; from <= end && found.length < limit; ) {
+    const to = Math.min(end, from + Math.max(limit, from - start) - 1);
+    const part: Entry[] = [];
+    for (let at = target.ancestor(to); at && at.height >= from; at = at.parent)
+      if (!at.hasBlock && !isPruned(at)) part.push(at);
+    found.push(...part.reverse());
+    from = to + 1;
   }
-  return found;
+  return found.slice(0, limit);
 }

@@ -84,20 +84,30 @@ function fetchBlocks(net: NetState): void {
   // Blocks that can't be stored would be fetched again and again.
   if (net.chain.state.kind !== "running") return;
   const peersAhead = [...net.peers.values()].filter((peer) => isAhead(net, peer));
-  if (!peersAhead.some(({ id }) => net.downloads.hasFreeSlots(id))) return;
+  const ids = peersAhead.map(({ id }) => id);
+  if (!net.downloads.hasFreeSlots(ids)) return;
   const targets = new Set(peersAhead.map(({ best }) => best as ChainEntry).sort((a, b) => (a.work > b.work ? -1 : 1)));
-  const beingRebuilt = new Set(peersAhead.map((peer) => peer.matchingCompactBlock));
   for (const target of targets) {
-    const entries = new Map<string, ChainEntry>();
-    for (const entry of net.chain.missing(DOWNLOAD_WINDOW, target))
-      if (!net.processing.has(entry.key) && !beingRebuilt.has(entry)) entries.set(entry.key, entry);
-    const wanted = [...entries.values()].map(({ key, height }): WantedBlock => ({ key, height }));
-    const sources = peersAhead.map(
-      (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => peerHasBlock(net, peer, entries.get(key)) }),
-    );
-    sendBlockRequests(net, net.downloads.plan(wanted, sources, net.clock.now()), entries);
-    requestFromIdlePeer(net, wanted[0], sources);
+    // Mostly the first few blocks fill all slots. The whole window is needed only if a peer lacks those.
+    const few = net.downloads.inFlight + net.processing.size + net.downloads.roomOf(ids);
+    const first = net.chain.missing(Math.min(few, DOWNLOAD_WINDOW), target);
+    let round = requestBlocks(net, peersAhead, first);
+    if (first.length === few && net.downloads.roomOf(ids) > 0)
+      round = requestBlocks(net, peersAhead, net.chain.missing(DOWNLOAD_WINDOW, target));
+    requestFromIdlePeer(net, round.next, round.sources);
   }
+}
+
+/** Spreads blocks over the peers. Returns the first that is not here yet, and who could deliver it. */
+function requestBlocks(net: NetState, peers: readonly Peer[], missing: readonly ChainEntry[]) {
+  const beingRebuilt = new Set(peers.map((peer) => peer.matchingCompactBlock));
+  const wanted = missing.filter((entry) => !net.processing.has(entry.key) && !beingRebuilt.has(entry));
+  const entries = new Map(wanted.map((entry) => [entry.key, entry]));
+  const sources = peers.map(
+    (peer): BlockSource => ({ peer: peer.id, has: ({ key }) => peerHasBlock(net, peer, entries.get(key)) }),
+  );
+  sendBlockRequests(net, net.downloads.plan(wanted, sources, net.clock.now()), entries);
+  return { next: wanted[0], sources };
 }
 
 /** If peers are idle because the next block was requested from a slow one, requests it from them. */

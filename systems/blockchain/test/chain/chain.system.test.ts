@@ -106,7 +106,9 @@ describe("the chain's tip", () => {
     expect(await chain.addHeaders(line.map(({ header }) => header))).toMatchObject({ ok: true, added: 20 });
     expect(chain.bestHeader.height).toBe(20);
     expect(chain.missing(5).map(({ height }) => height)).toEqual([1, 2, 3, 4, 5]);
-    await addAll(line.slice(1).reverse());
+    await addAll(line.slice(1, 12).reverse());
+    expect(chain.missing(3).map(({ height }) => height)).toEqual([1, 13, 14]);
+    await addAll(line.slice(12).reverse());
     expect(chain.tip.height).toBe(0);
     expect(chain.missing(5).map(({ height }) => height)).toEqual([1]);
     await reopen();

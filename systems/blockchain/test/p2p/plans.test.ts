@@ -76,6 +76,22 @@ describe("block downloads", () => {
     expect([...next]).toEqual([[1, [wanted[8]]]]);
   });
 
+  it.each(["a large block", "a stall"])("are more at once from a sole source of small blocks, until %s", (end) => {
+    const downloads = new BlockDownloads(timing);
+    const deliver = (isSmall: boolean) => {
+      downloads.claim("earlier", 1, 0);
+      downloads.received("earlier", 1, 0, { isSmall });
+    };
+    for (let count = 0; count < 15; count++) deliver(true);
+    expect(downloads.roomOf([1])).toBe(4);
+    deliver(true);
+    expect([downloads.roomOf([1]), downloads.roomOf([1, 2])]).toEqual([16, 8]);
+    expect(downloads.plan(wanted, [all(1)], 0).get(1)).toEqual(wanted);
+    if (end === "a stall") downloads.releaseTimedOut(100);
+    else deliver(false);
+    expect(downloads.roomOf([1])).toBe(end === "a stall" ? 4 : 0);
+  });
+
   it("go only to peers that have the block", () => {
     const downloads = new BlockDownloads(timing);
     const low = { peer: 1, has: ({ height }: { height: number }) => height < 2 };

@@ -1,7 +1,7 @@
 /** Handles the blocks that peers send, and passes them to the chain. */
 import type { BlockResult, Rejection } from "../../chain/types.ts";
 import { messageOf } from "../../errors.ts";
-import { type Block, blockHash } from "../../primitives/block.ts";
+import { type Block, blockHash, blockTotalSize } from "../../primitives/block.ts";
 import { hashKey, hashText } from "../../primitives/hash.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
@@ -10,6 +10,12 @@ import { hasTooLittleWork, minWorkOf, onUnconnecting, requestHeaders, shouldPuni
 
 /** Back-pressure: while this many blocks of a peer are being checked, its connection is not read. */
 const MAX_PROCESSING_PER_PEER = 8;
+/**
+ * After a small block that we asked for, reading goes on until this many blocks of all peers are being checked. Decoding
+ * many and then connecting them takes less CPU time than taking turns.
+ */
+const MAX_PROCESSING_SMALL = 64;
+const SMALL_BLOCK_BYTES = 16_000;
 /** A block with an unknown parent counts as this many unconnecting headers. */
 const UNCONNECTING_BLOCK_WEIGHT = 5;
 
@@ -20,8 +26,9 @@ export async function processBlock(net: NetState, peer: Peer, block: Block, { is
   const hash = blockHash(block.header);
   const key = hashKey(hash);
   const wasRequested = isRebuilt || net.downloads.isRequested(key);
+  const isSmall = blockTotalSize(block) <= SMALL_BLOCK_BYTES;
   // A wrong copy from somebody else must not end the request to the peer that was asked.
-  if (net.downloads.isRequestedFrom(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now());
+  if (net.downloads.isRequestedFrom(key, peer.id)) net.downloads.received(key, peer.id, net.clock.now(), { isSmall });
   peer.knownInventory.add(key);
   if (peer.rebuilding?.entry.key === key) peer.rebuilding = undefined;
   if (!wasRequested && hasTooLittleWork(net, [block.header], minWorkOf(net))) {
@@ -40,7 +47,8 @@ export async function processBlock(net: NetState, peer: Peer, block: Block, { is
     .then((result) => onResult(net, peer, block, result, { wasRequested, isRebuilt }))
     .catch((error: unknown) => net.logger.error("a block could not be taken", { error, reason: messageOf(error) }));
   peer.lastBlockCheck = added;
-  if (peer.blocksProcessing >= MAX_PROCESSING_PER_PEER) await added;
+  const mayReadOn = isSmall && wasRequested && net.processing.size < MAX_PROCESSING_SMALL;
+  if (peer.blocksProcessing >= MAX_PROCESSING_PER_PEER && !mayReadOn) await added;
   else net.schedule();
 }
 

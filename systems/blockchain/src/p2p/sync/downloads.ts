@@ -2,7 +2,8 @@
  * Decides which peer to ask for which block. Pure.
  *
  * The next missing blocks are spread over all peers that have them, a few per peer, so that the slowest does not
- * determine the speed.
+ * determine the speed. If only one peer has them and its blocks are small, it is asked for more at once: round trips
+ * would take most of the time, and it keeps no other peer waiting.
  *
  * A peer has stalled when it has delivered none of its requested blocks for a while. Others are then asked for them.
  * The time counts from its last delivery, since peers send blocks one after the other, and only while blocks are
@@ -25,6 +26,9 @@ export const DOWNLOAD_TIMING: DownloadTiming = { perPeer: 16, stallMs: 15_000, c
 
 const MAX_CONTESTED_MS = 64_000;
 
+/** A sole source is asked for this many times `perPeer`, once as many of its blocks in a row were small. */
+const SMALL_BLOCKS_FACTOR = 4;
+
 /** How far beyond the tip blocks are requested. Blocks that arrive before a missing one are kept on disk. */
 export const DOWNLOAD_WINDOW = 1024;
 
@@ -46,6 +50,8 @@ interface BlocksInFlight {
   /** When the peer last delivered a block or its timeout was extended. */
   lastProgressMs: number;
   stallCount: number;
+  /** How many of its latest blocks were small. */
+  smallCount: number;
 }
 
 export interface StalledPeer {
@@ -81,9 +87,15 @@ export class BlockDownloads {
     return this.#peerByBlock.get(key) === peer;
   }
 
-  /** Whether so few blocks are requested from the peer that it should get more. */
-  hasFreeSlots(peer: number): boolean {
-    return (this.#inFlightByPeer.get(peer)?.keys.size ?? 0) <= this.#timing.perPeer / 2;
+  /** Whether so few blocks are requested from one of the sources that it should get more. */
+  hasFreeSlots(sources: readonly number[]): boolean {
+    return sources.some((peer) => this.#inFlightCount(peer) <= this.#slotsOf(peer, sources.length) / 2);
+  }
+
+  /** How many more blocks the sources may be asked for. */
+  roomOf(sources: readonly number[]): number {
+    const freeSlots = (peer: number) => Math.max(0, this.#slotsOf(peer, sources.length) - this.#inFlightCount(peer));
+    return sources.reduce((sum, peer) => sum + freeSlots(peer), 0);
   }
 
   inFlightOf(peer: number): readonly string[] {
@@ -123,7 +135,7 @@ export class BlockDownloads {
   }
 
   /** A block arrived, requested or not. */
-  received(key: string, peer: number, nowMs: number): void {
+  received(key: string, peer: number, nowMs: number, { isSmall = false } = {}): void {
     const owner = this.#peerByBlock.get(key);
     this.#lastBlockMs = nowMs;
     this.#contestedMs = Math.max(this.#minContestedMs, 0.85 * this.#contestedMs);
@@ -133,6 +145,7 @@ export class BlockDownloads {
     if (requested === undefined || owner !== peer) return;
     requested.lastProgressMs = nowMs;
     requested.stallCount = 0;
+    requested.smallCount = isSmall ? requested.smallCount + 1 : 0;
   }
 
   /** The peer says that it does not have the block. */
@@ -192,17 +205,28 @@ export class BlockDownloads {
   #release(requested: BlocksInFlight): void {
     for (const key of requested.keys) this.#peerByBlock.delete(key);
     requested.keys.clear();
+    requested.smallCount = 0;
+  }
+
+  #inFlightCount(peer: number): number {
+    return this.#inFlightByPeer.get(peer)?.keys.size ?? 0;
+  }
+
+  #slotsOf(peer: number, sourceCount: number): number {
+    const many = SMALL_BLOCKS_FACTOR * this.#timing.perPeer;
+    const smallCount = this.#inFlightByPeer.get(peer)?.smallCount ?? 0;
+    return sourceCount === 1 && smallCount >= many ? many : this.#timing.perPeer;
   }
 
   #leastBusy(sources: readonly BlockSource[], block: WantedBlock): BlockSource | undefined {
     let best: BlockSource | undefined;
-    let min = this.#timing.perPeer;
+    let min = Number.POSITIVE_INFINITY;
     for (const source of sources) {
-      const inFlightCount = this.#inFlightByPeer.get(source.peer)?.keys.size ?? 0;
+      const inFlightCount = this.#inFlightCount(source.peer);
       const stallCount = this.#inFlightByPeer.get(source.peer)?.stallCount ?? 0;
       // A peer that has stalled gets a block only if no other has room.
       const load = stallCount > 0 ? Math.max(inFlightCount, this.#timing.perPeer - 1) : inFlightCount;
-      if (load >= min || inFlightCount >= this.#timing.perPeer || !source.has(block)) continue;
+      if (load >= min || inFlightCount >= this.#slotsOf(source.peer, sources.length) || !source.has(block)) continue;
       best = source;
       min = load;
     }
@@ -216,6 +240,7 @@ export class BlockDownloads {
       firstRequestMs: nowMs,
       lastProgressMs: nowMs,
       stallCount: 0,
+      smallCount: 0,
     };
     if (requested.keys.size === 0) requested.firstRequestMs = requested.lastProgressMs = nowMs;
     requested.keys.add(key);
