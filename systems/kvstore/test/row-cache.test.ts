@@ -122,7 +122,6 @@ describe("the row cache", () => {
     for (const name of ["a", "b", "c"]) cache.adopt(log(name));
     for (const key of ["a 0", "a 19999", "b 7", "c 19999"]) expect(get(key)).toBe(key);
     cache.drop(bytes("a 0"));
-    cache.prefetch(["a 0", "b 7", "absent", ""].map((key) => bytes(key)));
     expect(get("a 0")).toBeUndefined();
     for (let i = 0; i < 10; i++) cache.adopt(log(`d${i}`));
     expect([get("a 1"), get("d9 1")]).toEqual([undefined, "d9 1"]);

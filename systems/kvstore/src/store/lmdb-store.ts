@@ -182,10 +182,6 @@ export class LmdbStore implements Store {
     return this.#space;
   }
 
-  prefetch(keys: readonly Uint8Array[]): void {
-    this.#tables[this.#stagedRestore.state.live].prefetch(keys);
-  }
-
   freezeClock(timeMs?: number): void {
     this.#frozenTimeMs = timeMs;
   }

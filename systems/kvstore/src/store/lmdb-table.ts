@@ -65,10 +65,6 @@ export class LmdbTable implements LowerLayer {
     return this.#cache.find(key, this.#read, hash, skipped);
   }
 
-  prefetch(keys: readonly Uint8Array[]): void {
-    this.#cache.prefetch(keys);
-  }
-
   getHeader(key: Uint8Array, hash: number): Buffer | undefined {
     return this.#cache.get(key, undefined, hash) ?? this.#content.getHeader(key);
   }

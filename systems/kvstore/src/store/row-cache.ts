@@ -24,9 +24,6 @@ const GENERATION_SHARE = 3 / 4;
  */
 const LONG_ROW_ADMISSION = 1 / 16;
 const LONG_ROW_BYTES = 256;
-/** Fewer rows stay in the processor's cache anyway. */
-const MIN_PREFETCHED_ROWS = 8192;
-const PREFETCH_SINK = new Int32Array(1);
 
 /** The cache copies the bytes at once, so they may be a reused buffer. */
 type Read = (key: Uint8Array) => Uint8Array | undefined;
@@ -56,12 +53,6 @@ export class RowCache {
     if (position >= 0) return this.#young.spanAt(position, skipped);
     const row = this.#load(key, read, hash, skipped);
     return row && spanOf(row);
-  }
-
-  /** See `RowLog.prefetch`. */
-  prefetch(keys: readonly Uint8Array[]): void {
-    if (this.#young.count < MIN_PREFETCHED_ROWS) return;
-    PREFETCH_SINK[0] = this.#young.prefetch(keys.map(hashOf));
   }
 
   /** Call this before the row changes. */

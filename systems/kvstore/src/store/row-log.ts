@@ -29,8 +29,6 @@ const FIRST_SLOTS = 64;
 /** The room that a resizable row reserves: the capacity of a B-tree leaf (collections/runs.ts). */
 const RESIZABLE_BYTES = 2048;
 const PADDED_SIZE_BYTES = 3;
-/** A row's key and the start of its value often reach into a second cache line. */
-const PREFETCH_BYTES = 48;
 /** A slot whose key was dropped by `forget`. It can't become free, since linear probing would stop there. */
 const DELETED_SLOT = -1;
 
@@ -65,26 +63,6 @@ export class RowLog {
   /** Where the newest row of the key is; -1 if there is none. `hash` is the key's hash from key-hash.ts. */
   positionOf(key: Uint8Array, hash: number): number {
     return this.#count === 0 ? -1 : (this.#hashTable[this.#slotOf(key, hash) + 1] as number) - 1;
-  }
-
-  /**
-   * Loads the rows with these hashes into the processor's cache. A lookup misses that cache twice, first for the slot
-   * and then for the row. These short loops let the processor wait for many misses at once. The result means nothing,
-   * but without it the compiler would drop the loads.
-   */
-  prefetch(hashes: readonly number[]): number {
-    if (this.#count === 0) return 0;
-    const table = this.#hashTable;
-    let loaded = 0;
-    for (const hash of hashes) loaded ^= table[(hash << 1) & (table.length - 1)] as number;
-    for (const hash of hashes) {
-      const position = (table[this.#slotOfHash(hash) + 1] as number) - 1;
-      if (position < 0) continue;
-      const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
-      const at = position & (CHUNK_BYTES - 1);
-      loaded ^= (bytes[at] as number) ^ (bytes[Math.min(at + PREFETCH_BYTES, bytes.length - 1)] as number);
-    }
-    return loaded;
   }
 
   /** Copies the row into the log. An undefined value is logged as a removal. */
@@ -330,19 +308,13 @@ export class RowLog {
     }
   }
 
-  /** The first slot with this hash, or a free one. */
-  #slotOfHash(hash: number): number {
+  /** Like `#slotOf`, for the key of the row at `position`. The key is only read if its hash is in the table. */
+  #slotOfRow(position: number, hash: number): number {
     const table = this.#hashTable;
     const mask = table.length - 1;
     let slot = (hash << 1) & mask;
     while (table[slot + 1] !== 0 && table[slot] !== hash) slot = (slot + 2) & mask;
-    return slot;
-  }
-
-  /** Like `#slotOf`, for the key of the row at `position`. The key is only read if its hash is in the table. */
-  #slotOfRow(position: number, hash: number): number {
-    const slot = this.#slotOfHash(hash);
-    if (this.#hashTable[slot + 1] === 0) return slot;
+    if (table[slot + 1] === 0) return slot;
     return this.#slotOf(
       keyIn((this.#chunks[position >>> CHUNK_BITS] as Chunk).bytes, position & (CHUNK_BYTES - 1)),
       hash,

@@ -67,8 +67,6 @@ export interface Store extends StateMachine {
   readonly isRestoring: boolean;
   /** The time of the newest applied entry. Later entries never get an earlier time. */
   readonly timeMs: number;
-  /** A hint that these keys of database 0 are read next. It makes that faster, and changes nothing. */
-  prefetch(keys: readonly Uint8Array[]): void;
   /** The time at which the next key or field expires. */
   nextExpiry(): number | undefined;
   /** The times at which the next keys of a database expire, the earliest first. It may find fewer than there are. */

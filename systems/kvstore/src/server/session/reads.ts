@@ -23,9 +23,6 @@ const LONG_CHECK_STEPS = 5000;
 const MAX_SLICE_REPLY_BYTES = 1024 * 1024;
 /** Replies up to this size are sent even while those of other clients take too much memory. */
 const SMALL_REPLY_BYTES = 16 * 1024;
-const MIN_PREFETCHED_CALLS = 4;
-/** Prefetching hashes a key once more. For a longer one, that costs more than it saves. */
-const MAX_PREFETCHED_KEY_BYTES = 64;
 
 type Read = Call & { kind: "read" };
 
@@ -68,7 +65,7 @@ async function answerLater(session: Session, calls: readonly Call[], done: OnRep
 type Outcome = Reply[] | "long" | "no room";
 
 function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
-  const { backend, cursors, lookups, tracking, outputBudget, workLimits, eviction } = session.server;
+  const { cursors, lookups, tracking, outputBudget, workLimits, eviction } = session.server;
   const space = lookups.reader(session.database);
   const replies: Reply[] = [];
   const meter = new WorkMeter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
@@ -84,7 +81,6 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
       if (sizeBytes > MAX_SLICE_REPLY_BYTES) break;
     }
   };
-  if (calls.length >= MIN_PREFETCHED_CALLS && session.database === 0) backend.store.prefetch(firstKeysOf(calls));
   const first = calls[0];
   try {
     // A read that is not fast is alone in its group.
@@ -97,16 +93,6 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
   if (sizeBytes > SMALL_REPLY_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
   if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));
   return replies;
-}
-
-/** Nearly every read begins with its key. A wrong guess only wastes the prefetch. */
-function firstKeysOf(calls: readonly Call[]): Buffer[] {
-  const keys: Buffer[] = [];
-  for (const call of calls) {
-    const key = call.kind === "read" ? call.args[0] : undefined;
-    if (key && key.length <= MAX_PREFETCHED_KEY_BYTES) keys.push(key);
-  }
-  return keys;
 }
 
 async function answerLong(session: Session, { command, name, args, isPlain }: Read): Promise<Reply> {
