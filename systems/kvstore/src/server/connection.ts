@@ -17,6 +17,7 @@ import { writePlain, writeReply } from "../resp/encode.ts";
 import { ARGUMENT_BYTES, type RequestLimits, UNAUTHENTICATED_LIMITS } from "../resp/limits.ts";
 import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
+import { keepRequestsYoung } from "../store/garbage.ts";
 import { nextTurn, Turn } from "../turns.ts";
 import { callOf } from "./calls.ts";
 import { hasFlag } from "./command.ts";
@@ -165,6 +166,7 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     this.session.server.stats.bytesIn += chunk.length;
+    keepRequestsYoung(this.session.server.stats.bytesIn);
     if (this.#protocolError && this.#socket.writableEnded) return;
     if (this.#isRunning) this.#readAhead(chunk);
     else {

@@ -43,3 +43,19 @@ export function expectGarbage(): void {
     setFlagsFromString("--heap-growing-percent=0");
   }, STREAM_MS).unref();
 }
+
+/** So many bytes of requests can't fill the young generation. With a changed flag, threads take longer to start. */
+const MIN_BULK_BYTES = 256 * 1024;
+
+let isPretenuring = true;
+
+/**
+ * Call this with the bytes received so far. In a bulk load, nearly all requests survive a collection while they wait
+ * for the log. V8 would conclude that requests live long, and from then on allocate them in the old generation
+ * ("pretenuring"), which leaves later pipelines a quarter slower.
+ */
+export function keepRequestsYoung(receivedBytes: number): void {
+  if (!isPretenuring || receivedBytes < MIN_BULK_BYTES) return;
+  isPretenuring = false;
+  setFlagsFromString("--no-allocation-site-pretenuring");
+}
