@@ -36,6 +36,13 @@ describe("a counted B+ tree", () => {
     }
     expect(text(sequence.from(0))).toEqual(text(wanted));
     expect(text(sequence.from(wanted.length - 1, true))).toEqual(text([...wanted].reverse()));
+    const middle = wanted.length >> 1;
+    for (const limit of [1, 10, 150]) {
+      expect(text(sequence.from(middle, false, limit))).toEqual(text(wanted.slice(middle, middle + limit)));
+      expect(text(sequence.from(middle - 1, true, limit))).toEqual(
+        text(wanted.slice(0, middle).reverse().slice(0, limit)),
+      );
+    }
     sequence.remove(0, sequence.size);
     // Only the record of the last id remains.
     expect(parts.rows.size).toBe(1);

@@ -12,12 +12,14 @@
  * before it. The first child's separator is never read. Nodes that have become small are not merged. Each has at least
  * one item, so there are never more nodes than items.
  */
+
 import { Buffer } from "node:buffer";
 import { copyOf, EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, spanOf, uint32At, uint48At } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
+import { Views } from "../views.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemOffset } from "./runs.ts";
+import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemIn, itemOffset, itemOffsets } from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -72,12 +74,13 @@ export class CountedBTreeReader {
   *from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Generator<Buffer> {
     for (let next = index, left = limit; left > 0 && next >= 0 && next < this.itemCount; ) {
       const { leaf, first } = this.#leafAt(next);
-      const count = isReverse ? Math.min(left, next - first + 1) : left;
-      const items = copyItems(leaf, next - first - (isReverse ? count - 1 : 0), count);
-      if (isReverse) items.reverse();
-      for (let i = 0; i < items.length; i++) yield meteredItem(items[i] as Buffer);
-      next += isReverse ? -items.length : items.length;
-      left -= items.length;
+      const max = isReverse ? Math.min(left, next - first + 1) : left;
+      const run = new Views(copyItems(leaf, next - first - (isReverse ? max - 1 : 0), max));
+      const starts = itemOffsets(run.bytes);
+      const count = starts.length - 1;
+      for (let i = 0; i < count; i++) yield meteredItem(itemIn(run, starts[isReverse ? count - 1 - i : i] as number));
+      next += isReverse ? -count : count;
+      left -= count;
     }
   }
 

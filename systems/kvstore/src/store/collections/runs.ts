@@ -81,6 +81,12 @@ export function itemAt(run: Buffer, start: number): Buffer {
   return run.subarray(from, from + varintAt(run, start));
 }
 
+/** Like `itemAt`, but faster for several items of one run. */
+export function itemIn(run: Views, start: number): Buffer {
+  const from = varintEnd(run.bytes, start);
+  return run.of(from, Math.min(varintAt(run.bytes, start), run.bytes.length - from));
+}
+
 /** Where the item at this index begins, counted from the item that begins at `start`. */
 export function itemOffset(run: Buffer, index: number, start = 0): number {
   let at = start;
@@ -102,28 +108,20 @@ export function countItems(run: Buffer): number {
   return count;
 }
 
-function itemsIn(run: Buffer): Buffer[] {
-  const views = new Views(run);
-  const items: Buffer[] = [];
-  for (let at = 0; at < run.length; at = itemEnd(run, at)) {
-    const from = varintEnd(run, at);
-    items.push(views.of(from, Math.min(varintAt(run, at), run.length - from)));
-  }
-  return items;
-}
-
-/** Copies of up to `count` items, from the one at this index on. */
-export function copyItems({ bytes, start, end }: Span, index: number, count: number): Buffer[] {
+/** A run with copies of up to `count` items, from the one at this index on. */
+export function copyItems({ bytes, start, end }: Span, index: number, count: number): Buffer {
   const from = itemOffset(bytes, index, start);
   let to = from;
   for (let left = count; left > 0 && to < end; left--) to = itemEnd(bytes, to);
   const copy = Buffer.allocUnsafe(to - from);
   copyRange(copy, 0, bytes, from, to);
-  return itemsIn(copy);
+  return copy;
 }
 
 export function decodeRun(run: Buffer): Buffer[] {
-  const items = itemsIn(run);
+  const views = new Views(run);
+  const items: Buffer[] = [];
+  for (let at = 0; at < run.length; at = itemEnd(run, at)) items.push(itemIn(views, at));
   chargeSteps(items.length / 8);
   chargeMemory((items.length * OBJECT_BYTES) / 2);
   return items;
