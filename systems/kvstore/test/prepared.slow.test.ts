@@ -136,6 +136,12 @@ it("the record of a dry run is not used for an entry that lacks one of its opera
   expect(record.entryFor(encodeEntry(1, [kept]), [kept])).toBeUndefined();
 });
 
+it("removing a key that is not stored changes no row", async () => {
+  const dryRun = new DryRun((await open()).store, () => null, LIMITS, 1);
+  dryRun.attempt(operation("remove", "absent"));
+  expect(dryRun.space.changedBytes).toBe(0);
+});
+
 it("the primary runs a script's writes only once", async () => {
   await using solo = await startSolo();
   await send(solo.server.port, ["set", "n", "1"]);

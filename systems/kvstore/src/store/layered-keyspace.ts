@@ -199,7 +199,7 @@ export class LayeredKeyspace implements Keyspace {
     this.ownership.checkWrite(key, database);
     const before = this.rowsOf(database).getHeader(key);
     const isVisible = this.#isVisible(before);
-    this.#replace(database, key, undefined, before);
+    if (before) this.#replace(database, key, undefined, before);
     return isVisible;
   }
 

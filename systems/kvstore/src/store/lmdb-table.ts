@@ -66,7 +66,7 @@ export class LmdbTable implements LowerLayer {
   }
 
   getHeader(key: Uint8Array, hash: number): Buffer | undefined {
-    return this.#cache.get(key, undefined, hash) ?? this.#content.getHeader(key);
+    return this.#cache.has(key, hash) ? this.#cache.get(key, undefined, hash) : this.#content.getHeader(key);
   }
 
   lengthOf(key: Uint8Array, hash: number): number | undefined {

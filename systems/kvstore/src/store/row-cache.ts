@@ -47,6 +47,11 @@ export class RowCache {
     return position >= 0 ? this.#young.storedAt(position, skipped) : this.#load(key, read, hash, skipped);
   }
 
+  /** Whether the row, or its absence, is cached. */
+  has(key: Uint8Array, hash: number): boolean {
+    return this.#young.positionOf(key, hash) >= 0 || this.#old.positionOf(key, hash) >= 0;
+  }
+
   /** Where the row is that `get` would return. */
   find(key: Uint8Array, read: Read, hash: number, skipped: number): Span | undefined {
     const position = this.#young.positionOf(key, hash);
