@@ -91,6 +91,12 @@ describe.each(FORMS)("in a %s hash", (_, value) => {
     expect((await run("info stats"))[0]).toMatch(/expired_subkeys:2\s+expired_keys:0/);
   });
 
+  it("INFO counts a field that a script lets expire at once", async () => {
+    await run("hset h a 1 b 2");
+    await run("eval redis.call(unpack(ARGV)) 0 hexpire h 0 fields 1 a");
+    expect((await run("info stats"))[0]).toMatch(/expired_subkeys:1\s/);
+  });
+
   it("WATCH notices each field that expires, before it is removed", async () => {
     await run(`hset h a 1 b 1 c ${value} | hpexpire h 10 fields 1 a | hpexpire h 20 fields 1 b`);
     using line = await TestConnection.open(solo.server.port);

@@ -1,7 +1,7 @@
 /**
  * Implements `Store` (store.ts, which documents its members) on LMDB. `apply` runs log entries against an in-memory
- * keyspace (layered-keyspace.ts), and write-behind.ts flushes the changes to disk later. Two kinds of entry are
- * special: a slow one may have been precomputed on a worker thread (prepared.ts), and a very large one is flushed
+ * keyspace (layered-keyspace.ts), and write-behind.ts flushes the changes to disk later. An entry's result may be
+ * known already, from a worker thread (prepared.ts) or a dry run (dry-run-record.ts). A very large entry is flushed
  * ("spilled") midway, and resumed after a crash (applier.ts).
  */
 
@@ -311,11 +311,10 @@ export class LmdbStore implements Store {
 
   #replay({ space, notifications, replies }: RecordedEntry): readonly Reply[] {
     [this.#timeMs, this.#space.now] = [space.now, space.now];
-    if (this.isListening())
-      for (const { operationIndex, change } of notifications) {
-        this.#applier.operationIndex = operationIndex;
-        this.onChange?.(...change);
-      }
+    for (const { operationIndex, change } of notifications) {
+      this.#applier.operationIndex = operationIndex;
+      this.onChange?.(...change);
+    }
     return replies;
   }
 

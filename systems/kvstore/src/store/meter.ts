@@ -3,7 +3,8 @@
  * read or written, so a new command is bounded without any code of its own.
  *
  * The figures are estimates, and differ between members: a row costs more if it is not cached. So they must never
- * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (dry-run.ts).
+ * decide what an entry of the log does. They stop reads, and the primary's dry run of a write (dry-run.ts). A write
+ * must never catch that error: the rows of a dry run that succeeds become the primary's data.
  *
  * Commands run one at a time and without an await, so the meter in use is a variable of this module. Passing it along
  * would change every function that touches data.

@@ -133,7 +133,7 @@ export class Users {
     return new ReplyError(`NOPERM ${textOf(denial, session.client.user)}`);
   }
 
-  /** Like `denial`, for a command in a script. `name` must be in lower case. */
+  /** Like `denial`, for a command in a script. */
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
     if (session.client.user === DEFAULT_USER) return undefined;
     const command = this.catalog.get(name.toLowerCase());
