@@ -55,6 +55,18 @@ describe("a primary", () => {
     expect(tickDelayOf(node)).toBe(20);
   });
 
+  it("sends idle heartbeats to all replicas at once, also to one that joined in between", () => {
+    const node = leading();
+    const heartbeatsAfter = (ms: number) => {
+      node.now += ms;
+      return node.step({ type: "tick" }).sends.filter(({ message }) => message.type === "heartbeat").length;
+    };
+    node.step({ type: "peers", ids: ["b", "c", "d"] });
+    node.connect("d", 5);
+    node.ack("d", 5, 11);
+    expect([0.5, 0.5, 0.5].map((share) => heartbeatsAfter(share * heartbeatMs))).toEqual([3, 0, 3]);
+  });
+
   // A replica's data counts as up to two heartbeats old. So it is fresh enough for reads even while nothing is written.
   it.each([
     [20, 40],

@@ -9,7 +9,7 @@ import { readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
 import { applyCommitted, type LeaderState, type Step, setMeta } from "./node.ts";
 import { haveAllPromised, needsPromises } from "./promises.ts";
-import { feed, newReplica, probe, tickReplica } from "./replicas.ts";
+import { feed, newReplica, probe, tickReplicas } from "./replicas.ts";
 
 /** Starts a won term with the epoch's opening entry (a no-op, as in Raft), and the record's in-sync set. */
 export function becomeLeader(step: Step, epoch: number): void {
@@ -218,7 +218,7 @@ export function completeHandover(step: Step, leading: LeaderState): void {
 export function tickLeader(step: Step, leading: LeaderState): void {
   const { node, out, at } = step;
   leading.termMs = Math.max(leading.termMs, at.termLeftMs);
-  for (const replica of leading.replicas.values()) tickReplica(step, leading, replica);
+  tickReplicas(step, leading);
   reviewInSync(step, leading);
   advanceCommit(step, leading);
   if (node.leading === leading && leading.handover && at.now > leading.handover.deadline) {

@@ -191,8 +191,14 @@ export function onAck(step: Step, leading: LeaderState, replica: ReplicaProgress
   return hasProgress;
 }
 
-/** Sends one replica the probes and heartbeats that are due, and resends appends that were lost. */
-export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaProgress): void {
+/** Sends the probes and heartbeats that are due, and resends appends that were lost. */
+export function tickReplicas(step: Step, leading: LeaderState): void {
+  const replicas = [...leading.replicas.values()];
+  const oldestSentAt = Math.min(...replicas.map(({ sentAt }) => sentAt));
+  for (const replica of replicas) tickReplica(step, leading, replica, oldestSentAt);
+}
+
+function tickReplica(step: Step, leading: LeaderState, replica: ReplicaProgress, oldestSentAt: number): void {
   const { node, at } = step;
   const { timing } = node.config;
   const { heartbeatMs } = timing;
@@ -204,8 +210,10 @@ export function tickReplica(step: Step, leading: LeaderState, replica: ReplicaPr
   if (replica.state === "probing" && at.now - replica.probedAt >= probeIntervalMs) probe(step, leading, replica);
   feed(step, leading, replica);
   const isCaughtUp = replica.match === node.log.last && node.commit === node.log.last;
-  const isDue =
-    at.now - replica.sentAt >= (isCaughtUp ? idleHeartbeatMs(timing) : heartbeatMs) * HEARTBEAT_DUE_FRACTION;
+  // Idle heartbeats go out together, so that the primary wakes once for all replicas.
+  const isDue = isCaughtUp
+    ? at.now - oldestSentAt >= idleHeartbeatMs(timing) * HEARTBEAT_DUE_FRACTION
+    : at.now - replica.sentAt >= heartbeatMs * HEARTBEAT_DUE_FRACTION;
   if (isDue || (replica.state === "streaming" && replica.sentCommit < node.commit)) heartbeat(step, leading, replica);
 }
 
