@@ -1,9 +1,25 @@
 import { silentLogger } from "@coracle/pod";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { reapExpired } from "../src/node/maintenance.ts";
+import { runEvery, runWithin } from "../src/shared-timers.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
+
+it("checks with the same delay share one timer, which ends with the last of them", () => {
+  const ran: string[] = [];
+  const stop = runEvery(1000, () => ran.push("every"));
+  vi.advanceTimersByTime(400);
+  const cancelLate = runWithin(1000, () => ran.push("once"));
+  runWithin(1000, () => ran.push("cancelled"))();
+  expect(vi.getTimerCount()).toBe(1);
+  vi.advanceTimersByTime(600);
+  cancelLate();
+  vi.advanceTimersByTime(1000);
+  expect(ran).toEqual(["every", "once", "every"]);
+  stop();
+  expect(vi.getTimerCount()).toBe(0);
+});
 
 it("expired keys are deleted in back-to-back batches, and the store is not accessed after stop", async () => {
   let [isClosed, removals] = [false, 0];

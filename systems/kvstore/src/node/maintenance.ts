@@ -2,6 +2,7 @@
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
+import { runWithin } from "../shared-timers.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import { encodeEntry } from "../store/entry.ts";
 import { operation } from "../store/operations.ts";
@@ -34,9 +35,9 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
   };
   await check();
   let isStopped = false;
-  let timer: NodeJS.Timeout | undefined;
+  let cancel: (() => void) | undefined;
   const scheduleNext = (): void => {
-    if (!isStopped) timer = setTimeout(checkAndReschedule, disk.nextCheckMs).unref();
+    if (!isStopped) cancel = runWithin(disk.nextCheckMs, checkAndReschedule);
   };
   const checkAndReschedule = (): void => {
     check()
@@ -46,7 +47,7 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
   scheduleNext();
   return () => {
     isStopped = true;
-    clearTimeout(timer);
+    cancel?.();
   };
 }
 
@@ -62,18 +63,18 @@ export function reapExpired(
   isDataFrozen: () => boolean,
 ): () => void {
   let isStopped = false;
-  let timer: NodeJS.Timeout | undefined;
+  let cancel: (() => void) | undefined;
   let startedAt = 0;
   const scheduleNext = (hasReaped: boolean): void => {
     // The store may be closed by now.
     if (isStopped) return;
     const nextDueAt = log.status().role === "primary" ? store.nextReap() : undefined;
     const hasMore = hasReaped && nextDueAt !== undefined && nextDueAt <= startedAt;
-    timer = setTimeout(reapOrWait, hasMore ? 0 : nextDueAt === undefined ? IDLE_REAP_MS : REAP_MS).unref();
+    cancel = runWithin(hasMore ? 0 : nextDueAt === undefined ? IDLE_REAP_MS : REAP_MS, reapOrWait);
   };
   /** Back-pressure: if removals piled up faster than LMDB writes them, the serving thread would have to wait. */
   const reapOrWait = (): void => {
-    if (store.fill >= 1) timer = setTimeout(reapOrWait, BACKPRESSURE_POLL_MS).unref();
+    if (store.fill >= 1) cancel = runWithin(BACKPRESSURE_POLL_MS, reapOrWait);
     else void reap().then(scheduleNext);
   };
   /** Resolves with whether an entry was applied. */
@@ -95,7 +96,7 @@ export function reapExpired(
   scheduleNext(false);
   return () => {
     isStopped = true;
-    clearTimeout(timer);
+    cancel?.();
   };
 }
 

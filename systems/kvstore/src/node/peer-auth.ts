@@ -10,6 +10,7 @@
 import type { Candidacy, ObservedLease, ReplicatedLogOptions } from "@coracle/lease-log";
 import type { Election, Logger, Peer, SharedSecret } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
+import { runEvery } from "../shared-timers.ts";
 
 export const PROOF_ANNOTATION = "coracle.dev/members-proof";
 const POLL_MS = 1000;
@@ -35,7 +36,7 @@ export class PeerAuthRollout {
   readonly #options: PeerAuthOptions;
   /** Whether each member proved itself when it was last dialled. */
   readonly #proven = new Map<string, boolean>();
-  #timer: NodeJS.Timeout | undefined;
+  #stopPolling: (() => void) | undefined;
   #lastMessage = "";
 
   constructor(options: PeerAuthOptions) {
@@ -62,12 +63,11 @@ export class PeerAuthRollout {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.check(), POLL_MS);
-    this.#timer.unref();
+    this.#stopPolling = runEvery(POLL_MS, () => void this.check());
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#stopPolling?.();
   }
 
   /** Requires proof once all members have given it, and logs the state when it changes. Never rejects. */

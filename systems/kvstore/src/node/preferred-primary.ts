@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Election, Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
+import { runWithin } from "../shared-timers.ts";
 import { readOrdinal } from "./ordinal.ts";
 import { HONOURED_ANNOTATION, headStart, nextPreferredStep } from "./preferred-rules.ts";
 
@@ -33,7 +34,7 @@ export class PreferredPrimary {
   #hasHandedOver = false;
   #retryAt = 0;
   #lastReason = "";
-  #timer: NodeJS.Timeout | undefined;
+  #stopPolling: (() => void) | undefined;
   #isStopped = false;
 
   constructor(options: PreferredPrimaryOptions) {
@@ -46,15 +47,14 @@ export class PreferredPrimary {
     await this.#readOrdinal();
     const poll = (): void => {
       if (this.#isStopped) return;
-      this.#timer = setTimeout(() => void this.check().finally(poll), POLL_MS);
-      this.#timer.unref();
+      this.#stopPolling = runWithin(POLL_MS, () => void this.check().finally(poll));
     };
     poll();
   }
 
   stop(): void {
     this.#isStopped = true;
-    clearTimeout(this.#timer);
+    this.#stopPolling?.();
   }
 
   /** Whether MASTER_ORDINAL names this pod. */

@@ -1,5 +1,5 @@
 /** Reads SHARDS and MEMBERS_PER_SHARD from the mounted ConfigMap, which follows edits. */
-import { readlinkSync } from "node:fs";
+import { readlinkSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { readTextSync } from "@coracle/base/text";
 import { messageOf, systemCode } from "../../errors.ts";
@@ -34,7 +34,7 @@ const invalid = (name: string, max: number, text: string): ShardSettings => ({
  */
 export function readShardSettings(
   files: Pick<ServerSettings, "shardsFile" | "membersPerShardFile">,
-  read = readTextSync,
+  read = readOrEmpty,
 ): ShardSettings {
   const { shardsFile, membersPerShardFile } = files;
   if (shardsFile === undefined) return {};
@@ -59,6 +59,9 @@ export function readShardSettings(
  * the visible names of new keys one after the other.
  */
 const versionOf = (volume: string): string | undefined => ifExists(() => readlinkSync(join(volume, "..data")));
+
+/** Most stores have neither file, and a read that fails costs many times as much as `statSync`. */
+const readOrEmpty = (path: string): string => (statSync(path, { throwIfNoEntry: false }) ? readTextSync(path) : "");
 
 /** A key that is not set has no file. */
 function ifExists(read: () => string): string | undefined {

@@ -6,6 +6,7 @@ import { inSyncOf, type ReplicatedLog } from "@coracle/lease-log";
 import type { Election, Logger } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
 import type { ReshardProgress, Shards } from "../../shards/types.ts";
+import { runEvery } from "../../shared-timers.ts";
 import type { ServerSettings } from "../settings.ts";
 import { writeMembership } from "./join.ts";
 import { LastingProblems } from "./lasting-problems.ts";
@@ -49,10 +50,10 @@ export class ShardSupervisor {
   start(restart: (reason: string) => void): void {
     this.#restart = restart;
     const poll = (): void => void this.check();
-    const timer = setInterval(poll, POLL_MS).unref();
+    const cancel = runEvery(POLL_MS, poll);
     const unsubscribe = this.#options.topology.subscribe(poll);
     this.#stopPolling = () => {
-      clearInterval(timer);
+      cancel();
       unsubscribe();
     };
     poll();

@@ -1,5 +1,6 @@
 /** How much the server's counters have grown in the last second, and since they were reset. */
 import { usedBytes } from "../../memory.ts";
+import { runEvery } from "../../shared-timers.ts";
 import type { ServerStats } from "../stats.ts";
 
 const POLL_MS = 1000;
@@ -12,7 +13,7 @@ const difference = (after: Readonly<ServerStats>, before: Readonly<ServerStats>,
 
 export class CounterRates {
   readonly #stats: Readonly<ServerStats>;
-  readonly #timer: NodeJS.Timeout;
+  readonly #stopSampling: () => void;
   #atReset: Readonly<ServerStats>;
   #last: Readonly<ServerStats>;
   #lastAt = performance.now();
@@ -24,7 +25,7 @@ export class CounterRates {
     this.#atReset = { ...stats };
     this.#last = { ...stats };
     this.#perSecond = difference(stats, stats);
-    this.#timer = setInterval(() => this.#sample(), POLL_MS).unref();
+    this.#stopSampling = runEvery(POLL_MS, () => this.#sample());
   }
 
   /** The growth since the last reset. */
@@ -49,7 +50,7 @@ export class CounterRates {
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    this.#stopSampling();
   }
 
   #sample(): void {
