@@ -1,7 +1,7 @@
 import { keccak256 } from "../crypto/keccak.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import { decodeTransaction } from "./codec.ts";
-import type { Transaction } from "./transaction.ts";
+import type { Transaction, TransactionType } from "./transaction.ts";
 
 /**
  * A transaction of a stored block. It is decoded when one of its fields is read: most callers need a single transaction
@@ -28,8 +28,10 @@ export class StoredTransaction implements Transaction {
     return this.#decoded;
   }
 
-  get type() {
-    return this.#fields.type;
+  /** Needs no decoding, so neither does encoding the block. A legacy transaction is a list. */
+  get type(): TransactionType {
+    const first = this.encoded[0] as number;
+    return first >= 0xc0 ? 0 : (first as TransactionType);
   }
   get chainId() {
     return this.#fields.chainId;

@@ -137,6 +137,11 @@ describe("a block with receipts of all types", () => {
     expect([indexed.transaction(receipts.length), indexed.receipt(receipts.length)]).toEqual([undefined, undefined]);
   });
 
+  it("knows the types of its stored transactions", () => {
+    const types = decodeBlock(encodeBlock(block), senders).transactions.map(({ type }) => type);
+    expect(types).toEqual(transactions.map(({ type }) => type));
+  });
+
   it("takes its senders from the store", () => {
     expect(senders.map((_, index) => stored.transaction(index)?.sender)).toEqual(senders);
   });
