@@ -65,7 +65,7 @@ export class BlockIndex {
 }
 
 function encodePosition({ height, index }: TxPosition): Buffer {
-  const bytes = Buffer.alloc(POSITION_BYTES);
+  const bytes = Buffer.allocUnsafe(POSITION_BYTES);
   bytes.writeBigUInt64BE(BigInt(height));
   bytes.writeUInt32BE(index, 8);
   return bytes;

@@ -1,6 +1,6 @@
 /** Formats the results of transactions, with the same events as mezod. */
 import { type Block, type Log, type Receipt, type Transaction, toChecksumAddress, toHex } from "@coracle/evm";
-import { base64, sha256, upperHex } from "./encodings.ts";
+import { base64, sha256Hex } from "./encodings.ts";
 
 export interface ExecutedBlock {
   readonly hash: Uint8Array;
@@ -19,7 +19,7 @@ const eventOf = (type: string, values: Readonly<Record<string, string>>): Event 
 });
 
 /** CometBFT's hash of a transaction is the SHA-256 of its bytes. */
-export const hashOf = ({ encoded }: Pick<Transaction, "encoded">): string => upperHex(sha256(encoded));
+export const hashOf = ({ encoded }: Pick<Transaction, "encoded">): string => sha256Hex(encoded);
 
 export function eventsOf({ hash, block, receipts }: ExecutedBlock, index: number): readonly Event[] {
   const transaction = block.transactions[index] as Transaction;
