@@ -99,7 +99,7 @@ export async function run(): Promise<string[]> {
   return [
     `${count} blocks over loopback, ${ROUNDS} rounds. Ours writes to disk with all indexes. Bitcoin Core writes blocks to disk and keeps coins in memory, and bcoin keeps all in memory, both without indexes.`,
     table(head, rows),
-    "Bound of ours: one write per block, handed to LevelDB's thread and waited for; sockets; what to fetch next is 3 % of the time.",
+    "Bound of ours: V8's compiler takes a quarter of so short a sync, and no other part has a tenth. Less inlining saves 5 %, and larger slabs for buffers nothing.",
     ...(core === undefined ? [MISSING_CORE] : []),
     ...(bcoin === undefined ? [MISSING_PEER] : []),
   ];
