@@ -37,7 +37,7 @@ import {
 } from "./keyspace.ts";
 import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
 import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
-import type { OverlayImage } from "./overlay.ts";
+import type { KeyspaceChanges } from "./overlay.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
@@ -49,15 +49,6 @@ export type ChangeListener = (
   isNew: boolean,
   database?: number,
 ) => void;
-
-/** The changes made in a throwaway overlay (see `scratch`). */
-export interface KeyspaceChanges {
-  readonly rows: OverlayImage;
-  readonly parts: OverlayImage;
-  readonly hasCollections: boolean;
-  /** Whether a collection with parts was removed. */
-  readonly hasDisposed: boolean;
-}
 
 export class LayeredKeyspace implements Keyspace {
   readonly index: number = 0;

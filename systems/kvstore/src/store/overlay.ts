@@ -30,6 +30,15 @@ export interface OverlayImage extends RowImage {
   readonly expiring: number;
 }
 
+/** The changes made in a throwaway overlay (see `LayeredKeyspace.scratch`). */
+export interface KeyspaceChanges {
+  readonly rows: OverlayImage;
+  readonly parts: OverlayImage;
+  readonly hasCollections: boolean;
+  /** Whether a collection with parts was removed. */
+  readonly hasDisposed: boolean;
+}
+
 export const copyOfOverlay = (image: OverlayImage): OverlayImage => ({ ...image, ...copyOfImage(image) });
 
 /** The images' buffers, for the transfer list of `postMessage`. */

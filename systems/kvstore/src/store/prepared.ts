@@ -12,9 +12,10 @@ import type { Reply } from "../reply.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
 import type { CurrentOperation } from "./keyspace.ts";
-import type { ChangeListener, KeyspaceChanges } from "./layered-keyspace.ts";
+import type { ChangeListener } from "./layered-keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import { OPERATIONS, operation } from "./operations.ts";
+import type { KeyspaceChanges } from "./overlay.ts";
 import { FIELD_TIMES_BYTES, MAX_HEADER_BYTES } from "./value.ts";
 
 /** Marks a slow ("long") entry as its first operation: a DEL of no keys, which does nothing and no client can send. */
