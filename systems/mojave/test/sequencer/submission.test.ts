@@ -74,6 +74,16 @@ it("a transaction that is sent again is logged once, and answered only when that
   expect([...(await first), ...(await again)]).toEqual(Array(3).fill(accepted(payments[0])));
 });
 
+it("a waiting or mined transaction that comes again with its sender is accepted, and not logged", async () => {
+  const { node, submission, entries } = await sequencer();
+  node.submit(payments[0]);
+  node.mine({});
+  node.submit(payments[1]);
+  const again = payments.slice(0, 2);
+  expect(await submission.take(again, [payer.address, payer.address])).toEqual(again.map(accepted));
+  expect(entries).toEqual([]);
+});
+
 it("if the log refuses an entry, its transactions leave the pool, and all who sent them are told", async () => {
   const { node, submission, entries } = await sequencer();
   const calls = [submission.take(payments.slice(0, 3)), submission.take([payments[1]])];
