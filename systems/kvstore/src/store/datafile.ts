@@ -1,18 +1,19 @@
 /**
  * Checks LMDB's file before LMDB maps it. LMDB trusts its file: a foreign or truncated one ends the process with
- * SIGSEGV or SIGBUS instead of an error. This checks that the two meta pages are valid, and that the file is as large
- * as they say.
+ * SIGSEGV or SIGBUS instead of an error. This checks that the two meta pages are valid, and that the file holds every
+ * page in use.
  */
 import { open, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KvStoreError, systemCode } from "../errors.ts";
+import { hasUsedPages } from "./page-walk.ts";
 
 const FILE = "data.mdb";
 /** The kernel boot during which the file was last open. */
 const BOOT_FILE = "boot-id";
 const MAGIC = 0xbeefc0de;
 /** Offsets inside a meta page. */
-const AT = { magic: 24, version: 28, pageBytes: 48, lastPage: 144, transaction: 152 } as const;
+const AT = { magic: 24, version: 28, pageBytes: 48, free: 48, main: 96, lastPage: 144, transaction: 152 } as const;
 const META_BYTES = 160;
 const FORMAT_VERSION = 2;
 const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
@@ -20,6 +21,9 @@ const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
 interface Meta {
   readonly transaction: bigint;
   readonly sizeBytes: number;
+  readonly pageBytes: number;
+  readonly freeTree: Buffer;
+  readonly mainTree: Buffer;
 }
 
 /**
@@ -35,8 +39,7 @@ export async function checkDataFile(dir: string): Promise<void> {
   try {
     const { size } = await file.stat();
     if (size === 0) return;
-    const metas = await readMetas(dir, (length, position) => readAt(file, length, position));
-    await checkSize(dir, size, metas);
+    await checkSize(dir, size, (length, position) => readAt(file, length, position));
   } finally {
     await file.close();
   }
@@ -67,19 +70,28 @@ function readMeta(dir: string, page: Buffer, pageBytes: number): Meta {
   return {
     transaction: page.readBigUInt64LE(AT.transaction),
     sizeBytes: (Number(page.readBigUInt64LE(AT.lastPage)) + 1) * pageBytes,
+    pageBytes,
+    freeTree: page.subarray(AT.free),
+    mainTree: page.subarray(AT.main),
   };
 }
 
 /**
  * After a power failure, the newest transaction may not have reached the disk. LMDB then falls back to the one before,
- * whose pages must be there. Without a power failure, a file that is shorter than its newest transaction says has been
- * truncated.
+ * whose pages must be there. Without a power failure, those of the newest must.
+ *
+ * An intact file can be shorter than its meta page says: LMDB counts the pages that one transaction allocates and
+ * frees again, but does not write them.
  */
-async function checkSize(dir: string, size: number, metas: readonly Meta[]): Promise<void> {
+async function checkSize(dir: string, size: number, read: ReadAt): Promise<void> {
+  const metas = await readMetas(dir, read);
   const [newest, older] = metas.toSorted((a, b) => (a.transaction < b.transaction ? 1 : -1));
   const needed = (await hasRebooted(dir)) ? older : newest;
-  if (needed && size < needed.sizeBytes)
-    throw corrupt(dir, `it has ${size} bytes where ${needed.sizeBytes} were written`);
+  if (!needed || size >= needed.sizeBytes) return;
+  const { sizeBytes, pageBytes, freeTree, mainTree } = needed;
+  const file = { pages: Math.floor(size / pageBytes), read: (page: number) => read(pageBytes, page * pageBytes) };
+  if (!(await hasUsedPages(file, freeTree, mainTree)))
+    throw corrupt(dir, `it has ${size} bytes where ${sizeBytes} were allocated, and pages in use are missing`);
 }
 
 async function hasRebooted(dir: string): Promise<boolean> {
