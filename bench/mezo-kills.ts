@@ -9,7 +9,7 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@coracle/testing";
+import { freePorts, until } from "@coracle/testing";
 import { nodeIdOf, watchValidators } from "../packages/bft/dist/index.js";
 import { addressOfKey, fromHex, signTransaction, toHex } from "../packages/evm/dist/index.js";
 import { Random } from "../packages/sim/dist/index.js";
@@ -24,6 +24,7 @@ import { parseOptions } from "./harness/options.ts";
 import { forkProcess, stopProcess } from "./harness/processes.ts";
 
 const SIZE = 5;
+const STALL_TIMEOUT_MS = 300_000;
 const CHAIN = "mezo_31611-1";
 const PAYEE = toHex(new Uint8Array(20).fill(9));
 /** How many payments are under way at once. */
@@ -204,12 +205,9 @@ async function main(): Promise<void> {
   });
   let isPaying = true;
   const payments = setInterval(() => soak.pay(isPaying), 500);
-  const until = async (condition: () => boolean): Promise<void> => {
-    while (!condition()) await sleep(50);
-  };
   defer(() => monitor.stop());
   defer(() => clearInterval(payments));
-  await until(() => soak.height > 1 && soak.areCaughtUp(SIZE));
+  await until(() => soak.height > 1 && soak.areCaughtUp(SIZE), "the first blocks", STALL_TIMEOUT_MS);
   const begun = performance.now();
   let done = 0;
   // After Ctrl-C, stop killing and print the result.
@@ -225,12 +223,12 @@ async function main(): Promise<void> {
     await Promise.all(order.slice(0, count).map(({ index }) => soak.kill(index)));
     done += count;
     const { height } = soak;
-    await until(() => soak.height > height + 1 && soak.areCaughtUp(SIZE - 1));
+    await until(() => soak.height > height + 1 && soak.areCaughtUp(SIZE - 1), "new blocks", STALL_TIMEOUT_MS);
     await sleep(random.int(1000));
     process.stderr.write(`${done} of ${kills} killed, block ${soak.height}\n`);
   }
   isPaying = false;
-  await until(() => soak.waiting === 0 && soak.areCaughtUp(SIZE));
+  await until(() => soak.waiting === 0 && soak.areCaughtUp(SIZE), "the last payments", STALL_TIMEOUT_MS);
   await sleep(2000);
   const chains = await soak.chains();
   const heard = [...monitor.heard.values()].reduce((sum, own) => sum + own, 0);
