@@ -91,7 +91,9 @@ async function throughKubernetes(systems: readonly System[]): Promise<string[]> 
   const program = findProgram("kube-apiserver", "KUBE_APISERVER");
   if (!program) return [];
   const served: (System & { readonly create: Create })[] = [];
-  for (const system of systems) served.push({ ...system, create: await startApiServer(program, system.ports) });
+  const unreplicated = { ...(await startEtcd(1)), name: "no replication" };
+  for (const system of [...systems, unreplicated])
+    served.push({ ...system, create: await startApiServer(program, system.ports) });
   for (const { create } of served) await createConfigMaps(create, 16, 3 * seconds);
   const rows: Row[] = [];
   for (const clients of [1, 16, 100]) {
@@ -99,7 +101,7 @@ async function throughKubernetes(systems: readonly System[]): Promise<string[]> 
     rows.push(...(await compare(served, what, ({ create }) => createConfigMaps(create, clients, seconds))));
   }
   return [
-    `## Through kube-apiserver\n\n${apiServerVersion(program)}, connected to all three members. The CPU time is the store's alone.`,
+    `## Through kube-apiserver\n\n${apiServerVersion(program)}, connected to all three members. The CPU time is the store's alone. The limit, "no replication", is a single member of etcd.`,
     table(LOAD_HEAD, rows),
   ];
 }

@@ -52,10 +52,10 @@ export async function startWhitewater(): Promise<System> {
 }
 
 /** Debian's etcd with its default settings, except for a higher quota. */
-export async function startEtcd(): Promise<System> {
+export async function startEtcd(size = 3): Promise<System> {
   const dir = tempDir();
   const members: { readonly name: string; readonly port: number; readonly peerPort: number }[] = [];
-  for (let i = 0; i < 3; i++) members.push({ name: `e${i}`, port: await freePort(), peerPort: await freePort() });
+  for (let i = 0; i < size; i++) members.push({ name: `e${i}`, port: await freePort(), peerPort: await freePort() });
   const cluster = members.map(({ name, peerPort }) => `${name}=http://${HOST}:${peerPort}`).join(",");
   const running: (ChildProcess | undefined)[] = [];
   const start = (i: number): void => {
