@@ -223,11 +223,13 @@ spec:
                   name: kvstore-config
                   key: SENTINEL_MASTER_NAME
                   optional: true
+          # A start takes seconds. But if the data file is shorter than its header says, its pages are checked first,
+          # which can take ten seconds for each GB.
           startupProbe:
             tcpSocket:
               port: client
             periodSeconds: 1
-            failureThreshold: 120
+            failureThreshold: 900
           # A frozen process keeps its clients' connections open, and a Service does not close them. Clients can only go
           # on once the process is killed. A frozen process doesn't react to SIGTERM either.
           livenessProbe:
