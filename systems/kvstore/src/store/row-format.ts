@@ -68,13 +68,15 @@ export function* keysIn({ parts: chunks, table }: RowImage): Generator<Buffer> {
   }
 }
 
+export const keyStartIn = (bytes: Buffer, at: number): number => varintEnd(bytes, varintEnd(bytes, at));
+
 export function keyIn(bytes: Buffer, at: number): Buffer {
-  const start = varintEnd(bytes, varintEnd(bytes, at));
+  const start = keyStartIn(bytes, at);
   return bytes.subarray(start, start + varintAt(bytes, at));
 }
 
 export function keyTextIn(bytes: Buffer, at: number): string {
-  const start = varintEnd(bytes, varintEnd(bytes, at));
+  const start = keyStartIn(bytes, at);
   return bytes.toString("latin1", start, start + varintAt(bytes, at));
 }
 

@@ -2,8 +2,8 @@
  * Sorts the rows of a RowLog by key, with a most-significant-digit radix sort. It reads the keys where they are, and
  * each of their bytes about once. A comparison sort would read the long prefix that most keys share again and again.
  */
-import { varintAt, varintEnd } from "./bytes.ts";
-import { CHUNK_BITS, CHUNK_BYTES, type ChangedRow, type RowCopy, valueSpanIn } from "./row-format.ts";
+import { varintAt } from "./bytes.ts";
+import { CHUNK_BITS, CHUNK_BYTES, type ChangedRow, keyStartIn, type RowCopy, valueSpanIn } from "./row-format.ts";
 import { Views } from "./views.ts";
 
 /** A digit is a key's byte plus 1, or 0 after its end. */
@@ -112,5 +112,4 @@ class RowSorter {
 
 const keyLength = (chunk: Buffer, position: number): number => varintAt(chunk, position & (CHUNK_BYTES - 1));
 
-const keyStart = (chunk: Buffer, position: number): number =>
-  varintEnd(chunk, varintEnd(chunk, position & (CHUNK_BYTES - 1)));
+const keyStart = (chunk: Buffer, position: number): number => keyStartIn(chunk, position & (CHUNK_BYTES - 1));
