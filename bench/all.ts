@@ -9,6 +9,7 @@ import { root } from "@coracle/testing";
 import { findProgram } from "./harness/processes.ts";
 import { recordAll, sampleBusyCores } from "./harness/record.ts";
 import { OUT } from "./harness/report.ts";
+import { trackSteal } from "./harness/steal.ts";
 
 /** The peers and clients, each with the variable that may name it. Without one, a page would lose its comparison. */
 const PROGRAMS = {
@@ -69,6 +70,7 @@ if (missing.length > 0) refuse(`${missing.join("\n")}\nInstall what is missing, 
 
 const problems = await recordAll(names, {
   busyCores: sampleBusyCores,
+  trackSteal,
   run: (name) => runNode(`bench/${name}.js`, RECORDED[name]?.args),
   save: (name) => copyFileSync(join(OUT, `${name}.md`), join(root, "bench/results", `${name}.md`)),
 });

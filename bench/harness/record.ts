@@ -1,9 +1,12 @@
-/** Decides whether a run may be recorded: only if the machine was idle before it and after it. */
+/** Decides whether a run may be recorded: only if the machine was idle around it, and its host took little. */
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { percent } from "./report.ts";
 
 /** An idle Linux uses a few hundredths of a core. */
 const MAX_BUSY_CORES = 0.2;
+/** A virtual machine whose cores often sleep and wake sees some steal even on a quiet host. */
+const MAX_STEAL = 0.1;
 const SAMPLE_MS = 3000;
 /** The kernel may still be writing what the last benchmark left, so the first samples may be too high. */
 const MAX_SAMPLES = 3;
@@ -20,6 +23,7 @@ export async function sampleBusyCores(): Promise<number> {
 
 export interface Recorder {
   busyCores(): Promise<number>;
+  trackSteal(): () => number;
   /** Returns whether the benchmark succeeded. */
   run(name: string): boolean;
   /** Replaces the recorded result by that of the last run. */
@@ -31,13 +35,21 @@ export async function recordAll(names: readonly string[], recorder: Recorder): P
   const problems = new Map<string, string>();
   let busy = await whyBusy(recorder);
   for (const name of names) {
-    const hasFailed = !busy && !recorder.run(name);
+    const failure = busy ?? runChecked(name, recorder);
     busy ??= await whyBusy(recorder);
-    const problem = hasFailed ? "it failed" : busy;
+    const problem = failure ?? busy;
     if (problem) problems.set(name, problem);
     else recorder.save(name);
   }
   return problems;
+}
+
+/** Returns why the run's result can't be used, if so. */
+function runChecked(name: string, recorder: Recorder): string | undefined {
+  const stolenShare = recorder.trackSteal();
+  if (!recorder.run(name)) return "it failed";
+  const stolen = stolenShare();
+  return stolen > MAX_STEAL ? `CPU steal was ${percent(stolen)}, and the limit is ${percent(MAX_STEAL)}` : undefined;
 }
 
 async function whyBusy({ busyCores }: Recorder): Promise<string | undefined> {

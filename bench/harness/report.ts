@@ -1,11 +1,12 @@
 /** Runs a benchmark, and formats its page of results. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg, totalmem } from "node:os";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { withCleanup } from "./cleanup.ts";
 import { median } from "./measure.ts";
+import { trackSteal } from "./steal.ts";
 
 /** Git ignores this folder, so that a trial does not replace a recorded result. */
 export const OUT = fileURLToPath(new URL("../out/", import.meta.url));
@@ -30,19 +31,14 @@ export const percent = (ratio: number): string => `${Math.round(100 * ratio)} %`
 export const times = (ratio: number): string => `${ratio.toFixed(ratio < 10 ? 1 : 0)} ×`;
 export const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 
-/** The CPU time that the host of a virtual machine has given to others so far. Only Linux tells. */
-const stolenSeconds = (): number =>
-  existsSync("/proc/stat") ? Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[8]) / 100 : 0;
-
 /** Prints and saves the paragraphs that `run` returns, below the command, commit and machine. Then ends the process. */
 export async function benchmark(run: () => Promise<readonly string[]>): Promise<never> {
   const name = basename(process.argv[1] ?? "", ".js");
   const args = process.argv.slice(2).map((word) => (/^\S+$/.test(word) ? word : `'${word}'`));
   const loadBefore = loadavg()[0]?.toFixed(1);
-  const stolenBefore = stolenSeconds();
-  const startedAt = performance.now();
+  const stolenShare = trackSteal();
   const paragraphs = await withCleanup(run);
-  const stolen = (stolenSeconds() - stolenBefore) / ((cpus().length * (performance.now() - startedAt)) / 1000);
+  const stolen = stolenShare();
   const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], { encoding: "utf8" }).trim();
   const machine = `${cpus().length} × ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GB`;
   const page = `# ${name}: the last run

@@ -33,10 +33,12 @@ describe("recording results", () => {
       saved: "",
     },
     { what: "a failed run is dropped, and the next goes on", cores: [0, 0, 0], fails: "a", run: "ab", saved: "b" },
-  ])("$what", async ({ cores, fails, ...expected }) => {
+    { what: "a run with much CPU steal is dropped", cores: [0, 0, 0], steal: [0.25, 0.05], run: "ab", saved: "b" },
+  ])("$what", async ({ cores, fails, steal = [0, 0], ...expected }) => {
     const seen = { run: "", saved: "" };
     const problems = await recordAll(["a", "b"], {
       busyCores: async () => cores.shift(),
+      trackSteal: () => () => steal.shift(),
       run(name) {
         seen.run += name;
         return name !== fails;
