@@ -93,8 +93,9 @@ describe("Node's own HTTP/2 client", () => {
   function request(
     fields: Record<string, string>,
     body?: Buffer,
+    settings = {},
   ): Promise<{ status: number; grpc: string | undefined; message: string }> {
-    const session = connectHttp2(`http://127.0.0.1:${server.port}`);
+    const session = connectHttp2(`http://127.0.0.1:${server.port}`, { settings });
     const stream: ClientHttp2Stream = session.request({ [constants.HTTP2_HEADER_METHOD]: "POST", ...fields });
     stream.end(body);
     const seen = { status: 0, grpc: undefined as string | undefined, message: "" };
@@ -121,6 +122,13 @@ describe("Node's own HTTP/2 client", () => {
     expect(await request({ ...grpc, long: "x".repeat(15_000), longer: "y".repeat(3000) })).toMatchObject({
       status: 431,
     });
+  });
+
+  it.each([0, 4095])("gets responses if it limits its header table to %i bytes", async (headerTableSize) => {
+    const range = Buffer.from("\0\0\0\0\x03\n\x01a");
+    const version = { ":path": "/version", ":method": "GET" };
+    expect(await request(grpc, range, { headerTableSize })).toMatchObject({ grpc: "0" });
+    expect(await request(version, undefined, { headerTableSize })).toMatchObject({ status: 200 });
   });
 
   it("gets gRPC responses to gRPC requests", async () => {

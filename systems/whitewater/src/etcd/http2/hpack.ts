@@ -136,9 +136,16 @@ export class HpackDecoder {
   }
 }
 
+/**
+ * A client that lowers its table size expects a size update in the next block (section 4.2). We use no table, so every
+ * block sets the size to 0.
+ */
+const EMPTY_TABLE_UPDATE = Buffer.from([0x20]);
+
 /** Encodes headers as literals that the peer does not add to its table. Names and values must be short. */
 export function encodeHeaders(headers: readonly Header[]): Buffer {
-  return Buffer.concat(headers.flatMap(([name, value]) => [Buffer.from([0]), encodeString(name), encodeString(value)]));
+  const fields = headers.flatMap(([name, value]) => [Buffer.from([0]), encodeString(name), encodeString(value)]);
+  return Buffer.concat([EMPTY_TABLE_UPDATE, ...fields]);
 }
 
 function encodeString(text: string): Buffer {

@@ -24,7 +24,7 @@ export function serverPreface(limits: Http2Limits): Buffer {
 
 /**
  * Returns the initial window for calls, if the client sets it. Its other settings don't matter, because we never send
- * larger frames or headers than every client must accept.
+ * larger frames or headers than every client must accept, and use no header table.
  */
 export function initialWindowOf(payload: Buffer): number | undefined {
   let window: number | undefined;
