@@ -7,8 +7,10 @@ import { type Bytes, type Hash, toHex } from "@coracle/evm";
 
 /** How many blocks to wait before sending a transaction again. Normally one of the next blocks contains it. */
 const BLOCKS_BETWEEN = 5n;
-/** The maximum number of transactions to repeat. If there are more, the oldest ones are no longer repeated. */
-const MAX_TRANSACTIONS = 1000;
+/** More transactions take turns. None may be left out, because its sender's later ones would wait for its nonce. */
+const MAX_REPEATS_PER_BLOCK = 200;
+/** Bounds the memory of replaced and dropped transactions while no block comes. */
+const PRUNE_AFTER_BYTES = 4 * 1024 * 1024;
 
 export interface RebroadcastOptions {
   readonly broadcast: (raw: Bytes) => void;
@@ -17,21 +19,37 @@ export interface RebroadcastOptions {
 
 export class Rebroadcaster {
   readonly #options: RebroadcastOptions;
-  readonly #waiting = new Map<string, { readonly hash: Hash; readonly raw: Bytes; readonly since: bigint }>();
+  /** In the order in which they were last sent. */
+  readonly #waiting = new Map<string, { readonly hash: Hash; readonly raw: Bytes; readonly sentAt: bigint }>();
+  #addedBytes = 0;
 
   constructor(options: RebroadcastOptions) {
     this.#options = options;
   }
 
   add(hash: Hash, raw: Bytes, height: bigint): void {
-    this.#waiting.set(toHex(hash), { hash, raw, since: height });
-    const [oldest] = this.#waiting.keys();
-    if (oldest !== undefined && this.#waiting.size > MAX_TRANSACTIONS) this.#waiting.delete(oldest);
+    this.#enqueue(hash, raw, height);
+    this.#addedBytes += raw.length;
+    if (this.#addedBytes > PRUNE_AFTER_BYTES) this.#prune();
   }
 
   onBlock(height: bigint): void {
-    for (const [name, { hash, raw, since }] of this.#waiting)
-      if (!this.#options.isWaiting(hash)) this.#waiting.delete(name);
-      else if (height > since && (height - since) % BLOCKS_BETWEEN === 0n) this.#options.broadcast(raw);
+    this.#prune();
+    const due = [...this.#waiting.values()].filter(({ sentAt }) => height - sentAt >= BLOCKS_BETWEEN);
+    for (const { hash, raw } of due.slice(0, MAX_REPEATS_PER_BLOCK)) {
+      this.#options.broadcast(raw);
+      this.#enqueue(hash, raw, height);
+    }
+  }
+
+  #enqueue(hash: Hash, raw: Bytes, sentAt: bigint): void {
+    const key = toHex(hash);
+    this.#waiting.delete(key);
+    this.#waiting.set(key, { hash, raw, sentAt });
+  }
+
+  #prune(): void {
+    this.#addedBytes = 0;
+    for (const [key, { hash }] of this.#waiting) if (!this.#options.isWaiting(hash)) this.#waiting.delete(key);
   }
 }

@@ -15,3 +15,12 @@ it("a transaction is rebroadcast every few blocks while it is pending", () => {
   for (let height = 16n; height <= 20n; height++) transactions.onBlock(height);
   expect(told).toEqual([1, 2, 2]);
 });
+
+it("thousands of waiting transactions are all rebroadcast, oldest first and 200 after each block", () => {
+  const sent: string[] = [];
+  const transactions = new Rebroadcaster({ broadcast: (raw) => void sent.push(String(raw)), isWaiting: () => true });
+  const ids = Array.from({ length: 2000 }, (_, index) => String(index));
+  for (const id of ids) transactions.add(Buffer.from(id), Buffer.from(id), 0n);
+  for (let height = 1n; height <= 14n; height++) transactions.onBlock(height);
+  expect(sent).toEqual(ids);
+});
