@@ -51,7 +51,7 @@ export const SEQUENCER_OPTIONS = {
   "idle.blockTime": setting.integer({
     placeholder: "<ms>",
     env: "IDLE_BLOCK_TIME",
-    help: "milliseconds between empty blocks after 300 of them; 0: as --block_time (default: as the rollup has it; a new one 15000)",
+    help: "milliseconds between empty blocks after a leader has made 300; 0: as --block_time (default: as the rollup has it; a new one 15000)",
     min: 0,
     max: MAX_IDLE_BLOCK_MS,
   }),
