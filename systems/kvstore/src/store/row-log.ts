@@ -14,6 +14,7 @@ import {
   type Chunk,
   isResizableAt,
   keyIn,
+  keyStartIn,
   keyTextIn,
   type RowCopy,
   type RowImage,
@@ -326,7 +327,7 @@ export class RowLog {
     const start = position & (CHUNK_BYTES - 1);
     const { length } = key;
     if (varintAt(bytes, start) !== length) return false;
-    const at = varintEnd(bytes, varintEnd(bytes, start));
+    const at = keyStartIn(bytes, start);
     for (let i = 0; i < length; i++) if (bytes[at + i] !== key[i]) return false;
     return true;
   }
