@@ -53,3 +53,35 @@ export class ThreadError extends Error {
     this.code = code;
   }
 }
+
+/** What is wrong with a member's stored data. */
+export interface Damage {
+  /** The file, or the folder if no single file is to blame. */
+  readonly file: string;
+  /** A lower-case phrase. It is shown without authentication, so it names no key or value of a user. */
+  readonly problem: string;
+}
+
+/** Stored data is not what was written. A package with error codes of its own gives this as the `cause`. */
+export class DamageError extends Error {
+  override readonly name = "DamageError";
+  readonly code = "damaged";
+  readonly damage: Damage;
+
+  constructor(damage: Damage, options?: ErrorOptions) {
+    super(`${damage.file} is damaged: ${damage.problem}.`, options);
+    this.damage = damage;
+  }
+}
+
+const MAX_CAUSES = 8;
+
+/** The damage that an error or one of its causes reports. Doesn't test classes, which are lost between threads. */
+export function damageIn(error: unknown): Damage | undefined {
+  let cause = error as { readonly damage?: Damage; readonly cause?: unknown } | undefined;
+  for (let depth = 0; cause && depth < MAX_CAUSES; depth++) {
+    if (typeof cause.damage?.file === "string") return cause.damage;
+    cause = cause.cause as typeof cause;
+  }
+  return undefined;
+}

@@ -69,6 +69,8 @@ export { registerRpcMetrics } from "./health/rpc-metrics.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";
 export { type PodIdentity, podIdentity } from "./identity.ts";
+export { monitorIntegrity } from "./integrity/monitor.ts";
+export type { IntegrityMonitor, IntegrityOptions, IntegritySource } from "./integrity/types.ts";
 export { runPod } from "./lifecycle/run-pod.ts";
 export type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./lifecycle/types.ts";
 export { listenHost } from "./listen-host.ts";

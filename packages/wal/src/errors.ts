@@ -1,3 +1,5 @@
+import { DamageError } from "@coracle/base/integrity";
+
 /**
  * What can go wrong, and what to do: `corrupt` (restore this replica from another), `compacted` (use a snapshot),
  * `failed` (restart on a working disk), `closed`, `too-large`, `locked` (stop the other process).
@@ -13,3 +15,16 @@ export class WalError extends Error {
     this.code = code;
   }
 }
+
+export const corrupt = (file: string, problem: string, offset?: number): WalError =>
+  new WalError(
+    "corrupt",
+    `The log ${file} is damaged${offset === undefined ? "" : ` at byte ${offset}`}: ${problem}. Nothing was changed. Move the data folder away and let this member copy from another, or restore a backup.`,
+    { cause: new DamageError({ file, problem }) },
+  );
+
+export const locked = (dir: string, who: string): WalError =>
+  new WalError(
+    "locked",
+    `${dir} is in use by ${who}. Nothing was changed. Stop that process, or choose another folder.`,
+  );

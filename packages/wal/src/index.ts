@@ -5,7 +5,7 @@
  */
 
 export { WalError } from "./errors.ts";
-export { lockFolder } from "./lock.ts";
+export { LOCK_FILE, lockFolder } from "./lock.ts";
 export { replaceFile, reserveRoomFor } from "./replace.ts";
-export type { AppendOptions, Compactor, Wal, WalOptions } from "./types.ts";
+export type { AppendOptions, Compactor, LostTail, OpenWal, Wal, WalOptions } from "./types.ts";
 export { openWal } from "./wal.ts";

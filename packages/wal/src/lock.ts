@@ -1,70 +1,73 @@
 /**
- * Locks a folder, so that only one process uses it. Node has no flock. On Linux, an abstract socket named after the
- * folder's device and inode does the same job: it disappears with its process, and works whatever path the folder is
- * mounted at. But it is only visible within one network namespace; between pods, Kubernetes gives a StatefulSet's
- * ReadWriteOnce claim to one pod only. On other systems, a file names the process.
+ * Locks a folder, so that only one process uses it. The lock is the kernel's, on a file in the folder: it holds between
+ * containers that share the volume, a frozen owner keeps it, and a dead one loses it.
  */
-import { createHash } from "node:crypto";
-import { open, readFile, rm, stat } from "node:fs/promises";
-import { createServer, type Server } from "node:net";
+import { constants } from "node:fs";
+import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { WalError } from "./errors.ts";
+import { codeOf, messageOf } from "@coracle/base";
+import { locked } from "./errors.ts";
+import { lockAmongNeighbours } from "./process-lock.ts";
+
+/** In a locked folder, and in one whose owner was killed. Whoever empties a folder that it has locked must leave it. */
+export const LOCK_FILE = "folder.lock";
+const MAX_ATTEMPTS = 3;
+
+type Unlock = () => Promise<void>;
+
+/** Node.js closes a handle that nobody refers to, which would release its lock. */
+const held = new Set<FileHandle>();
 
 /**
  * Resolves with the function that releases the lock. Rejects with WalError `locked` while another process uses the
  * folder.
  */
-export async function lockFolder(dir: string): Promise<() => Promise<void>> {
-  return process.platform === "linux" ? lockBySocket(dir) : lockByFile(dir);
-}
-
-const locked = (dir: string, who: string): WalError =>
-  new WalError(
-    "locked",
-    `${dir} is in use by ${who}. Nothing was changed. Stop that process, or choose another folder.`,
-  );
-
-async function lockBySocket(dir: string): Promise<() => Promise<void>> {
-  const { dev, ino } = await stat(dir);
-  const name = createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
-  const server = createServer((socket) => socket.destroy());
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) =>
-      reject(error.code === "EADDRINUSE" ? locked(dir, "another process") : error),
-    );
-    server.listen(`\0coracle-lock-${name}`, resolve);
-  });
-  server.unref();
-  return () => closed(server);
-}
-
-const closed = (server: Server): Promise<void> => new Promise((resolve) => server.close(() => resolve()));
-
-async function lockByFile(dir: string): Promise<() => Promise<void>> {
-  const path = join(dir, ".lock");
-  for (let attempt = 0; attempt < 3; attempt++) {
-    const file = await open(path, "wx").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "EEXIST") return undefined;
-      throw error;
-    });
-    if (file) {
-      await file.write(String(process.pid));
-      await file.close();
-      return () => rm(path, { force: true });
-    }
-    const pid = Number(await readFile(path, "utf8").catch(() => "0"));
-    if (isRunning(pid)) throw locked(dir, `process ${pid}`);
-    await rm(path, { force: true });
-  }
-  throw locked(dir, "processes that start at the same time");
-}
-
-function isRunning(pid: number): boolean {
-  if (!(pid > 0)) return false;
+export async function lockFolder(dir: string): Promise<Unlock> {
+  const unlockNeighbours = await lockAmongNeighbours(dir);
   try {
-    process.kill(pid, 0);
-    return true;
+    const unlockFile = await lockFile(dir);
+    let released: Promise<void> | undefined;
+    return () => (released ??= unlockFile().finally(unlockNeighbours));
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EPERM";
+    await unlockNeighbours();
+    throw error;
   }
+}
+
+async function lockFile(dir: string): Promise<Unlock> {
+  const path = join(dir, LOCK_FILE);
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o660);
+    // The last owner may have removed the file between our open and our lock.
+    if ((await tryLock(file, dir)) && (await isAt(file, path))) {
+      held.add(file);
+      return () => release(file, path);
+    }
+    await file.close();
+  }
+  throw locked(dir, "another process, perhaps in another container");
+}
+
+/** Where the platform or the file system has no such locks, it warns and goes on with the lock among neighbours. */
+async function tryLock(file: FileHandle, dir: string): Promise<boolean> {
+  try {
+    return (await import("fs-native-extensions")).tryLock(file.fd);
+  } catch (error) {
+    // POSIX allows this code, too, for a lock that another process has.
+    if (codeOf(error) === "EACCES") return false;
+    process.emitWarning(`${dir} is not locked against other containers: ${messageOf(error)}`);
+    return true;
+  }
+}
+
+async function isAt(file: FileHandle, path: string): Promise<boolean> {
+  const named = await stat(path, { bigint: true }).catch(() => undefined);
+  return named?.ino === (await file.stat({ bigint: true })).ino;
+}
+
+/** Removes the file, which the next owner may not be allowed to open if it is another user. */
+async function release(file: FileHandle, path: string): Promise<void> {
+  if (await isAt(file, path)) await rm(path).catch(() => {});
+  held.delete(file);
+  await file.close();
 }

@@ -19,7 +19,7 @@ export interface Scan {
   /**
    * `clean`: only zeros follow. `torn`: nothing shows that the rest was ever acknowledged. `corrupt`: an acknowledged
    * record is unreadable. Damage to the very last batch looks like a torn write, because no later record proves that
-   * the batch was durable.
+   * the batch was durable. The mark in durable-end.ts tells them apart.
    */
   readonly tail: "clean" | "torn" | "corrupt";
 }

@@ -6,7 +6,7 @@
 import { constants, write } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { WalError } from "./errors.ts";
+import { corrupt } from "./errors.ts";
 import { RECORD_HEADER_BYTES, readHeader, readIndex, recordBytesAt, verifyRecord, writeIndex } from "./record.ts";
 import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
 
@@ -41,6 +41,13 @@ const zeros = (length: number): Buffer => (length > ZEROS.length ? Buffer.alloc(
 const segmentName = (firstIndex: number): string => `${firstIndex.toString(16).padStart(14, "0")}.wal`;
 const firstIndexOf = (path: string): number => Number.parseInt(basename(path), 16);
 
+export function headerOf(firstIndex: number): Buffer {
+  const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
+  header.set(magic);
+  writeIndex(header, firstIndex, 8);
+  return header;
+}
+
 export class Segment {
   readonly firstIndex: number;
   readonly path: string;
@@ -48,6 +55,8 @@ export class Segment {
   end: number;
   /** Index of the next record. */
   nextIndex: number;
+  /** Whether `recover` found other bytes than zeros after the records. `trim` must then come before any append. */
+  isTorn = false;
   readonly #file: FileHandle;
   #sparseIndex: IndexEntry[];
   /** Size of the file. Everything after the records is zeros. */
@@ -81,9 +90,7 @@ export class Segment {
   static async create(dir: string, firstIndex: number, reserveBytes = 0): Promise<Segment> {
     const path = join(dir, segmentName(firstIndex));
     const file = await open(path, CREATE, 0o600);
-    const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
-    header.set(magic);
-    writeIndex(header, firstIndex, 8);
+    const header = headerOf(firstIndex);
     try {
       await file.write(header, 0, header.length, 0);
       await file.sync();
@@ -106,7 +113,7 @@ export class Segment {
   }
 
   /**
-   * Opens an existing segment. If `mayBeTorn` (for the last segment), a torn tail is cut. Any other damage rejects with
+   * Opens an existing segment, which may have a torn tail if `mayBeTorn` (for the last one). Other damage rejects with
    * `corrupt`. Resolves with undefined if a crash interrupted the creation of the file.
    */
   static async recover(path: string, mayBeTorn: boolean, reserveBytes = 0): Promise<Segment | undefined> {
@@ -134,7 +141,7 @@ export class Segment {
     this.#scanning ??= this.#readAt(0, this.end).then((bytes) => {
       const { nextIndex, end, sparseIndex, tail } = scanSegment(bytes, SEGMENT_HEADER_BYTES, this.firstIndex);
       if (tail !== "clean" || nextIndex !== this.nextIndex)
-        throw corrupt(this.path, end, `record ${nextIndex} is unreadable, or a segment file is missing after it`);
+        throw corrupt(this.path, `record ${nextIndex} is unreadable, or a segment file is missing after it`, end);
       [this.end, this.#sparseIndex, this.#isScanned] = [end, sparseIndex, true];
     });
     await this.#scanning;
@@ -153,18 +160,25 @@ export class Segment {
       await file.close();
       return undefined;
     }
-    if (!bytes.subarray(0, magic.length).equals(magic)) throw corrupt(path, 0, "it does not begin as a log segment");
+    if (hasNoHeader || !bytes.subarray(0, magic.length).equals(magic))
+      throw corrupt(path, "it does not begin as a log segment", 0);
     const firstIndex = readIndex(bytes, 8);
-    if (basename(path) !== segmentName(firstIndex)) throw corrupt(path, 8, "its name and its first index differ");
+    if (basename(path) !== segmentName(firstIndex)) throw corrupt(path, "its name and its first index differ", 8);
     const scan = scanSegment(bytes, SEGMENT_HEADER_BYTES, firstIndex);
     if (scan.tail === "corrupt" || (scan.tail === "torn" && !mayBeTorn))
-      throw corrupt(path, scan.end, `record ${scan.nextIndex} is unreadable although it had been acknowledged`);
-    if (scan.tail === "torn") {
-      await file.truncate(scan.end);
-      await file.sync();
-    }
-    const fileBytes = scan.tail === "torn" ? scan.end : bytes.length;
-    return new Segment(file, path, firstIndex, scan.nextIndex, scan.end, scan.sparseIndex, fileBytes, reserveBytes);
+      throw corrupt(path, `record ${scan.nextIndex} is unreadable although it had been acknowledged`, scan.end);
+    const segment = new Segment(
+      file,
+      path,
+      firstIndex,
+      scan.nextIndex,
+      scan.end,
+      scan.sparseIndex,
+      bytes.length,
+      reserveBytes,
+    );
+    segment.isTorn = scan.tail === "torn";
+    return segment;
   }
 
   /** Appends encoded records, and resolves once they are durable. If it rejects, the segment's end is unchanged. */
@@ -204,6 +218,10 @@ export class Segment {
     this.#fileBytes = this.end;
   }
 
+  sync(): Promise<void> {
+    return this.#file.datasync();
+  }
+
   async #writeAll(bytes: Buffer, position: number): Promise<void> {
     let written = 0;
     while (written < bytes.length) written += await this.#write(bytes, written, position + written);
@@ -231,7 +249,7 @@ export class Segment {
       const end = at + RECORD_HEADER_BYTES + (readHeader(window, at)?.length ?? window.length);
       if (end > window.length && payloads.length > 0) break;
       const header = verifyRecord(window, at, from + payloads.length);
-      if (!header) throw corrupt(this.path, start + at, `record ${from + payloads.length} is unreadable`);
+      if (!header) throw corrupt(this.path, `record ${from + payloads.length} is unreadable`, start + at);
       payloads.push(window.subarray(at + RECORD_HEADER_BYTES, end));
       at = end;
     }
@@ -270,7 +288,7 @@ export class Segment {
     let at = 0;
     for (let passed = entry.index; passed < index; passed++) {
       const header = readHeader(window, at);
-      if (!header) throw corrupt(this.path, entry.offset + at, `record ${passed} is unreadable`);
+      if (!header) throw corrupt(this.path, `record ${passed} is unreadable`, entry.offset + at);
       at += RECORD_HEADER_BYTES + header.length;
     }
     return entry.offset + at;
@@ -289,9 +307,3 @@ export class Segment {
     return buffer.subarray(0, bytesRead);
   }
 }
-
-const corrupt = (path: string, offset: number, problem: string): WalError =>
-  new WalError(
-    "corrupt",
-    `The log ${path} is damaged at byte ${offset}: ${problem}. Nothing was changed. Move the data folder away and let this member copy from another, or restore a backup.`,
-  );

@@ -1,4 +1,5 @@
 /** The interface and options of the write-ahead log. */
+import type { Damage, Pace } from "@coracle/base/integrity";
 
 export interface WalOptions {
   /** Folder of the segments; created if missing. Only one process may use it at a time. */
@@ -24,6 +25,25 @@ export interface WalOptions {
    * logs that grow without end. A read then rejects with `corrupt` if its segment is damaged. Default: false.
    */
   readonly scansLazily?: boolean;
+  /**
+   * Called at open if acknowledged records are missing at the end. Once it resolves, the log opens without them and
+   * forgets the loss, so record it durably first. Default: the log does not open, and rejects with `corrupt`.
+   */
+  readonly onLostTail?: (loss: LostTail) => void | Promise<void>;
+  /** Called at open before a half-written record, which was never acknowledged, is cut off after `lastIndex`. */
+  readonly onTornTail?: (file: string, lastIndex: number) => void;
+}
+
+/** The records after `lastIndex` are lost. They reached at least to `durableIndex`; after a power cut, maybe further. */
+export interface LostTail extends Damage {
+  readonly lastIndex: number;
+  readonly durableIndex: number;
+}
+
+/** A log in files. */
+export interface OpenWal extends Wal {
+  /** Reads all records again and checks them, while appends go on. Rejects with `corrupt`. */
+  scrub(pace: Pace): Promise<void>;
 }
 
 /**

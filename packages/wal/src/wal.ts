@@ -6,63 +6,37 @@
  * On a full disk, appends are retried, and operations that free space may overtake them. Any other write error fails
  * the log for good. The "reserve" is disk space allocated in advance after the last record (`reserveBytes`).
  */
-import { mkdir, readdir, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, rm } from "node:fs/promises";
 import { isNoSpace } from "@coracle/base";
+import { damageIn, type Pace, partOf } from "@coracle/base/integrity";
+import type { DurableEnd } from "./durable-end.ts";
 import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
 import { RecordEncoder } from "./record.ts";
+import { type Recovered, recover, refuseLostTail } from "./recover.ts";
 import { syncFolder } from "./replace.ts";
+import { scrubSegment } from "./scrub.ts";
 import { Segment } from "./segment.ts";
-import type { AppendOptions, Compactor, Wal, WalOptions } from "./types.ts";
+import type { AppendOptions, Compactor, OpenWal, WalOptions } from "./types.ts";
 
 const MEBIBYTE = 1 << 20;
 
 /**
  * Opens the log in a folder and recovers it: a torn tail is cut. Rejects with WalError `corrupt` (an acknowledged
- * record is unreadable; nothing was changed), or `locked` (another process uses the folder).
+ * record is unreadable or lost; nothing was changed), or `locked` (another process uses the folder).
  */
-export async function openWal(options: WalOptions): Promise<Wal> {
+export async function openWal(options: WalOptions): Promise<OpenWal> {
   const { dir, segmentBytes = 64 * MEBIBYTE, maxRecordBytes = 64 * MEBIBYTE } = options;
   const { onFull = () => {}, retryMs = 250, reserveBytes = 0, scansLazily = false } = options;
+  const { onLostTail = refuseLostTail, onTornTail = () => {} } = options;
   await mkdir(dir, { recursive: true, mode: 0o700 });
   const unlock = await lockFolder(dir);
   try {
-    const resolved = { dir, segmentBytes, maxRecordBytes, onFull, retryMs, reserveBytes, scansLazily };
-    return new SegmentedWal(resolved, await recoverSegments(resolved), unlock);
+    const limits = { segmentBytes, maxRecordBytes, retryMs, reserveBytes };
+    const resolved = { ...limits, dir, scansLazily, onFull, onLostTail, onTornTail };
+    return new SegmentedWal(resolved, await recover(resolved), unlock);
   } catch (error) {
     await unlock();
-    throw error;
-  }
-}
-
-async function recoverSegments({ dir, reserveBytes, scansLazily }: Required<WalOptions>): Promise<Segment[]> {
-  const names = (await readdir(dir)).filter((name) => name.endsWith(".wal")).sort();
-  const segments: Segment[] = [];
-  try {
-    for (const [position, name] of names.entries()) {
-      // Always scan the last two files: the last may be incomplete, and appends then go to the one before it.
-      const segment =
-        scansLazily && position < names.length - 2
-          ? await Segment.openUnscanned(join(dir, name), names[position + 1] as string, reserveBytes)
-          : await Segment.recover(join(dir, name), position === names.length - 1, reserveBytes);
-      if (!segment) {
-        await rm(join(dir, name));
-        continue;
-      }
-      const previous = segments.at(-1);
-      segments.push(segment);
-      if (previous && previous.nextIndex !== segment.firstIndex)
-        throw new WalError(
-          "corrupt",
-          `The log in ${dir} lacks records ${previous.nextIndex} to ${segment.firstIndex - 1}: a segment file is missing before ${name}. Put it back, or move the folder away and copy from another member.`,
-        );
-    }
-    if (segments.length === 0) segments.push(await Segment.create(dir, 1, reserveBytes));
-    await syncFolder(dir);
-    return segments;
-  } catch (error) {
-    await Promise.all(segments.map((segment) => segment.close()));
     throw error;
   }
 }
@@ -80,9 +54,10 @@ interface Operation extends AppendOptions {
   readonly reject: (error: unknown) => void;
 }
 
-class SegmentedWal implements Wal {
+class SegmentedWal implements OpenWal {
   readonly #options: Required<WalOptions>;
   readonly #segments: Segment[];
+  readonly #durableEnd: DurableEnd;
   readonly #unlock: () => Promise<void>;
   readonly #encoder = new RecordEncoder();
   #queue: Operation[] = [];
@@ -93,15 +68,17 @@ class SegmentedWal implements Wal {
   #isClosing = false;
   /** Includes resets. Until they are done, the files hold records that the log does not. */
   #pendingTruncations = 0;
+  #truncations = 0;
   /** Ends the pause before the next attempt on a full disk. */
   #retryNow: (() => void) | undefined;
   #resetIndex = 1;
   #nextIndex: number;
   #durableIndex: number;
 
-  constructor(options: Required<WalOptions>, segments: Segment[], unlock: () => Promise<void>) {
+  constructor(options: Required<WalOptions>, { segments, durableEnd }: Recovered, unlock: () => Promise<void>) {
     this.#options = options;
     this.#segments = segments;
+    this.#durableEnd = durableEnd;
     this.#unlock = unlock;
     this.#nextIndex = this.#lastSegment.nextIndex;
     this.#durableIndex = this.lastIndex;
@@ -157,6 +134,26 @@ class SegmentedWal implements Wal {
     return segment ? this.#readFrom(segment, from, maxBytes) : [];
   }
 
+  async scrub(pace: Pace): Promise<void> {
+    const segments = [...this.#segments];
+    for (const [i, segment] of segments.entries())
+      await this.#scrub(segment, partOf(pace, i / segments.length, (i + 1) / segments.length));
+  }
+
+  async #scrub(segment: Segment, pace: Pace): Promise<void> {
+    while (this.#draining && this.#pendingTruncations > 0) await Promise.all([this.#currentBatch, pace()]);
+    this.#throwIfFailed();
+    const truncations = this.#truncations;
+    await scrubSegment(segment, pace).catch(async (error: unknown) => {
+      this.#throwIfFailed();
+      if (!damageIn(error)) throw error;
+      // What the log itself has removed meanwhile is no damage.
+      if (!this.#segments.includes(segment)) return;
+      if (truncations === this.#truncations) throw error;
+      await this.#scrub(segment, pace);
+    });
+  }
+
   truncateAfter(index: number): Promise<void> {
     if (index >= this.lastIndex) return this.#enqueue({ firstIndex: 0, run: async () => {} });
     return this.#enqueue({ firstIndex: 0, dropsFrom: index + 1, run: () => this.#truncate(index) }, () => {
@@ -201,7 +198,7 @@ class SegmentedWal implements Wal {
     await this.#draining;
     if (this.#failure?.code === "closed") return;
     this.#failure = new WalError("closed", `The log in ${this.#options.dir} is closed.`);
-    await Promise.all(this.#segments.map((segment) => segment.close()));
+    await Promise.all([...this.#segments, this.#durableEnd].map((file) => file.close()));
     await this.#unlock();
   }
 
@@ -338,6 +335,7 @@ class SegmentedWal implements Wal {
     const segment = this.#lastSegment;
     await segment.append(encoded);
     this.#durableIndex = segment.nextIndex - 1;
+    this.#durableEnd.raise(this.#durableIndex);
   }
 
   async #roll(): Promise<void> {
@@ -361,6 +359,8 @@ class SegmentedWal implements Wal {
 
   async #truncate(index: number): Promise<void> {
     this.#durableIndex = Math.min(this.#durableIndex, Math.max(index, this.firstIndex - 1));
+    this.#truncations++;
+    await this.#durableEnd.lower(this.#durableIndex);
     // Remove segments from the end, each durably, so that a crash leaves a shorter log and never one with a hole.
     while (this.#segments.length > 1 && this.#lastSegment.firstIndex > index)
       await this.#remove(this.#segments.pop() as Segment);
@@ -378,12 +378,14 @@ class SegmentedWal implements Wal {
     const { dir, reserveBytes } = this.#options;
     this.#resetIndex = nextIndex;
     const old = this.#segments.splice(0);
+    await this.#durableEnd.lower(0);
     while (old.length > 0) await this.#remove(old.pop() as Segment);
     await this.#retryWhileFull(
       async () => void this.#segments.push(await Segment.create(dir, nextIndex, reserveBytes)),
     );
     await syncFolder(this.#options.dir);
     this.#durableIndex = nextIndex - 1;
+    this.#durableEnd.raise(this.#durableIndex);
   }
 
   async #remove(segment: Segment): Promise<void> {

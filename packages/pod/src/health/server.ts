@@ -53,6 +53,7 @@ class HealthEndpoint implements HealthServer {
     "/healthz/ready": () => this.#report(this.#readinessChecks),
     "/metrics": async () => ({ status: 200, type: this.metrics.contentType, body: await this.metrics.metrics() }),
   };
+  readonly #actions = new Map<string, () => Promise<Answer>>();
   /** Refuses requests from web pages, such as by DNS rebinding. */
   readonly #guard: RequestGuard;
   #unreadyReason: string | undefined;
@@ -110,7 +111,11 @@ class HealthEndpoint implements HealthServer {
   }
 
   serveJson(path: string, report: () => object): void {
-    this.#routes[path] = async () => ({ status: 200, type: "application/json", body: `${JSON.stringify(report())}\n` });
+    this.#routes[path] = async () => json(200, report());
+  }
+
+  serveAction(path: string, act: () => object): void {
+    this.#actions.set(path, async () => json(202, act()));
   }
 
   readonly tell = this.serveJson; // Former name
@@ -133,9 +138,11 @@ class HealthEndpoint implements HealthServer {
 
   async #answer(request: IncomingMessage): Promise<Answer> {
     const { method, url = "/" } = request;
-    if (method !== "GET" && method !== "HEAD") return plain(405, "only GET is served here\n");
     const [path = ""] = url.split("?", 1);
-    const route = this.#routes[path];
+    const action = method === "POST" ? this.#actions.get(path) : undefined;
+    if (action && !isLocal(request.socket)) return plain(403, "only served on loopback: use kubectl port-forward\n");
+    if (!action && method !== "GET" && method !== "HEAD") return plain(405, "only GET is served here\n");
+    const route = action ?? this.#routes[path];
     if (!route) return plain(404, `try ${Object.keys(this.#routes).join(", ")}\n`);
     // Probes may use any host name. Their answers contain nothing of use to a web page.
     const refused = path.startsWith("/healthz/") ? undefined : this.#guard(request);
@@ -145,8 +152,7 @@ class HealthEndpoint implements HealthServer {
 
   async #report(checks: Checks): Promise<Answer> {
     const report = await checks.run();
-    const status = report.status === "ok" ? 200 : 503;
-    return { status, type: "application/json", body: `${JSON.stringify(report)}\n` };
+    return json(report.status === "ok" ? 200 : 503, report);
   }
 
   #address(): { readonly address: string; readonly port: number } {
@@ -155,6 +161,15 @@ class HealthEndpoint implements HealthServer {
     throw new PodError("stopped", "the health server is not listening");
   }
 }
+
+const isLocal = ({ remoteAddress = "", localAddress }: IncomingMessage["socket"]): boolean =>
+  remoteAddress === localAddress || /^(::ffff:)?127\./.test(remoteAddress);
+
+const json = (status: number, value: object): Answer => ({
+  status,
+  type: "application/json",
+  body: `${JSON.stringify(value)}\n`,
+});
 
 const plain = (status: number, body: string): Answer => ({ status, type: "text/plain; charset=utf-8", body });
 

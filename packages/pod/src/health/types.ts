@@ -29,6 +29,11 @@ export interface HealthServer {
   live(name: string, check: HealthCheck): () => void;
   /** Serves the result of `report` as JSON at `path`, for people and commands that look at one pod. */
   serveJson(path: string, report: () => object): void;
+  /**
+   * Runs `act` for a POST to `path`, and serves its result as JSON. Only for requests from the pod's own machine or
+   * network namespace, which is where `kubectl port-forward` and `exec` arrive.
+   */
+  serveAction?(path: string, act: () => object): void;
   /** @deprecated Use `serveJson`. */
   tell(path: string, report: () => object): void;
   /** Answers a request that arrived at another listener, which shares its port with the health checks. */

@@ -1,0 +1,25 @@
+/** Small JSON files with a checksum. It is one more field, so readers that don't know it read the rest as before. */
+import { hash } from "node:crypto";
+import { DamageError } from "../errors.ts";
+
+const checksumOf = (fields: object): string => hash("sha256", JSON.stringify(fields)).slice(0, 16);
+
+/** `fields` must not have one named `checksum`. */
+export const checkedJson = (fields: object): string => JSON.stringify({ ...fields, checksum: checksumOf(fields) });
+
+/** Returns the fields without the checksum. A text that has none is not checked. Throws DamageError. */
+export function parseCheckedJson(text: string, file: string): Record<string, unknown> {
+  const { checksum, ...fields } = parseObject(text, file);
+  if (checksum === undefined || checksum === checksumOf(fields)) return fields;
+  throw new DamageError({ file, problem: "its checksum does not match" });
+}
+
+function parseObject(text: string, file: string): Record<string, unknown> {
+  try {
+    const parsed = JSON.parse(text);
+    if (typeof parsed === "object" && parsed !== null && !Array.isArray(parsed)) return parsed;
+  } catch {
+    // The parser's message would quote the text, which may be secret.
+  }
+  throw new DamageError({ file, problem: "it is not a JSON object" });
+}

@@ -1,0 +1,10 @@
+/** What it takes to find and repair corrupt data: paced scrubbing, the comparison of members, and quarantine. */
+
+export { type Damage, DamageError, damageIn } from "../errors.ts";
+export { checkedJson, parseCheckedJson } from "./checked-json.ts";
+export { compareMembers, type PartDigest, type PartDigests } from "./compare.ts";
+export { DigestRequests } from "./digest-requests.ts";
+export { createPace, type Pace, partOf, unpaced } from "./pace.ts";
+export { Quarantine, type Repair } from "./quarantine.ts";
+export { INTEGRITY_PATH, type IntegrityProblem, type IntegrityReport, VERIFY_PATH } from "./report.ts";
+export { type DigestVerdict, judgeDigests, type MemberDigest } from "./verdict.ts";

@@ -1,0 +1,37 @@
+/** What a member says about its stored data over HTTP. `coracle status`, `coracle verify` and drills read it. */
+import type { Damage } from "../errors.ts";
+import type { Repair } from "./quarantine.ts";
+import type { MemberDigest } from "./verdict.ts";
+
+/** GET answers with an `IntegrityReport`. */
+export const INTEGRITY_PATH = "/integrity";
+/** POST starts a check at full speed, and answers with `{ run, check }`. It has ended once `lastCheck.number >= check`. */
+export const VERIFY_PATH = "/integrity/verify";
+
+export interface IntegrityProblem extends Damage {
+  /**
+   * - `damaged`: this member's data is corrupt or incomplete, and it waits for an intact member to copy from.
+   * - `repairing`: it is copying.
+   * - `diverged`: members differ, and nothing says which one is wrong.
+   */
+  readonly state: "damaged" | "repairing" | "diverged";
+}
+
+export interface IntegrityReport {
+  readonly member: string;
+  /** The members of one group, such as a shard, hold the same data. */
+  readonly group: string;
+  /** Changes when the process restarts, and checks are numbered anew. */
+  readonly run: string;
+  readonly problem?: IntegrityProblem | undefined;
+  /** Of the check that is under way, from 0 to 1. */
+  readonly progress?: number | undefined;
+  /** The last check that ended, with the reason if it could not be completed. */
+  readonly lastCheck?: { readonly number: number; readonly failure?: string | undefined } | undefined;
+  /** Since the end of the last complete check that found nothing. Absent if there was none in this run. */
+  readonly intactAgoMs?: number | undefined;
+  readonly digests: readonly MemberDigest[];
+  /** How many repairs this volume has had. */
+  readonly repairs: number;
+  readonly lastRepair?: Repair | undefined;
+}

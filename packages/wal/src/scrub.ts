@@ -1,0 +1,42 @@
+/** Reads a segment file anew, by its name, and checks it while the log goes on. */
+import { type FileHandle, open } from "node:fs/promises";
+import { codeOf } from "@coracle/base";
+import type { Pace } from "@coracle/base/integrity";
+import { corrupt } from "./errors.ts";
+import { RECORD_HEADER_BYTES, recordBytesAt, verifyRecord } from "./record.ts";
+import { headerOf, type Segment } from "./segment.ts";
+
+const WINDOW_BYTES = 256 << 10;
+
+type Extent = Pick<Segment, "path" | "firstIndex" | "nextIndex" | "end">;
+
+/** Checks the records that it has at the call. Rejects with `corrupt`, also if the log removes one of them meanwhile. */
+export async function scrubSegment({ path, firstIndex, nextIndex, end }: Extent, pace: Pace): Promise<void> {
+  const header = headerOf(firstIndex);
+  if (!header.equals(await read(path, 0, header.length))) throw corrupt(path, "its header is wrong", 0);
+  let index = firstIndex;
+  for (let offset = header.length; index < nextIndex; await pace(offset / end)) {
+    let window = await read(path, offset, Math.min(WINDOW_BYTES, end - offset));
+    const firstBytes = window.length < RECORD_HEADER_BYTES ? 0 : recordBytesAt(window, 0);
+    if (firstBytes > window.length && firstBytes <= end - offset) window = await read(path, offset, firstBytes);
+    let at = 0;
+    for (; index < nextIndex && verifyRecord(window, at, index); index++) at += recordBytesAt(window, at);
+    if (at === 0) throw corrupt(path, `record ${index} is unreadable`, offset);
+    offset += at;
+  }
+}
+
+/** Opens the file for each read: an open one would keep a dropped segment's space for as long as the scrubber pauses. */
+async function read(path: string, offset: number, length: number): Promise<Buffer> {
+  let file: FileHandle | undefined;
+  try {
+    file = await open(path, "r");
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, offset);
+    return buffer.subarray(0, bytesRead);
+  } catch (error) {
+    if (codeOf(error) === "ENOENT") throw corrupt(path, "the file is missing");
+    throw codeOf(error) === "EIO" ? corrupt(path, "the disk can't read it", offset) : error;
+  } finally {
+    await file?.close();
+  }
+}
