@@ -22,6 +22,8 @@ const isWords = (value: unknown): boolean => Array.isArray(value) && value.lengt
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
+const hasPort = (rule: unknown): boolean => isObject(rule) && (Number.isInteger(rule.port) || isText(rule.port));
+
 const isLeaderRule = (rule: unknown): boolean =>
   isObject(rule) &&
   Object.keys(rule).length === 1 &&
@@ -38,6 +40,7 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
   backup: ["the file of a module", isText],
   role: ["an object with label or command", (role) => isObject(role) && (isText(role.label) || isWords(role.command))],
   details: ["an object with columns", (details) => isObject(details) && isObject(details.columns)],
+  integrity: ['{ "port": NUMBER or NAME }, or a list of such', (rules) => [rules].flat().every(hasPort)],
   switchover: ["a command, as a list of words", isWords],
   restore: ["an object with cronJob and args", (rule) => isObject(rule) && isText(rule.cronJob) && isWords(rule.args)],
   tryNext: ["a list of lines", isWords],

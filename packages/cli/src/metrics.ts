@@ -1,5 +1,5 @@
 /** Reads metrics of pods through the API server, which can reach them on every cluster. */
-import { isPodReady, type KubeClient, servesTls } from "@coracle/kube";
+import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 export interface MetricsRule {
@@ -22,10 +22,8 @@ export async function metricsOf(
 ): Promise<ReadonlyMap<string, Values>> {
   const answers = await Promise.all(
     pods.filter(isPodReady).map(async (pod) => {
-      const { name = "", namespace } = pod.metadata ?? {};
-      const target = `${servesTls(pod, metricsPort) ? "https:" : ""}${name}:${metricsPort}`;
-      const path = `/api/v1/namespaces/${namespace}/pods/${target}/proxy/metrics`;
-      const text = await kube.raw({ method: "GET", path, timeoutMs: TIMEOUT_MS }).catch(() => "");
+      const name = nameOf(pod);
+      const text = await getFromPod(kube, pod, metricsPort, "/metrics").catch(() => "");
       return samplesOf(String(text), names).map((sample) => ({ ...sample, pod: about ? sample.labels[about] : name }));
     }),
   );
@@ -33,6 +31,13 @@ export async function metricsOf(
   for (const { pod, metric, value } of answers.flat())
     if (pod !== undefined) found.set(pod, { ...found.get(pod), [metric]: value });
   return found;
+}
+
+/** A GET through the API server's proxy. JSON is parsed. */
+export function getFromPod(kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> {
+  const target = `${servesTls(pod, port) ? "https:" : ""}${nameOf(pod)}:${port}`;
+  const proxy = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${target}/proxy`;
+  return kube.raw({ method: "GET", path: proxy + path, timeoutMs: TIMEOUT_MS });
 }
 
 interface Sample {

@@ -7,10 +7,12 @@ import { isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { officialConfig } from "./connect.ts";
+import { dataPodsOf } from "./data-pods.ts";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
+import { type DataStatus, dataLines, dataStatusOf } from "./integrity/status.ts";
 import { openAddress } from "./listeners.ts";
 import { ignoring } from "./objects.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
@@ -62,6 +64,8 @@ export interface Summary {
   readonly hasLeader?: boolean;
   readonly bridge?: BridgeHealth;
   readonly shards?: ShardsReport;
+  /** What the members' scrubbers have found. */
+  readonly data?: readonly DataStatus[];
 }
 
 export async function summarize(deployment: SystemDeployment, clusterRef: ClusterRef): Promise<Summary> {
@@ -69,7 +73,10 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
-  const shards = await shardsOf(deployment, found);
+  const [shards, data] = await Promise.all([
+    shardsOf(deployment, found),
+    dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, found)),
+  ]);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
     reason: whyNotReady(pod),
@@ -99,6 +106,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(hasLeader !== undefined && { hasLeader }),
     ...(bridge && { bridge }),
     ...(shards && { shards }),
+    ...(data.length > 0 && { data }),
   };
 }
 
@@ -241,6 +249,7 @@ export function summaryText(summary: Summary): string {
     ...(summary.hasLeader === false
       ? ["", noLeaderLine(summary), ...problemsOf(summary.pods).map((line) => `  ${line}`)]
       : []),
+    ...(summary.data ? ["", ...dataLines(summary.data)] : []),
     ...(summary.shards ? ["", ...shardLines(summary.shards)] : []),
     ...(summary.bridge ? ["", bridgeTitle, ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { ShardsRule } from "@coracle/drill/shards";
+import type { IntegrityRule } from "./data-pods.ts";
 import type { DetailsRule } from "./details.ts";
 import { CliError, usageError } from "./errors.ts";
 import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
@@ -41,6 +42,7 @@ export interface System {
   readonly backup?: string;
   /** The claims with data that no backup has, by the start of their names, and what to say before deleting them. */
   readonly irreplaceable?: { readonly claims: string; readonly warning: string };
+  readonly integrity?: IntegrityRule;
   readonly bridge?: BridgeRule;
   readonly shards?: ShardsRule;
   /** The CronJob whose pods can access the backups, and the arguments with which its program restores one. */

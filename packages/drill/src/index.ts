@@ -91,6 +91,8 @@ export type { ShardsReport, ShardsRule } from "./shards/report.ts";
 export { scaleShards } from "./shards/scale.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
+export type { MemberResult, Verification } from "./verify/assess.ts";
+export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify/verify.ts";
 export { claimOf, volumePodOf } from "./volume-pod.ts";
 export { unreachable, waitUntilNone } from "./wait.ts";
 export { findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

@@ -129,6 +129,15 @@ export const commands: readonly CommandDefinition[] = [
     run: async (...call) => (await import("./drill.ts")).drill(...call),
   },
   {
+    usage: "verify <system>",
+    summary:
+      "check all members' files for corruption now, and compare their data (exit code 1 if one is damaged or differs, 3 without a verdict)",
+    options: [context, { flags: "--timeout <seconds>", description: "how long to wait without progress (default 60)" }],
+    examples: ["coracle verify kvstore", "coracle verify mezo --context staging --json"],
+    json: true,
+    run: async (...call) => (await import("./verify.ts")).verify(...call),
+  },
+  {
     usage: "scale <system>",
     summary:
       "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",

@@ -1,0 +1,70 @@
+/** `coracle verify`: has all members check their files now, and compares their contents. */
+import type { Verification } from "@coracle/drill";
+import { connect } from "../connect.ts";
+import { CliError, NO_VERDICT, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { table } from "../format-table.ts";
+import { contextFlag } from "../hints.ts";
+import { verifyDeployment } from "../integrity/verify.ts";
+import { timeoutOption } from "../options.ts";
+import { isLive, runStep } from "../progress.ts";
+import { findSystem, type System } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
+
+const EXIT_CODES = { intact: 0, damaged: 1, inconclusive: NO_VERDICT };
+/** Without a terminal, each line of progress stays. */
+const PLAIN_PROGRESS_MS = 2000;
+
+export async function verify(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const timeoutMs = timeoutOption(call.options.timeout, 60);
+  const system = await findSystem(name).catch((error: Error) => Promise.reject(usageError(error.message)));
+  if (!system.integrity)
+    throw usageError(`${name} does not report on its data (coracle.integrity in its package.json).`);
+  // Exit code 1 is for damage alone, so that a script can tell it from a cluster that can't be reached.
+  const result = await verifySystem(call, system, timeoutMs).catch((cause: Error) => {
+    throw new CliError(cause.message, { cause, exitCode: NO_VERDICT });
+  });
+  call.output.result({ system: name, ...result }, () =>
+    verificationText(result, `${name}${contextFlag(call.context)}`),
+  );
+  process.exitCode = EXIT_CODES[result.verdict];
+}
+
+async function verifySystem(call: CommandContext, system: System, timeoutMs: number): Promise<Verification> {
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, system);
+  return await runStep(`Checking and comparing the members of ${system.name}`, (report) => {
+    let shownAt = performance.now();
+    const onProgress = (line: string): void => {
+      if (!isLive() && performance.now() - shownAt < PLAIN_PROGRESS_MS) return;
+      shownAt = performance.now();
+      report(line);
+    };
+    return verifyDeployment(deployment, call, { timeoutMs, onProgress });
+  });
+}
+
+/** `target` is the system as commands name it, with its context. */
+export function verificationText(result: Verification, target: string): string {
+  const { members } = result;
+  if (members.length === 0) return `No pod holds data. Bring the system up: coracle up ${target}`;
+  const hasGroups = new Set(members.map(({ group }) => group).filter(Boolean)).size > 1;
+  const head = { name: "POD", group: "GROUP", state: "DATA", detail: "DETAIL" };
+  const rows = [head, ...members].map(({ name, group, state, detail }) => [
+    name,
+    ...(hasGroups ? [group] : []),
+    state,
+    detail,
+  ]);
+  return `${table(rows)}\n\n${conclusion(result, target)}`;
+}
+
+function conclusion({ verdict, members }: Verification, target: string): string {
+  const named = (...states: string[]) =>
+    members.flatMap(({ name, state }) => (states.includes(state) ? name : [])).join(", ");
+  if (verdict === "intact") return "No member is damaged, and none differs.";
+  if (verdict === "inconclusive")
+    return `No verdict: ${named("unchecked")} could not be checked. See: coracle status ${target}`;
+  return `Damaged or different: ${named("damaged", "differs")}.
+A member repairs itself if another is known to be intact; until then its files stay. Follow it: coracle status ${target} --watch`;
+}

@@ -1,0 +1,49 @@
+/** What `coracle status` says about the members' stored data: the results of their background checks. */
+import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
+import { type KubeClient, nameOf } from "@coracle/kube";
+import type { DataPod } from "../data-pods.ts";
+import { getFromPod } from "../metrics.ts";
+
+/** Only `member` is set if the pod did not answer. */
+export type DataStatus = Pick<IntegrityReport, "member"> &
+  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair">>;
+
+export const dataStatusOf = (kube: KubeClient, pods: readonly DataPod[]): Promise<DataStatus[]> =>
+  Promise.all(
+    pods.map(async ({ pod, port }) => {
+      const answer = await getFromPod(kube, pod, port, INTEGRITY_PATH).catch(() => undefined);
+      const { problem, intactAgoMs, repairs, lastRepair } = (answer ?? {}) as IntegrityReport;
+      return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair };
+    }),
+  );
+
+const STATES = { damaged: "is damaged", repairing: "is repairing itself", diverged: "reports that members differ" };
+
+export function dataLines(members: readonly DataStatus[]): string[] {
+  const details = members.flatMap(({ member, problem, lastRepair }) => {
+    if (problem) return `  ${member} ${STATES[problem.state]}: ${problem.file}: ${problem.problem}`;
+    return lastRepair
+      ? `  ${member} repaired itself at ${lastRepair.finishedAt}: ${lastRepair.file}: ${lastRepair.problem}`
+      : [];
+  });
+  return [`Data: ${headline(members)}`, ...details];
+}
+
+function headline(members: readonly DataStatus[]): string {
+  const share = (count: number) => `${count} of ${members.length} members`;
+  const problems = members.filter(({ problem }) => problem).length;
+  if (problems > 0) return `a problem on ${share(problems)}`;
+  const ages = members.flatMap(({ intactAgoMs }) => intactAgoMs ?? []);
+  const silent = members.filter(({ repairs }) => repairs === undefined).map(({ member }) => member);
+  if (silent.length === members.length) return "no member reports";
+  const found =
+    ages.length === 0
+      ? "not scrubbed yet"
+      : `no damage found on ${share(ages.length)}, scrubbed within ${ageText(Math.max(...ages))}`;
+  return silent.length === 0 ? found : `${found}; no report from ${silent.join(", ")}`;
+}
+
+function ageText(ms: number): string {
+  if (ms < 120_000) return `${Math.ceil(ms / 1000)} s`;
+  return ms < 7_200_000 ? `${Math.ceil(ms / 60_000)} min` : `${Math.ceil(ms / 3_600_000)} h`;
+}

@@ -1,0 +1,115 @@
+/** Has all members of a system check their data now, and follows them until there is a verdict. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { IntegrityReport } from "@coracle/base/integrity";
+import { reasonOf } from "../wait.ts";
+import { assess, findingIn, type Observation, type Verification } from "./assess.ts";
+
+/** A member that runs `monitorIntegrity` of `@coracle/pod`. Both calls must end by themselves. */
+export interface VerifyTarget {
+  readonly name: string;
+  report(): Promise<IntegrityReport>;
+  requestCheck(): Promise<{ readonly run: string; readonly check: number }>;
+}
+
+export interface VerifyOptions {
+  /** How long to wait while no member makes progress; default 60 s. */
+  readonly timeoutMs?: number | undefined;
+  /** Default 250 ms. */
+  readonly pollMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Called whenever the line changes. */
+  readonly onProgress?: ((line: string) => void) | undefined;
+}
+
+/** A failover, or a replica that catches up, spoils a comparison. So it is tried this often. */
+const MAX_ROUNDS = 4;
+/** Before the second round, and twice as many before the third. */
+const PAUSE_POLLS = 4;
+/** A member that restarts again and again is not followed for ever. */
+const MAX_REQUESTS = 2 * MAX_ROUNDS;
+
+/** Rejects only if `signal` aborts. */
+export async function verifyMembers(
+  targets: readonly VerifyTarget[],
+  options: VerifyOptions = {},
+): Promise<Verification> {
+  const { pollMs = 250, signal } = options;
+  const checks = targets.map((target) => new MemberCheck(target));
+  for (let round = 1; ; round++) {
+    const hasEnded = await follow(checks, { ...options, pollMs });
+    const result = assess(checks);
+    if (result.verdict !== "inconclusive" || !hasEnded || round === MAX_ROUNDS) return result;
+    await delay(round * PAUSE_POLLS * pollMs, undefined, signal && { signal });
+    const groups = new Set(result.members.filter(({ state }) => state === "unchecked").map(({ group }) => group));
+    for (const check of checks) if (groups.has(check.report?.group ?? "")) check.repeat();
+  }
+}
+
+/** Resolves with true once all checks have ended, and with false at the timeout. */
+async function follow(checks: readonly MemberCheck[], options: VerifyOptions): Promise<boolean> {
+  const { timeoutMs = 60_000, pollMs, signal, onProgress } = options;
+  let last = { line: "", position: "", movedAt: 0 };
+  for (;;) {
+    await Promise.all(checks.map((check) => check.poll()));
+    const waiting = checks.filter(({ hasEnded }) => !hasEnded);
+    if (waiting.length === 0) return true;
+    const line = waiting.map(({ name, pending }) => `${name}: ${pending}`).join(", ");
+    if (line !== last.line) onProgress?.(line);
+    const position = waiting.map(({ name, progress }) => `${name} ${progress}`).join();
+    last = { line, position, movedAt: position === last.position ? last.movedAt : performance.now() };
+    if (performance.now() - last.movedAt > timeoutMs) return false;
+    await delay(pollMs, undefined, signal && { signal });
+  }
+}
+
+class MemberCheck implements Observation {
+  readonly name: string;
+  report: IntegrityReport | undefined;
+  finding: Observation["finding"];
+  pending: string | undefined = "not asked yet";
+  progress = 0;
+  hasEnded = false;
+  readonly #target: VerifyTarget;
+  #request: { readonly run: string; readonly check: number } | undefined;
+  #requests = 0;
+  #repairsBefore: number | undefined;
+
+  constructor(target: VerifyTarget) {
+    this.#target = target;
+    this.name = target.name;
+  }
+
+  repeat(): void {
+    this.#request = undefined;
+    this.hasEnded = false;
+  }
+
+  /** Also after the check has ended: the leader's comparison may still blame this member, and chains' digests move on. */
+  async poll(): Promise<void> {
+    try {
+      this.report = await this.#target.report();
+      this.#repairsBefore ??= this.report.repairs;
+      this.finding ??= findingIn(this.report, this.#repairsBefore);
+      if (this.finding) this.hasEnded = true;
+      else if (!this.hasEnded) await this.#advance(this.report);
+    } catch (error) {
+      if (!this.hasEnded) this.pending = `no answer (${reasonOf(error)})`;
+    }
+  }
+
+  async #advance({ run, lastCheck, progress = 0 }: IntegrityReport): Promise<void> {
+    if (this.#request?.run !== run) {
+      if (this.#requests === MAX_REQUESTS) return this.#end("it restarts during each check");
+      this.#request = await this.#target.requestCheck();
+      this.#requests++;
+      this.progress = 0;
+    } else if (lastCheck && lastCheck.number >= this.#request.check) return this.#end(lastCheck.failure);
+    else this.progress = progress;
+    this.pending = `${Math.floor(this.progress * 100)} % checked`;
+  }
+
+  #end(failure: string | undefined): void {
+    this.pending = failure;
+    this.hasEnded = true;
+  }
+}
