@@ -1,4 +1,5 @@
 /** The contract of the replicated log: what an application supplies, and what it gets. */
+import type { Pace, PartDigest } from "@coracle/base/integrity";
 import type { LeaseLogError } from "./errors.ts";
 
 /** Position of an entry. Epochs come from the Lease, indexes are dense from 1. Ordered by epoch, then index. */
@@ -8,7 +9,7 @@ export interface Position {
 }
 
 export interface Entry extends Position {
-  /** What the system proposed; empty for the entry that opens an epoch. */
+  /** What the system proposed; empty for the entry that opens an epoch, and for one that an operator has skipped. */
   readonly command: Uint8Array;
 }
 
@@ -42,6 +43,29 @@ export interface StateMachine {
   restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Makes everything applied durable, so that the log before it can be dropped. */
   flush(): Promise<void>;
+  /**
+   * The digest of a few milliseconds' worth of the logical content, from `cursor` on (undefined: the beginning). It must
+   * read the state, or pin its version, before it returns. Undefined if it can't tell now. May be called during a
+   * `flush` or `snapshot`. Without this method, members are not compared.
+   */
+  digest?(cursor: string | undefined): PartDigest | undefined | Promise<PartDigest | undefined>;
+  /** Only members with the same version are compared; default 0. */
+  readonly digestVersion?: number;
+  /**
+   * Checks the state's files while everything else goes on, another scrub included. Rejects with an error that
+   * `damageIn` recognizes if they are damaged. Before a `restore`, `pace` rejects and the scrub is awaited.
+   */
+  scrub?(pace: Pace): Promise<void>;
+}
+
+/** Wall-clock time that one member's wrong clock does not move. It may step back. */
+export interface ClusterTime {
+  /** Milliseconds since 1970; a whole number. */
+  readonly nowMs: number;
+  /** Whether a majority of the clocks heard, and at least two, have agreed on this time to within a second. */
+  readonly isConfirmed: boolean;
+  /** How many other members' clocks were heard lately. */
+  readonly witnesses: number;
 }
 
 /**

@@ -1,0 +1,61 @@
+/** The contract of `guardData`, which keeps a member with damaged data out of service and repairs it. */
+import type { Damage, IntegrityProblem, MemberDigest, Pace, Quarantine } from "@coracle/base/integrity";
+import type { ReplicatedLogOptions } from "./options.ts";
+import type { ClusterTime, OpenReplicatedLog } from "./types.ts";
+
+/** How a member reaches the others. It needs that also while its log can't be opened. */
+export type MemberOptions = Pick<
+  ReplicatedLogOptions,
+  "id" | "peers" | "listen" | "host" | "port" | "cluster" | "tls" | "proof" | "logger"
+>;
+
+export interface DataGuardOptions extends MemberOptions {
+  /** The data folder; created if missing, and locked until `stop`. */
+  readonly dir: string;
+  /** The state machine's files and folders, relative to `dir`. A repair sets them aside, together with the log. */
+  readonly stateFiles: readonly string[];
+  /** The log's folder, relative to `dir`; default `log`. */
+  readonly logFolder?: string | undefined;
+  /**
+   * Called at most once for each `open`, when the data must be opened anew: a repair was granted, or an entry is to be
+   * singled out or skipped. End the process so that it is restarted, or close the log and the state and call `open`.
+   */
+  readonly restart: (reason: string) => void;
+  /** Serve what is readable, and only log damage. For when no intact copy exists. Default: false. */
+  readonly ignoreDamage?: boolean | undefined;
+  /** For a member with `listen: false`: the entry to skip, as `EPOCH:INDEX`. Only counts if it has stopped the log. */
+  readonly skipEntry?: string | undefined;
+}
+
+export type GuardedLogOptions = Omit<ReplicatedLogOptions, keyof MemberOptions | "dir">;
+
+/** What `openReplicatedLog` and `DataGuard.openLog` return. */
+export interface MemberLog extends OpenReplicatedLog {
+  /** The wall-clock time to put into commands. Cheap. */
+  time(): ClusterTime;
+  /** For a state machine whose `apply` left entries for later: calls `apply` with them again. */
+  resumeApply(): void;
+}
+
+/** Satisfies `IntegritySource` of `@coracle/pod`. */
+export interface DataGuard {
+  readonly quarantine: Pick<Quarantine, "repairs" | "lastRepair">;
+  /**
+   * Runs `openData`, which opens the state and calls `openLog`, and closes both if it fails. If the data is known to be
+   * damaged, or `openData` rejects with damage, this waits until a primary grants a repair, sets the files aside, and
+   * runs it again. Rejects with `closed` after `stop`, and with `corrupt` if it would wait with `listen: false`.
+   */
+  open<T>(openData: () => Promise<T>): Promise<T>;
+  /** Like `openReplicatedLog`. */
+  openLog(options: GuardedLogOptions): Promise<MemberLog>;
+  /** Scrubs the log and the state. A primary then compares the members. Rejects with the damage that it finds. */
+  check(pace: Pace): Promise<void>;
+  /** Reports damage. When this returns, the log refuses reads and writes. Idempotent. */
+  onDamage(damage: Damage): void;
+  /** An entry that can't be applied counts as `damaged`, too. Cheap. */
+  problem(): IntegrityProblem | undefined;
+  /** On the primary: those of its last comparison. */
+  digests(): readonly MemberDigest[];
+  /** Ends a waiting `open`, and unlocks the folder. Stop the log first. */
+  stop(): Promise<void>;
+}
