@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { openWal, type Wal } from "../src/index.ts";
+import { markDurableEnd } from "./support/durable-end.ts";
 
 const RECORDS = ["a", "b", "c", "d", "e"];
 const dir = tempDir(beforeEach, afterEach);
@@ -43,7 +44,7 @@ it("a missing segment is found when its records are read", async () => {
 
 it.each([
   ["a truncation", 2, async () => {}],
-  ["a crash while the next segment was created", 4, () => writeFile(files[4], "")],
+  ["a crash while the next segment was created", 4, () => writeFile(files[4], "").then(() => markDurableEnd(dir, 4))],
 ])("appends continue in an old segment after %s", async (_, kept, prepare) => {
   await prepare();
   wal = await open(1 << 20);

@@ -8,6 +8,7 @@ import { Random } from "@coracle/sim";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { openWal, type Wal } from "../src/index.ts";
+import { markDurableEnd } from "./support/durable-end.ts";
 import { disk, type Image } from "./support/watched-disk.ts";
 
 vi.mock("node:fs/promises", async (original) =>
@@ -100,6 +101,7 @@ describe("power loss", () => {
     const bytes = await readFile(join(dir, name));
     bytes.fill(0, 16 + 24, 16 + 24 + 26);
     await writeFile(join(dir, name), bytes);
+    await markDurableEnd(dir, 1);
     disk.watch(dir);
     const wal = await openWal({ dir });
     // There is no room for zeros after the record, so only the cut keeps the old records away.

@@ -4,6 +4,7 @@ import { memoryTmpdir, tempDir } from "@coracle/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openWal, type Wal, type WalOptions } from "../src/index.ts";
+import { markDurableEnd } from "./support/durable-end.ts";
 
 const dir = tempDir(beforeEach, afterEach, memoryTmpdir());
 
@@ -172,6 +173,7 @@ describe("recovery", () => {
     ];
     for (const { length, torn } of cases) {
       await writeFile(join(dir, name), torn);
+      await markDurableEnd(dir, Math.max(0, ends.filter((end) => end <= length).length - 1));
       const wal = await open();
       expect(wal.lastIndex).toBe(Math.max(0, ends.filter((end) => end <= length).length - 1));
       expect(await wal.append([text("next")])).toBe(wal.lastIndex);
@@ -211,6 +213,7 @@ describe("recovery", () => {
     const [name] = (await segments()) as [string];
     const bytes = await readFile(join(dir, name));
     bytes.fill(0, 16 + 24, 16 + 24 + 26);
+    await markDurableEnd(dir, 1);
     await writeFile(join(dir, name), bytes);
     const again = await open();
     expect(await all(again)).toEqual(["kept"]);

@@ -24,6 +24,8 @@ export interface Repair extends Damage {
 interface Stored {
   readonly phase?: "damaged" | "approved" | "copying" | undefined;
   readonly damage?: Damage | undefined;
+  /** The number of the folder that the files of this repair go to. */
+  readonly folder?: number | undefined;
   readonly repairs?: number;
   readonly lastRepair?: Repair;
 }
@@ -74,7 +76,7 @@ export class Quarantine {
 
   /** Records that an intact copy exists elsewhere. */
   async approve(): Promise<void> {
-    if (this.phase === "damaged") await this.#save({ phase: "approved" });
+    if (this.phase === "damaged") await this.#save({ phase: "approved", folder: undefined });
   }
 
   /**
@@ -83,7 +85,9 @@ export class Quarantine {
    */
   async setAside(names: readonly string[]): Promise<string | undefined> {
     if (this.phase !== "approved") return undefined;
-    const folder = join(this.#dir, FOLDER, String(Math.max(0, ...(await this.#folderNumbers())) + 1));
+    if (this.#stored.folder === undefined)
+      await this.#save({ folder: Math.max(0, ...(await this.#folderNumbers())) + 1 });
+    const folder = join(this.#dir, FOLDER, String(this.#stored.folder));
     for (const name of names) await move(join(this.#dir, name), join(folder, name));
     await this.#save({ phase: "copying" });
     return folder;

@@ -1,0 +1,40 @@
+import { expect, it } from "vitest";
+import { verifyMembers } from "../src/index.ts";
+
+/** `afterCheck` gives what the report has once that many checks were requested. */
+function member(name, digests: Record<number, string>, afterCheck = (_checks) => ({})) {
+  let checks = 0;
+  const report = async () => ({
+    ...{ member: name, group: "", run: "1", repairs: 0, lastCheck: { number: checks } },
+    digests: Object.entries(digests).map(([index, digest]) => ({ member: name, index: Number(index), digest })),
+    ...(checks > 0 && afterCheck(checks)),
+  });
+  return { name, report, requestCheck: async () => ({ run: "1", check: ++checks }) };
+}
+
+const good = (name, afterCheck?) => member(name, { 7: "x" }, afterCheck);
+const silent = { name: "c", report: () => Promise.reject(new RangeError("refused")) };
+const damage = { file: "data.mdb", problem: "it is cut" };
+
+it.each([
+  ["members at different heights", [member("a", { 7: "x", 8: "y" }), good("b")], "intact: intact intact"],
+  ["one that differs", [good("a"), member("b", { 7: "?" }), good("c")], "damaged: intact differs intact"],
+  ["two that differ", [good("a"), member("b", { 7: "?" })], "damaged: differs differs"],
+  ["two shards", [good("a"), member("b", { 7: "?" }, () => ({ group: "1" }))], "intact: intact intact"],
+  ["damage", [good("a"), good("b", () => ({ problem: { ...damage, state: "damaged" } }))], "damaged: intact damaged"],
+  ["a repair between two polls", [good("a", () => ({ repairs: 1, lastRepair: damage }))], "damaged: damaged"],
+  ["no common index", [good("a"), member("b", { 9: "x" })], "inconclusive: unchecked unchecked"],
+  ["a silent member", [good("a"), good("b"), silent], "inconclusive: intact intact unchecked"],
+  ["a check that never ends", [good("a", () => ({ lastCheck: { number: 0 } }))], "inconclusive: unchecked"],
+  ["a member that always restarts", [good("a", () => ({ run: "2" }))], "inconclusive: unchecked"],
+  ["checks that fail", [good("a", (number) => ({ lastCheck: { number, failure: "no" } }))], "inconclusive: unchecked"],
+  [
+    "a first comparison that is spoilt",
+    [good("a", (n) => n === 1 && { digests: [] }), good("b")],
+    "intact: intact intact",
+  ],
+  ["no members", [], "inconclusive: "],
+])("verifyMembers judges %s", async (_, targets, expected) => {
+  const { verdict, members } = await verifyMembers(targets, { pollMs: 1, timeoutMs: 50 });
+  expect(`${verdict}: ${members.map(({ state }) => state).join(" ")}`).toBe(expected);
+});
