@@ -1,11 +1,16 @@
 /** Gets the bridge's transactions signed: by the sequencers' key, or by the multisig's signers, who may refuse. */
+
+import assert from "node:assert";
 import type { Bytes } from "@coracle/evm";
+import { readTransaction } from "../bitcoin/block.ts";
 import { codeOf, messageOf } from "../errors.ts";
 import type { BridgeContext } from "./context.ts";
 import { scannedHeight } from "./payout.ts";
-import type { UnsignedTransaction } from "./plan.ts";
+import { KEY_INPUT_SIZE, type UnsignedTransaction } from "./plan.ts";
 import { report } from "./problems.ts";
+import { assertSums } from "./sums.ts";
 import type { SigningProposal } from "./vaults.ts";
+import { withoutSignatures } from "./wallet.ts";
 
 /** Signers read Bitcoin on their own, and often lag by a few seconds. So the first refusals are retried at once. */
 const QUICK_ATTEMPTS = 4;
@@ -32,8 +37,17 @@ export class TransactionSigner {
     return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || scannedHeight(this.#context.records) !== this.#refusedAtHeight;
   }
 
-  /** Resolves with undefined if too few signers sign. */
+  /** Resolves with undefined if too few signers sign. All that the bridge records or sends has passed here. */
   async sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes | undefined> {
+    const { vaults, wallet } = this.#context;
+    assertSums(transaction, proposal, vaults?.list ?? [{ ...wallet, inputSize: KEY_INPUT_SIZE }]);
+    const { id } = withoutSignatures(transaction);
+    const signed = await this.#sign(transaction, proposal);
+    assert(!signed || readTransaction(signed).id === id, "The signed transaction is not the one that was checked.");
+    return signed;
+  }
+
+  async #sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes | undefined> {
     const { vaults, wallet, records } = this.#context;
     if (!vaults) return wallet.sign(transaction);
     try {

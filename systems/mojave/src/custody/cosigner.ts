@@ -6,6 +6,7 @@ import { networkOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
 import type { YieldNow } from "../bridge/draft.ts";
 import { scriptOf } from "../bridge/payout.ts";
+import { assertSums } from "../bridge/sums.ts";
 import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
 import { type Decision, decide, orderOf, type SignerView } from "./decide.ts";
@@ -122,6 +123,7 @@ export class Cosigner {
     }
     const decision = this.decide(request);
     if (typeof decision === "string") return decision;
+    assertSums(decision, request, vaults);
     if (withoutSignatures(decision).id === request.txid) return inputsOf(decision, vaults);
     return `it plans another transaction, having read Bitcoin up to block ${this.#reader.height}`;
   }
