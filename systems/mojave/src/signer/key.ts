@@ -4,10 +4,10 @@
  */
 import { dirname } from "node:path";
 import { replaceFile } from "@coracle/base/files";
-import { readText } from "@coracle/base/text";
 import { privateFolder } from "@coracle/pod";
 import { schnorr } from "@noble/curves/secp256k1.js";
-import { codeOf, MojaveError } from "../errors.ts";
+import { MojaveError } from "../errors.ts";
+import { forgetFingerprint, type KeyFormat, readKeyFile, scrubKeyFile, textIn } from "../integrity/key-file.ts";
 
 export interface SignerKey {
   readonly privateKey: Uint8Array;
@@ -33,17 +33,18 @@ function parseKey(text: string): SignerKey | undefined {
   }
 }
 
-/** Undefined if there is no such file. */
-const textIn = (file: string): Promise<string | undefined> =>
-  readText(file).catch((error: unknown) => (codeOf(error) === "ENOENT" ? undefined : Promise.reject(error)));
+const FORMAT: KeyFormat = {
+  parse: (text) => parseKey(text)?.privateKey,
+  advice: "Put its copy back with mojave-signer import-key < COPY, and restart the signer.",
+};
 
-/** Undefined if there is no such file. Rejects with `config` if it has no key, without quoting it. */
+/** Undefined if there never was a key. Rejects with `config` if it is damaged or gone, without quoting it. */
 export async function readKey(file: string): Promise<SignerKey | undefined> {
-  const text = await textIn(file);
-  const key = text === undefined ? undefined : parseKey(text);
-  if (key || text === undefined) return key;
-  throw new MojaveError("config", `${file} has no private key. Put its copy back: mojave-signer import-key < COPY`);
+  const privateKey = await readKeyFile(file, FORMAT);
+  return privateKey && keyOf(privateKey);
 }
+
+export const scrubKey = (file: string, key: SignerKey): Promise<void> => scrubKeyFile(file, FORMAT, key.privateKey);
 
 /** Reads the key, or creates it. A new key is on the disk before anybody learns of it, since coins may be sent to it. */
 export async function readOrCreateKey(file: string): Promise<SignerKey> {
@@ -52,7 +53,7 @@ export async function readOrCreateKey(file: string): Promise<SignerKey> {
   const key = keyOf(schnorr.utils.randomSecretKey());
   await privateFolder(dirname(file));
   await replaceFile(file, keyText(key), { overwrite: false });
-  return key;
+  return (await readKey(file)) as SignerKey;
 }
 
 export interface ImportResult {
@@ -67,10 +68,13 @@ export async function importKey(file: string, text: string): Promise<ImportResul
   if (!key) throw new MojaveError("usage", "This is no private key: expected the 64 digits that export-key prints.");
   const { publicKey } = key;
   const former = await textIn(file);
-  if (former !== undefined && parseKey(former)?.publicKey === publicKey) return { publicKey };
+  const isSame = former !== undefined && parseKey(former)?.publicKey === publicKey;
+  const isReplaced = former !== undefined && !isSame;
   const formerFile = `${file}.replaced-${Date.now()}`;
-  await privateFolder(dirname(file));
-  if (former !== undefined) await replaceFile(formerFile, former, { overwrite: false });
-  await replaceFile(file, keyText(key));
-  return { publicKey, ...(former !== undefined && { formerFile }) };
+  if (!isSame) await privateFolder(dirname(file));
+  if (isReplaced) await replaceFile(formerFile, former, { overwrite: false });
+  await forgetFingerprint(file);
+  if (!isSame) await replaceFile(file, keyText(key));
+  await readKey(file);
+  return { publicKey, ...(isReplaced && { formerFile }) };
 }

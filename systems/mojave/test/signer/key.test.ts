@@ -1,7 +1,7 @@
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { importKey, keyText, readKey, readOrCreateKey } from "../../src/signer/key.ts";
+import { importKey, keyText, readKey, readOrCreateKey, scrubKey } from "../../src/signer/key.ts";
 import { tempDir } from "../support/temporary.ts";
 
 const dir = tempDir();
@@ -40,4 +40,25 @@ it.each(["", "12", "0".repeat(64), "f".repeat(64)])("a signer refuses to import 
   const file = join(dir, "never");
   await expect(importKey(file, text)).rejects.toMatchObject({ code: "usage" });
   expect(await readKey(file)).toBeUndefined();
+});
+
+it.each([
+  ["has a flipped bit", (file) => writeFileSync(file, THREE.replace("3", "7"))],
+  ["is gone", rmSync],
+])("a signer whose key file %s takes no other key, and saves the one in its memory", async (name, damage) => {
+  const file = join(dir, name);
+  await importKey(file, THREE);
+  const key = await readOrCreateKey(file);
+  damage(file);
+  await expect(readOrCreateKey(file)).rejects.toThrow(`${file} is damaged`);
+  await expect(scrubKey(file, key)).rejects.toThrow(`${file} is damaged`);
+  await importKey(file, readFileSync(`${file}.recovered`, "utf8"));
+  expect((await readOrCreateKey(file)).publicKey).toBe(PUBLIC);
+});
+
+it("a damaged fingerprint does not stop a signer whose key is intact", async () => {
+  const file = join(dir, "fingerprint");
+  await importKey(file, THREE);
+  writeFileSync(`${file}.check`, readFileSync(`${file}.check`, "utf8").replace(':"', ':"0'));
+  expect((await readKey(file))?.publicKey).toBe(PUBLIC);
 });
