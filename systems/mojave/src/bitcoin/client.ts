@@ -97,6 +97,12 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
   };
 }
 
+/** The time of the node's newest block, in milliseconds since 1970. Unlike `tip`, it relies on no clock of ours. */
+export async function newestBlockTime(address: BitcoinAddress, signal: AbortSignal): Promise<number | undefined> {
+  const info = (await rpcOf(address)("getblockchaininfo", [], signal).catch(() => undefined)) as ChainInfo | undefined;
+  return typeof info?.time === "number" ? info.time * 1000 : undefined;
+}
+
 /** `initialblockdownload` never turns true again once it is false, so check the headers and the tip's age too. */
 const isSyncing = ({ initialblockdownload, headers, blocks, chain, time }: ChainInfo): boolean =>
   initialblockdownload ||

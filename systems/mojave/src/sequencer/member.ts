@@ -23,7 +23,7 @@ export interface MemberOptions {
 export interface Member {
   readonly sequencer: Sequencer;
   readonly election: ClusterEnvironment["election"];
-  /** The clocks of the other in-sync sequencers. */
+  /** The clocks of the other sequencers. */
   times(): Promise<readonly number[]>;
   /** Starts the election, and stops everything except the log. */
   readonly phases: readonly Phase[];
@@ -55,7 +55,7 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     metrics: { ...metrics, inSyncChanged: warnWhenAlone(environment.id, logger) },
   });
   opened = sequencer;
-  const others = () => sequencer.log.status().inSync.filter((id) => id !== environment.id);
+  const others = () => (environment.peers?.peers() ?? []).map(({ id }) => id).filter((id) => id !== environment.id);
   return {
     sequencer,
     election: environment.election,

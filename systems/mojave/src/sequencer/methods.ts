@@ -15,7 +15,7 @@ const NOT_LEADER = -32010;
 const MAX_TRANSACTIONS = 1000;
 const TIMEOUT_MS = 10_000;
 /** Short, because a block waits for the answer. */
-const TIME_TIMEOUT_MS = 500;
+export const TIME_TIMEOUT_MS = 500;
 
 export const submissionMethods = (submission: Pick<Submission, "take">): NonNullable<NodeService["extension"]> => ({
   methods: [TAKE],

@@ -78,6 +78,13 @@ export const SEQUENCER_OPTIONS = {
     min: 1,
     max: 100,
   }),
+  maxClockJump: setting.integer({
+    placeholder: "<ms>",
+    env: "MAX_CLOCK_JUMP",
+    help: "how far the chain's time may jump while no other sequencer answers (default: a minute; outside Kubernetes, a week)",
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+  }),
   fastFailover: setting.boolean({
     placeholder: "<boolean>",
     env: "FAST_FAILOVER",

@@ -1,7 +1,7 @@
 /** Builds the list of background tasks that a sequencer runs while it is the leader. */
-import type { Logger } from "@coracle/pod";
+import { type Logger, podIdentity } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
-import { connectBitcoin } from "../bitcoin/client.ts";
+import { connectBitcoin, newestBlockTime } from "../bitcoin/client.ts";
 import { connectSigner } from "../custody/client.ts";
 import { checkCustody } from "../custody/setting.ts";
 import { createSignerCheck } from "../custody/signer-check.ts";
@@ -21,8 +21,14 @@ import { createDataFeeTask } from "../settlement/fees.ts";
 import { createTestCoins } from "../settlement/test-coins.ts";
 import { createBlockProducer } from "./block-producer.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
+import { TIME_TIMEOUT_MS } from "./methods.ts";
 import { chainDirIn, type Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
+
+/** As long as a restart takes. */
+const MAX_JUMP_MS = 60_000;
+/** Outside Kubernetes there is no other sequencer to ask, and a machine may be off for days. */
+const MAX_STANDALONE_JUMP_MS = 7 * 24 * 3_600_000;
 
 export interface TaskSources {
   readonly sequencer: Sequencer;
@@ -35,9 +41,9 @@ export interface TaskSources {
 
 /** Throws `config`. */
 export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
-  const { sequencer, settings, network, times, logger } = sources;
+  const { sequencer, settings, network } = sources;
   const { block_time: blockMs, batch_time: batchMs, datadir: dir, "prover.address": provers } = settings;
-  const clock = new ChainClock({ chain: sequencer.node.chain, others: times, logger });
+  const clock = clockOf(sources);
   return [
     createBlockProducer({ sequencer, blockMs, clock, idleTracker: sequencer.idleTracker }),
     createBatchProducer({ batchMs, limits: batchLimits(batchMs, blockMs) }),
@@ -52,6 +58,17 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
     ...policyTasks(sources),
     ...bitcoinTasks(sources),
   ];
+}
+
+function clockOf({ sequencer, settings, times, logger }: TaskSources): ChainClock {
+  const address = bitcoinAddress(settings);
+  return new ChainClock({
+    chain: sequencer.node.chain,
+    others: times,
+    bitcoin: address && (() => newestBlockTime(address, AbortSignal.timeout(TIME_TIMEOUT_MS))),
+    maxJumpMs: settings.maxClockJump ?? (podIdentity().inKubernetes ? MAX_JUMP_MS : MAX_STANDALONE_JUMP_MS),
+    logger,
+  });
 }
 
 /** These tasks also run without a Bitcoin node, to clear a minimum tip or a throttle left from when there was one. */
