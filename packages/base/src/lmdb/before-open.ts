@@ -1,0 +1,46 @@
+/**
+ * Checks a data file before LMDB maps it. Reading all of a large file would delay every start, so that is left to the
+ * scrubber. But its damage may end the process by a signal before the scrubber gets there, at every start. So this
+ * counts the crashes that come soon after a start, and after the second in a row it checks a file of any size.
+ */
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createPace } from "../integrity/pace.ts";
+import { type CheckOptions, checkClosedFile, dataFileBytes } from "./check.ts";
+
+const COUNT_FILE = "early-ends";
+/** A crash after this much uptime does not count. */
+const STEADY_MS = 30_000;
+const MAX_EARLY_CRASHES = 2;
+
+export interface BeforeOpenOptions extends CheckOptions {
+  /** A file up to this size is checked in full at every start. Default: 64 MiB. */
+  readonly maxFullCheckBytes?: number | undefined;
+}
+
+export interface OpenGuard {
+  readonly isFullyChecked: boolean;
+  /** Call this after a clean close, or the run may count as a crash. */
+  closed(): Promise<void>;
+}
+
+/** Call it while you hold the folder's lock. Rejects with DamageError. A missing or empty file passes. */
+export async function checkBeforeOpen(dir: string, options: BeforeOpenOptions = {}): Promise<OpenGuard> {
+  const { maxFullCheckBytes = 64 * 2 ** 20 } = options;
+  const path = join(dir, COUNT_FILE);
+  const crashes = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
+  const isFullyChecked = crashes >= MAX_EARLY_CRASHES || dataFileBytes(dir) <= maxFullCheckBytes;
+  // A long check lets the event loop run, so that the process answers its probes.
+  await checkClosedFile(dir, isFullyChecked ? "whole" : "start", options, createPace(1));
+  // On a full disk this start is not counted.
+  await writeFile(path, String(crashes + 1)).catch(() => {});
+  const resetCount = (): Promise<void> => rm(path, { force: true });
+  const timer = setTimeout(() => void resetCount().catch(() => {}), STEADY_MS).unref();
+  return {
+    isFullyChecked,
+    closed: () => {
+      clearTimeout(timer);
+      return resetCount();
+    },
+  };
+}

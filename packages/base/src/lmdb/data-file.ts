@@ -1,0 +1,59 @@
+/** Reads LMDB's data file with system calls, which fail with an error where a read of the map would raise a signal. */
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { join } from "node:path";
+import { codeOf, DamageError, messageOf } from "../errors.ts";
+
+export const dataFileIn = (dir: string): string => join(dir, "data.mdb");
+
+export class DataFile {
+  readonly #path: string;
+  readonly #fd: number;
+
+  constructor(dir: string) {
+    this.#path = dataFileIn(dir);
+    try {
+      this.#fd = openSync(this.#path, "r");
+    } catch (error) {
+      throw codeOf(error) === "ENOENT" ? this.damaged("it is missing") : error;
+    }
+  }
+
+  get sizeBytes(): number {
+    return fstatSync(this.#fd).size;
+  }
+
+  /** Fills `target`, and returns it. */
+  read(target: Buffer, position: number): Buffer {
+    try {
+      for (let filled = 0; filled < target.length; ) {
+        const count = readSync(this.#fd, target, filled, target.length - filled, position + filled);
+        if (count === 0) throw this.truncated();
+        filled += count;
+      }
+      return target;
+    } catch (error) {
+      throw codeOf(error) === "EIO" ? this.damaged(`the disk can't read it at byte ${position}`) : error;
+    }
+  }
+
+  damaged(problem: string): DamageError {
+    return new DamageError({ file: this.#path, problem });
+  }
+
+  truncated(): DamageError {
+    return this.damaged(`it ends after ${this.sizeBytes} bytes, and pages in use are missing`);
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+}
+
+/** MDB_BAD_TXN and MDB_PROBLEM are not among these, because they also follow a write to a full disk. */
+const DAMAGE_CODES = /^MDB_(PAGE_NOTFOUND|CORRUPTED|INVALID|CURSOR_FULL|PAGE_FULL|INCOMPATIBLE|ENV_ENCRYPTION)\b/;
+
+/** A DamageError for an error of LMDB that only a damaged file causes. Any other error is returned as it is. */
+export function asLmdbDamage(error: unknown, dir: string): unknown {
+  const [code] = DAMAGE_CODES.exec(messageOf(error)) ?? [];
+  return code ? new DamageError({ file: dataFileIn(dir), problem: `LMDB reports ${code}` }, { cause: error }) : error;
+}

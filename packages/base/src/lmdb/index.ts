@@ -1,0 +1,11 @@
+/**
+ * Checks LMDB's data file without mapping it. LMDB trusts its file: a damaged page hides rows without an error, or
+ * ends the process with SIGSEGV or SIGBUS.
+ *
+ * This knows the layout that the npm package `lmdb` 3 writes on little-endian 64-bit machines, for tables whose keys
+ * are unique and in byte order. LMDB has no checksums, so only `checkRow` can tell that a value has changed.
+ */
+
+export { type BeforeOpenOptions, checkBeforeOpen, type OpenGuard } from "./before-open.ts";
+export { type CheckOptions, type CheckRow, checkLmdbFile, type LmdbEnvironment, scrubLmdbFile } from "./check.ts";
+export { asLmdbDamage, dataFileIn } from "./data-file.ts";
