@@ -2,8 +2,34 @@
 
 // The global `Buffer` is a getter. Files that make buffers for every command import it instead.
 import { Buffer } from "node:buffer";
+import { markAsUntransferable } from "node:worker_threads";
 
 export const EMPTY = Buffer.alloc(0);
+
+type View = new <T extends ArrayBufferLike>(buffer: T, byteOffset: number, length: number) => Buffer<T>;
+
+/** The class with which typed arrays derive a Buffer from another. */
+export const BufferView = (Buffer as unknown as { readonly [Symbol.species]: View })[Symbol.species];
+
+const POOL_BYTES = 8 * 1024;
+let pool = new ArrayBuffer(0);
+let pooledBytes = POOL_BYTES;
+
+/**
+ * Zeroed bytes, as cheaply as Node gives uninitialized ones: short buffers share a pool. kvstore uses no uninitialized
+ * memory, where one wrong length would send other clients' data, or a password, to a client or to the disk.
+ */
+export function allocate(length: number): Buffer<ArrayBuffer> {
+  if (!(length > 0 && length < POOL_BYTES / 2)) return Buffer.alloc(length);
+  if (pooledBytes + length > POOL_BYTES) {
+    pool = new ArrayBuffer(POOL_BYTES);
+    pooledBytes = 0;
+    markAsUntransferable(pool);
+  }
+  const bytes = new BufferView(pool, pooledBytes, length);
+  pooledBytes = (pooledBytes + length + 7) & ~7;
+  return bytes;
+}
 
 export const latin1 = (bytes: Uint8Array): string =>
   (bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)).toString("latin1");
@@ -14,7 +40,7 @@ const SHORT_TEXT = 48;
 export function fromLatin1(text: string): Buffer {
   const { length } = text;
   if (length > SHORT_TEXT) return Buffer.from(text, "latin1");
-  const bytes = Buffer.allocUnsafe(length);
+  const bytes = allocate(length);
   for (let i = 0; i < length; i++) bytes[i] = text.charCodeAt(i);
   return bytes;
 }
@@ -60,7 +86,7 @@ export function copyRange(target: Uint8Array, offset: number, source: Buffer, fr
 
 /** Like `Buffer.from(bytes)`, which first asks native code what kind of object it was given. */
 export function copyOf(bytes: Uint8Array): Buffer {
-  const copy = Buffer.allocUnsafe(bytes.length);
+  const copy = allocate(bytes.length);
   copyInto(copy, bytes, 0);
   return copy;
 }

@@ -68,4 +68,10 @@ export const WRONG_TYPE = new KvStoreError(
   "WRONGTYPE Operation against a key holding the wrong kind of value",
 );
 
+/** The rows of a collection are intact, but contradict each other. All members have the same rows, so this is a reply. */
+export const INCONSISTENT_COLLECTION = new KvStoreError(
+  "corrupt",
+  "this collection has lost members; nothing was changed. Copy what is readable, and delete the key",
+);
+
 export { codeOf as systemCode, messageOf } from "@coracle/pod/reason";

@@ -1,3 +1,5 @@
+import { allocate } from "../buffers.ts";
+
 /** The checksum of Redis dumps: CRC-64 with the Jones polynomial, reflected, in two halves of 32 bits. */
 const POLYNOMIAL = 0x95ac9329ac4bc9b5n;
 
@@ -26,7 +28,7 @@ export class Crc64 {
 
   /** The checksum in the form that ends a dump. */
   get bytes(): Buffer {
-    const bytes = Buffer.allocUnsafe(8);
+    const bytes = allocate(8);
     bytes.writeInt32LE(this.#low, 0);
     bytes.writeInt32LE(this.#high, 4);
     return bytes;

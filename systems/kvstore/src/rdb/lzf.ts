@@ -1,4 +1,6 @@
 /** LZF, the compression that Redis uses for long strings. */
+
+import { allocate } from "../buffers.ts";
 import { damaged } from "./format.ts";
 
 /** A control byte below this value begins a run of literal bytes. Any other one repeats earlier output. */
@@ -8,7 +10,7 @@ const MAX_RATIO = 88;
 
 export function decompress(input: Buffer, length: number): Buffer {
   if (length > input.length * MAX_RATIO) throw unreadable();
-  const output = Buffer.allocUnsafe(length);
+  const output = allocate(length);
   let [from, to] = [0, 0];
   while (from < input.length) {
     const control = input[from++] as number;

@@ -2,7 +2,9 @@
  * Buffers the rows of one large collection during export to RDB, which needs them in another order than a snapshot has,
  * such as a list's. They are held in memory, and in a temporary file once there are many.
  */
+
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
+import { allocate } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { type Span, spanOf } from "../store/bytes.ts";
 import { decodeRun, encodeRun, firstIndex } from "../store/collections/runs.ts";
@@ -84,7 +86,7 @@ export class Spool implements ReadablePartsTable, Disposable {
     if (block.rows) return block.rows;
     this.#makeRoom();
     const [offset, length] = block.extent ?? [0, 0];
-    const bytes = Buffer.allocUnsafe(length);
+    const bytes = allocate(length);
     for (let at = 0; at < length; ) at += readSync(this.#file as number, bytes, at, length - at, offset + at);
     const items = decodeRun(bytes);
     block.rows = Array.from({ length: items.length / 2 }, (_, i) => ({

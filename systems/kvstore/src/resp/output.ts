@@ -75,7 +75,7 @@ export class OutputBuffer {
   #reserve(length: number): void {
     if (this.#at + length <= this.#page.length) return;
     this.#endPiece();
-    this.#page = Buffer.allocUnsafeSlow(Math.max(PAGE_BYTES, length));
+    this.#page = Buffer.alloc(Math.max(PAGE_BYTES, length));
     this.#views = new Views(this.#page);
     this.#start = 0;
     this.#at = 0;

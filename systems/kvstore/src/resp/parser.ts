@@ -5,7 +5,7 @@
  * that is held between chunks.
  */
 
-import { EMPTY, wordOf } from "../buffers.ts";
+import { allocate, EMPTY, wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { Views } from "../store/views.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
@@ -125,7 +125,7 @@ export class RequestParser {
     const length = this.#bulkLength;
     const bytesWithCrlf = length + 2;
     if (this.#isBulkBuffered()) return this.#views.of(this.#skipBulk(), length);
-    this.#partial ??= Buffer.allocUnsafe(bytesWithCrlf);
+    this.#partial ??= allocate(bytesWithCrlf);
     const copied = this.#input.copy(this.#partial, this.#partialBytes, this.#at);
     this.#partialBytes += copied;
     this.#at += copied;

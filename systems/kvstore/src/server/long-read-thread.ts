@@ -78,7 +78,7 @@ function answer(
 
 /** In a buffer of its own, which can be handed to the other thread. */
 function transferableBytes(output: OutputBuffer): Uint8Array<ArrayBuffer> {
-  const bytes = Buffer.allocUnsafeSlow(output.sizeBytes);
+  const bytes = Buffer.alloc(output.sizeBytes);
   let at = 0;
   for (const piece of output.take()) {
     bytes.set(piece, at);

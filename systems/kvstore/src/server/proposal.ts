@@ -2,8 +2,7 @@
 import type { Reply } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import type { Operation } from "../store/entry.ts";
-import type { Keyspace } from "../store/keyspace.ts";
-import type { ChangeListener } from "../store/layered-keyspace.ts";
+import type { ChangeListener, Keyspace } from "../store/keyspace.ts";
 
 export type WriteBarrier = () => Promise<void> | undefined;
 

@@ -7,7 +7,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
-import type { ChangeListener } from "../store/layered-keyspace.ts";
+import type { ChangeListener } from "../store/keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { TurnQueue } from "../turns.ts";

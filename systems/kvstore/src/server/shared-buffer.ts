@@ -11,7 +11,7 @@ import { copyOf } from "../buffers.ts";
 import { Views } from "../store/views.ts";
 
 /** Libuv never reads more than this at once. */
-const BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
+const BUFFER = Buffer.alloc(64 * 1024);
 const VIEWS = new Views(BUFFER);
 
 /** The part of a socket that Node's types omit. */

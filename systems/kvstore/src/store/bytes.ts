@@ -1,5 +1,5 @@
 /** Reads and writes varints (unsigned LEB128), big-endian integers, and length-prefixed ("sized") byte strings. */
-import { copyInto } from "../buffers.ts";
+import { allocate, copyInto } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { Views } from "./views.ts";
 
@@ -27,7 +27,7 @@ export function varintAt(bytes: Uint8Array, offset: number): number {
   if (first < 0x80) return first;
   let value = first & 0x7f;
   for (let at = offset + 1, scale = 128; ; at++, scale *= 128) {
-    const byte = bytes[at] as number;
+    const byte = bytes[at] ?? 0;
     value += (byte & 0x7f) * scale;
     if (byte < 0x80) return value;
   }
@@ -145,7 +145,7 @@ export class ByteReader {
 const truncatedError = (): KvStoreError => new KvStoreError("corrupt", "The data ends in the middle of a record.");
 
 export function uint48Bytes(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(6);
+  const bytes = allocate(6);
   setUint48(bytes, value, 0);
   return bytes;
 }

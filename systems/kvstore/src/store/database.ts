@@ -1,6 +1,14 @@
 /** The `Keyspace` of a Redis database other than 0. It keeps no state, so it stays valid through SWAPDB and FLUSHDB. */
 
-import type { CurrentOperation, Keyspace, OperationRunner, PartsTable, RangeQuery, Row } from "./keyspace.ts";
+import type {
+  CurrentOperation,
+  Keyspace,
+  KeyspaceSavepoint,
+  OperationRunner,
+  PartsTable,
+  RangeQuery,
+  Row,
+} from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 
@@ -37,6 +45,10 @@ export class Database implements Keyspace {
     return this.#root.ownership;
   }
 
+  get savepoint(): KeyspaceSavepoint {
+    return this.#root.savepoint;
+  }
+
   get runner(): OperationRunner | undefined {
     return this.#root.runner;
   }
@@ -59,6 +71,10 @@ export class Database implements Keyspace {
 
   range(query: RangeQuery): Iterable<Row> {
     return this.#root.range(query, this.index);
+  }
+
+  checkPut(key: Uint8Array): void {
+    this.#root.checkPut(key, this.index);
   }
 
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void {

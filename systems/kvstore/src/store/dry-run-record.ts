@@ -8,7 +8,8 @@
 
 import type { Reply } from "../reply.ts";
 import type { Operation } from "./entry.ts";
-import type { ChangeListener, LayeredKeyspace } from "./layered-keyspace.ts";
+import type { ChangeListener } from "./keyspace.ts";
+import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import { OPERATIONS } from "./operations.ts";
 import type { PreparedEntry } from "./prepared.ts";
 

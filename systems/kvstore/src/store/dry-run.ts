@@ -12,8 +12,7 @@ import { itemsOf, type Reply, replyBytes } from "../reply.ts";
 import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
-import type { OperationRunner } from "./keyspace.ts";
-import type { ChangeListener } from "./layered-keyspace.ts";
+import type { ChangeListener, OperationRunner } from "./keyspace.ts";
 import {
   LONG,
   MAX_ATTEMPT_MS,

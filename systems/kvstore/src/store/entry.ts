@@ -9,6 +9,8 @@
  * Operations carry everything that decides their outcome, so every replica computes the same state and the same
  * answers.
  */
+
+import { allocate } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "./bytes.ts";
 
@@ -70,14 +72,14 @@ export function* encodeEntryInSteps(timeMs: number, operations: readonly Operati
 function newEntry(timeMs: number, operations: readonly Operation[]): Buffer {
   let size = HEADER_BYTES;
   for (const operation of operations) size += operationSize(operation);
-  const entry = Buffer.allocUnsafe(size);
+  const entry = allocate(size);
   entry[0] = VERSION;
   entry.writeUIntBE(timeMs, 1, 6);
   return entry;
 }
 
 export function encodeOperation(operation: Operation): Buffer {
-  const bytes = Buffer.allocUnsafe(operationSize(operation));
+  const bytes = allocate(operationSize(operation));
   writeOperation(bytes, operation, 0);
   return bytes;
 }

@@ -1,5 +1,6 @@
 /** The interfaces through which commands read and change the data: ordered keys and their stored values. */
 
+import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
 import type { Span } from "./bytes.ts";
 import type { DecodedOperation } from "./entry.ts";
@@ -8,6 +9,10 @@ import type { DecodedOperation } from "./entry.ts";
 export const MAX_ROW_KEY_BYTES = 1977;
 /** The longest key of a client, which leaves room for the prefixes of databases and indexes. */
 export const MAX_KEY_BYTES = 1900;
+
+export function checkKeyLength({ length }: Uint8Array, maxBytes: number): void {
+  if (length > maxBytes) throw new KvStoreError("bad-arguments", `ERR a key is longer than ${maxBytes} bytes`);
+}
 
 export interface RangeQuery {
   readonly start?: Uint8Array;
@@ -67,6 +72,15 @@ export interface CurrentOperation extends DecodedOperation {
   readonly expiredFields?: number;
 }
 
+/** `stored` is undefined for a removal. Without `key`, the whole database changed; without `database`, all did. */
+export type ChangeListener = (
+  key: Uint8Array | undefined,
+  stored: Buffer | undefined,
+  operation: CurrentOperation | undefined,
+  isNew: boolean,
+  database?: number,
+) => void;
+
 /** Invariant: an expired key is not visible, even if it has not been removed yet (`size` may still count it). */
 export interface ReadableKeyspace {
   /** Milliseconds since 1970. Keys that expire by then are not visible. */
@@ -87,7 +101,7 @@ export interface OperationRunner {
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply;
   /**
    * Lets the store flush a long operation's changes so far. An operation may only call this while no iteration is open,
-   * and while running it again from its start would still give the same result.
+   * while running it again from its start would still give the same result, and once nothing can refuse it any more.
    */
   checkpoint?(): void;
 }
@@ -108,7 +122,10 @@ export interface Keyspace extends ReadableDatabase {
   operation: CurrentOperation | undefined;
   readonly parts: PartsTable;
   readonly ownership: KeyspaceOwnership;
+  readonly savepoint: KeyspaceSavepoint;
   readonly warn?: Warn | undefined;
+  /** Throws what `put` would throw for this key. */
+  checkPut(key: Uint8Array): void;
   /** `before` is the key's present value, if known, which saves reading it again. */
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer): void;
   /** Returns whether the key existed. */
@@ -133,6 +150,14 @@ export interface Keyspace extends ReadableDatabase {
  */
 export const clearsOneDatabase = (space: ReadableDatabase, args: readonly Buffer[]): boolean =>
   args.length > 0 && (space.index !== 0 || space.hasDatabases);
+
+/** Brackets one operation (savepoint.ts). Savepoints don't nest. */
+export interface KeyspaceSavepoint {
+  begin(): void;
+  commit(): void;
+  /** Undoes everything since `begin`. Returns false if a part is in LMDB already (`OperationRunner.checkpoint`). */
+  rollBack(): boolean;
+}
 
 /** The methods of `SlotOwnership` (slot-ownership.ts) that operations on all keys or on metadata must call. */
 export interface KeyspaceOwnership {

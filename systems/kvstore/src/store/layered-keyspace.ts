@@ -4,7 +4,8 @@
  * collection only marks it as "disposed"; `reap` removes its parts later, along with expired keys. This object is
  * database 0. The other databases (database.ts) call its methods with their index.
  */
-import { KvStoreError, newerVersion } from "../errors.ts";
+
+import { newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, lastCollectionId, reapDisposed } from "./collections/parts.ts";
@@ -17,18 +18,13 @@ import {
   readDirectory,
   writeDirectory,
 } from "./databases/directory.ts";
-import { keyIn, PhysicalDbRows, physicalDbOf } from "./databases/physical-db-rows.ts";
+import { PhysicalDbRows } from "./databases/physical-db-rows.ts";
+import { directoryAfterFlush, disposeMarked, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
+import { expireDue } from "./expiry.ts";
 import {
-  directoryAfterFlush,
-  disposeMarked,
-  dropRow,
-  hasLeftovers,
-  reclaim,
-  spareUntilFlush,
-} from "./databases/reclaim.ts";
-import { dueKeys, expireAll } from "./expiry.ts";
-import {
+  type ChangeListener,
   type CurrentOperation,
+  checkKeyLength,
   type Keyspace,
   MAX_KEY_BYTES,
   type OperationRunner,
@@ -38,17 +34,9 @@ import {
 import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
 import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { KeyspaceChanges } from "./overlay.ts";
+import { Savepoint } from "./savepoint.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
-
-/** `stored` is undefined for a removal. Without `key`, the whole database changed; without `database`, all did. */
-export type ChangeListener = (
-  key: Uint8Array | undefined,
-  stored: Buffer | undefined,
-  operation: CurrentOperation | undefined,
-  isNew: boolean,
-  database?: number,
-) => void;
 
 export class LayeredKeyspace implements Keyspace {
   readonly index: number = 0;
@@ -56,7 +44,7 @@ export class LayeredKeyspace implements Keyspace {
   operation: CurrentOperation | undefined;
   runner: OperationRunner | undefined;
   warn: Keyspace["warn"];
-  /** Called for each key that changes, as it happens. */
+  /** Called for each key that has changed, once its operation has succeeded. */
   onChange: ChangeListener | undefined;
   /** Whether `onChange` gets `isNew`, which is otherwise false. This costs a lookup for each change. */
   tellsNew = false;
@@ -64,6 +52,7 @@ export class LayeredKeyspace implements Keyspace {
   hasCollections = false;
   readonly parts: LayeredRows;
   readonly ownership: SlotOwnership;
+  readonly savepoint: Savepoint;
   readonly #rows: LayeredRows;
   /** Whether deleted collections may still have rows. Cached, since looking for them sorts all recent changes. */
   #mayHaveDisposed = true;
@@ -79,6 +68,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#rows = rows;
     this.parts = parts;
     this.ownership = new SlotOwnership(this, rows);
+    this.savepoint = new Savepoint(this, rows, parts);
   }
 
   get size(): number {
@@ -174,9 +164,13 @@ export class LayeredKeyspace implements Keyspace {
     }
   }
 
-  put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
-    if (key.length > MAX_KEY_BYTES) throw new KvStoreError("corrupt", `a key is longer than ${MAX_KEY_BYTES} bytes`);
+  checkPut(key: Uint8Array, database = 0): void {
+    checkKeyLength(key, MAX_KEY_BYTES);
     this.ownership.checkWrite(key, database);
+  }
+
+  put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
+    this.checkPut(key, database);
     this.#replace(database, key, stored as Buffer, before);
   }
 
@@ -203,7 +197,7 @@ export class LayeredKeyspace implements Keyspace {
     // `remove` would also dispose of the parts, which the other key needs.
     this.rowsOf(source).remove(from, kept);
     countHashes(this.parts, this.physicalDbOf(source), kept, undefined);
-    this.onChange?.(from, undefined, this.operation, false, source);
+    this.savepoint.notify(from, undefined, this.operation, false, source);
     this.put(to, kept, undefined, target);
     const id = source !== target && this.rowsOf(target) === this.#rows ? collectionIdIn(kept) : undefined;
     if (id !== undefined) spareUntilFlush(this.parts, id, this.#directory() as DatabaseDirectory);
@@ -215,7 +209,7 @@ export class LayeredKeyspace implements Keyspace {
     if (rows === this.#rows) this.#rows.clear();
     if (rows === this.#rows || rows.size > 0)
       this.#setDirectory(directoryAfterFlush(this.parts, this.#directory() ?? FIRST_DIRECTORY, database));
-    this.onChange?.(undefined, undefined, this.operation, false, database);
+    this.savepoint.notify(undefined, undefined, this.operation, false, database);
   }
 
   swap(first: number, second: number): void {
@@ -226,7 +220,8 @@ export class LayeredKeyspace implements Keyspace {
       ...directory,
       areas: physicalDbs.with(first, physicalDbs[second] as number).with(second, physicalDbs[first] as number),
     });
-    for (const database of [first, second]) this.onChange?.(undefined, undefined, this.operation, false, database);
+    for (const database of [first, second])
+      this.savepoint.notify(undefined, undefined, this.operation, false, database);
   }
 
   clear(): void {
@@ -234,18 +229,22 @@ export class LayeredKeyspace implements Keyspace {
     this.#rows.clear();
     this.parts.clear();
     this.#resetCaches();
-    this.onChange?.(undefined, undefined, this.operation, false);
+    this.savepoint.notify(undefined, undefined, this.operation, false);
   }
 
   exchange(other: LayeredKeyspace): void {
     [this.hasCollections, other.hasCollections] = [other.hasCollections, this.hasCollections];
     this.#rows.exchange(other.#rows);
     this.parts.exchange(other.parts);
+    this.invalidate();
+    other.invalidate();
+    this.savepoint.notify(undefined, undefined, this.operation, false);
+  }
+
+  /** Drops all that was derived from the rows. */
+  invalidate(): void {
     this.#mayHaveDisposed = true;
-    other.#mayHaveDisposed = true;
     this.#resetCaches();
-    other.#resetCaches();
-    this.onChange?.(undefined, undefined, this.operation, false);
   }
 
   #resetCaches(): void {
@@ -293,10 +292,9 @@ export class LayeredKeyspace implements Keyspace {
   /** Call this after something else has written to LMDB. */
   renew(hasCollections: boolean): void {
     this.hasCollections = hasCollections;
-    this.#mayHaveDisposed = true;
     this.#rows.renew();
     this.parts.renew();
-    this.#resetCaches();
+    this.invalidate();
   }
 
   /** Stores a row of the parts as a backup has it. */
@@ -318,22 +316,13 @@ export class LayeredKeyspace implements Keyspace {
   /** Deletes the same keys on every replica, whether the replica has them in memory or in LMDB. */
   reap(limit: number): number {
     const directory = this.#directory();
-    const physicalDbs = (directory ?? FIRST_DIRECTORY).areas;
-    const due = dueKeys(this, this.#rows, limit);
-    const dueElsewhere = directory ? dueKeys(this, this.parts, limit) : [];
-    const keys = due.map((key) => [physicalDbs.indexOf(MAIN_DB), key] as const);
-    for (const rowKey of dueElsewhere) {
-      const database = physicalDbs.indexOf(physicalDbOf(rowKey) as number);
-      if (database >= 0) keys.push([database, keyIn(rowKey)]);
-      else dropRow(this.parts, rowKey);
-    }
-    expireAll(this, keys, limit);
+    const dueCount = expireDue(this, this.#rows, directory, limit);
     if (directory && hasLeftovers(directory)) {
       this.#setDirectory(reclaim(this.parts, directory, limit));
       this.#markDisposed();
     }
     if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
-    return due.length + dueElsewhere.length;
+    return dueCount;
   }
 
   /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */
@@ -386,6 +375,6 @@ export class LayeredKeyspace implements Keyspace {
       countHashes(this.parts, this.physicalDbOf(database), old, stored);
     if (stored) rows.put(key, stored, old);
     else rows.remove(key, old);
-    if ((stored || isRemoval) && !isHidden) this.onChange?.(key, stored, this.operation, isNew, database);
+    if ((stored || isRemoval) && !isHidden) this.savepoint.notify(key, stored, this.operation, isNew, database);
   }
 }

@@ -7,11 +7,11 @@
 import { EMPTY } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
-import type { PartsTable, RangeQuery, Row } from "./keyspace.ts";
+import { checkKeyLength, MAX_ROW_KEY_BYTES, type PartsTable, type RangeQuery, type Row } from "./keyspace.ts";
 import { type ExpiringKey, Layer } from "./layer.ts";
 import type { LmdbTable } from "./lmdb-table.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
-import { Overlay, type OverlayImage } from "./overlay.ts";
+import { Overlay, type OverlayImage, type RollbackOutcome } from "./overlay.ts";
 import { keysIn } from "./row-format.ts";
 import { rowBytes, type SizeCounter } from "./size-counter.ts";
 import { MAX_TIME_MS } from "./value.ts";
@@ -55,6 +55,7 @@ export class LayeredRows implements PartsTable, KeyRows {
   #layer: Layer;
   #lmdb: LowerLayers;
   #isUnused: boolean;
+  #wasUnused = false;
 
   constructor(layer: Layer, lmdb: LowerLayers) {
     this.#layer = layer;
@@ -126,6 +127,7 @@ export class LayeredRows implements PartsTable, KeyRows {
   }
 
   #put(key: Uint8Array, stored: Uint8Array, hash: number): void {
+    checkKeyLength(key, MAX_ROW_KEY_BYTES);
     this.onWrite?.(key);
     this.#isUnused = false;
     this.sizeCounter?.replace(key, stored.length);
@@ -140,6 +142,7 @@ export class LayeredRows implements PartsTable, KeyRows {
   }
 
   allocate(key: Uint8Array, length: number): Buffer {
+    checkKeyLength(key, MAX_ROW_KEY_BYTES);
     this.onWrite?.(key);
     this.#isUnused = false;
     this.sizeCounter?.replace(key, TAG_BYTES + length);
@@ -157,11 +160,11 @@ export class LayeredRows implements PartsTable, KeyRows {
     const hash = hashOf(key);
     const { overlay } = this.#layer;
     const position = overlay.positionOf(key, hash);
-    if (position >= 0) return overlay.spanAt(position, TAG_BYTES);
-    const lower = this.#layer.get(key, hash, TAG_BYTES);
-    if (!lower) return undefined;
-    const writable = overlay.allocate(key, lower.length, hash);
-    writable.set(lower);
+    if (position >= 0 && overlay.rows.prepareChangeAt(position)) return overlay.spanAt(position, TAG_BYTES);
+    const before = this.#layer.get(key, hash, TAG_BYTES);
+    if (!before) return undefined;
+    const writable = overlay.allocate(key, before.length, hash);
+    writable.set(before);
     return spanOf(writable);
   }
 
@@ -192,6 +195,23 @@ export class LayeredRows implements PartsTable, KeyRows {
     this.#lmdb.forgetAll();
     this.#layer.overlay.clear();
     this.sizeCounter?.restart(true);
+  }
+
+  /** Sets a savepoint (savepoint.ts). `onWrite` is not called again for the changes that are undone. */
+  begin(): void {
+    this.#wasUnused = this.#isUnused;
+    this.sizeCounter?.save();
+    this.#layer.overlay.begin();
+  }
+
+  commit(): void {
+    this.#layer.overlay.commit();
+  }
+
+  rollBack(): RollbackOutcome {
+    this.#isUnused = this.#wasUnused;
+    this.sizeCounter?.restore();
+    return this.#layer.overlay.rollBack();
   }
 
   /** Takes over the changes that were made in an overlay from `scratch`. */

@@ -29,6 +29,8 @@ export class Memtables {
 
   /** Closes the top memtable for writes, and begins a new one. */
   seal(): void {
+    // A spill seals in the middle of an operation.
+    this.top.overlay.commit();
     this.top.overlay.isQueued = this.#sealed.length > 0;
     const sealed = new Layer(this.top.overlay, this.top.lower);
     this.#sealed.push(sealed);

@@ -1,6 +1,6 @@
 /** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
 
-import { EMPTY } from "../buffers.ts";
+import { allocate, EMPTY } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
@@ -172,7 +172,7 @@ export function renew([first, ...others]: LmdbTables): void {
 const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
 
 function indexKey(timeMs: number, key: Uint8Array = EMPTY): Buffer {
-  const bytes = Buffer.allocUnsafe(TIME_BYTES + key.length);
+  const bytes = allocate(TIME_BYTES + key.length);
   bytes.writeUIntBE(timeMs, 0, TIME_BYTES);
   bytes.set(key, TIME_BYTES);
   return bytes;

@@ -2,7 +2,9 @@
  * The store's own metadata in LMDB: the last applied entry and its time, which of the two table sets (lmdb-file.ts) is
  * live, and whether a snapshot is being installed.
  */
+
 import type { Position } from "@coracle/lease-log";
+import { allocate } from "../buffers.ts";
 import type { EntryProgress } from "./applier.ts";
 import { corrupt } from "./datafile.ts";
 import type { LmdbFile, ReadableTable, TableSet } from "./lmdb-file.ts";
@@ -67,7 +69,7 @@ export function writePosition(
   features: FormatFeatures,
   progress?: EntryProgress,
 ): void {
-  const bytes = Buffer.allocUnsafe(POSITION_BYTES);
+  const bytes = allocate(POSITION_BYTES);
   bytes.writeUIntBE(epoch, 0, 6);
   bytes.writeUIntBE(index, 6, 6);
   bytes[12] = Math.max(FORMATS_OF[features][live], progress ? PARTIAL_FORMATS[live] : 0);
@@ -97,7 +99,7 @@ export function writeRestoreState(meta: MetaTable, { staged, replaced }: StagedR
 export const readTime = (meta: ReadableTable): number => meta.getBinary(TIME)?.readUIntBE(0, 6) ?? 0;
 
 export function writeTime(meta: MetaTable, timeMs: number): void {
-  const bytes = Buffer.allocUnsafe(6);
+  const bytes = allocate(6);
   bytes.writeUIntBE(timeMs, 0, 6);
   meta.putSync(TIME, bytes);
 }

@@ -176,6 +176,8 @@ function copy(space: Keyspace, args: Args, target = space): Reply {
   const [from, to] = [arg(args, 0), arg(args, 1)];
   const value = space.get(from);
   if (!value || (target.get(to) && text(args, 2) !== "R")) return 0;
+  // A large copy may be spilled to LMDB midway, and then can't be undone.
+  target.checkPut(to);
   target.put(to, copyValue(space, value));
   return 1;
 }
@@ -316,13 +318,35 @@ function perform(space: Keyspace, operation: DecodedOperation, query: Query): Re
   space.operation = operation;
   const run = BY_CODE.get(code);
   if (!run) throw newerVersion(`operation ${code}`);
+  const selected = database === undefined ? space : space.database(database);
+  // As in Redis, a command that fails in a transaction does not undo the others. Each has a savepoint of its own.
+  if (run === transaction) return orReplyError(() => transaction(selected, args, query));
+  return atomically(selected, run, args, query);
+}
+
+/**
+ * Keeps the changes of `run` only if it neither throws nor answers with an error. A refusal, which every member
+ * computes alike, becomes the reply. Any other failure is this member's own, and is thrown: as a reply, it would let
+ * the member go on without a write that the others have.
+ */
+export function atomically(space: Keyspace, run: Run, args: Args, query: Query): Reply {
+  const { savepoint } = space;
+  let reply: Reply;
+  savepoint.begin();
   try {
-    return run(database === undefined ? space : space.database(database), args, query);
+    reply = run(space, args, query);
   } catch (error) {
     const refusal = refusalOf(error);
-    if (refusal) return refusal;
-    throw error;
+    if (!refusal) {
+      savepoint.rollBack();
+      throw error;
+    }
+    reply = refusal;
   }
+  if (!(reply instanceof ReplyError)) savepoint.commit();
+  else if (!savepoint.rollBack())
+    throw new KvStoreError("failed", `A write was refused after a part of it was stored: ${reply.message}`);
+  return reply;
 }
 
 /** The client's error for a command that is impossible on this data; undefined if `error` is a fault of the server. */

@@ -3,15 +3,16 @@
  * Writes only append to a hashed log (row-log.ts); the keys are sorted lazily, as Latin-1 text, when a scan needs them.
  */
 import { fromLatin1 } from "../buffers.ts";
-import type { Span } from "./bytes.ts";
+import { type Span, viewOf } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { ExpiringKey, Presence } from "./layer.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
-import { type ChangedRow, copyOfImage, type RowCopy, type RowImage } from "./row-format.ts";
+import { type ChangedRow, copyOfImage, keyIn, type RowCopy, type RowImage, valueSpanIn } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
+import type { UndoRecord } from "./undo-log.ts";
 import { firstExpiryIn } from "./value.ts";
 
 /** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
@@ -47,6 +48,9 @@ export const buffersOf = (...images: readonly OverlayImage[]): ArrayBuffer[] =>
     .flatMap(({ parts, table }) => [table, ...parts.map(({ bytes }) => bytes)])
     .flatMap(({ buffer }) => (buffer.byteLength > 0 ? [buffer] : []));
 
+/** `spilled`: the changes were sealed for LMDB meanwhile (applier.ts), and can't be undone. */
+export type RollbackOutcome = "unchanged" | "undone" | "spilled";
+
 export class Overlay {
   /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
   shadowedUntil: ExpiringKey | undefined;
@@ -62,6 +66,9 @@ export class Overlay {
   #expiring = 0;
   #hidesLower = false;
   readonly #isScratch: boolean;
+  #hasSavepoint = false;
+  /** Set if `clear` was called since `begin`. */
+  #undoClear: (() => void) | undefined;
 
   /**
    * A scratch overlay serves a dry run, and sorting it is not charged to the work limit. It is never flushed, so the
@@ -162,10 +169,14 @@ export class Overlay {
 
   set(key: Uint8Array, stored: Uint8Array | undefined, hash = hashOf(key)): void {
     chargeChange(key.length + (stored?.length ?? 0));
+    this.#set(key, stored, hash);
+  }
+
+  #set(key: Uint8Array, stored: Uint8Array | undefined, hash: number): void {
     const oldExpiresAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
-    if (oldExpiresAt !== undefined) this.#expiring--;
     const { count } = this.#rows;
     this.#rows.set(key, stored, hash);
+    if (oldExpiresAt !== undefined) this.#expiring--;
     this.#trackNewKey(key, count);
     const expiresAt = expiryOf(stored);
     if (expiresAt === undefined) return;
@@ -197,8 +208,51 @@ export class Overlay {
     return this.#rows.splice(position, from, to, length);
   }
 
+  /** Sets a savepoint (savepoint.ts). */
+  begin(): void {
+    this.#hasSavepoint = true;
+    this.#rows.startRecording();
+  }
+
+  commit(): void {
+    this.#hasSavepoint = false;
+    this.#undoClear = undefined;
+    this.#rows.stopRecording();
+  }
+
+  /** Reads nothing beneath, and charges no work, since either may be what has failed. */
+  rollBack(): RollbackOutcome {
+    if (!this.#hasSavepoint) return "spilled";
+    const undoClear = this.#undoClear;
+    undoClear?.();
+    const newest = this.#rows.stopRecording();
+    this.commit();
+    if (!newest && !undoClear) return "unchanged";
+    [this.#sorted, this.#unsorted, this.shadowedUntil] = [undefined, [], undefined];
+    this.#beneath.clear();
+    for (let record = newest; record; record = record.earlier) this.#undo(record);
+    return "undone";
+  }
+
+  #undo({ bytes, at, isNew }: UndoRecord): void {
+    const key = keyIn(bytes, at);
+    const hash = hashOf(key);
+    if (isNew) {
+      if (this.#expiring > 0 && expiryOf(this.#storedOf(key, hash)) !== undefined) this.#expiring--;
+      this.#rows.forget(key, hash);
+    } else {
+      const before = valueSpanIn(bytes, at, 0);
+      this.#set(key, before && viewOf(before), hash);
+    }
+  }
+
   /** Removes everything, including what lies beneath. */
   clear(): void {
+    const before = [this.#rows, this.#expiryHeap, this.#expiring, this.#hidesLower] as const;
+    if (this.#hasSavepoint)
+      this.#undoClear ??= () => {
+        [this.#rows, this.#expiryHeap, this.#expiring, this.#hidesLower] = before;
+      };
     this.#rows = new RowLog();
     this.#beneath = new Map();
     this.#expiryHeap = this.#newExpiryHeap();

@@ -11,8 +11,7 @@ import { EMPTY } from "../buffers.ts";
 import type { Reply } from "../reply.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation, startsWith } from "./entry.ts";
-import type { CurrentOperation } from "./keyspace.ts";
-import type { ChangeListener } from "./layered-keyspace.ts";
+import type { ChangeListener, CurrentOperation } from "./keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import { OPERATIONS, operation } from "./operations.ts";
 import type { KeyspaceChanges } from "./overlay.ts";
@@ -98,7 +97,7 @@ export class NotificationBuffer {
     const length = 1 + sizedLength(first) + sizedLength(second);
     if (this.#at + length > this.#chunk.length) {
       if (this.#at > 0) this.#chunks.push(this.#chunk.subarray(0, this.#at));
-      this.#chunk = Buffer.allocUnsafeSlow(Math.max(CHUNK_BYTES, length));
+      this.#chunk = Buffer.alloc(Math.max(CHUNK_BYTES, length));
       this.#at = 0;
     }
     this.#chunk[this.#at] = kind;

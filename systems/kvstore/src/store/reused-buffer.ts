@@ -1,3 +1,5 @@
+import { allocate } from "../buffers.ts";
+
 /** Up to this length, the views are reused too. */
 const SHORT_BYTES = 256;
 /** A longer row gets its own Buffer, which costs little beside the work on its bytes. */
@@ -8,16 +10,16 @@ const MAX_BYTES = 128 * 1024;
  * What a method returns is valid until the next call.
  */
 export class ReusedBuffer {
-  readonly #bytes = Buffer.allocUnsafeSlow(SHORT_BYTES);
+  readonly #bytes = Buffer.alloc(SHORT_BYTES);
   readonly #viewsByLength = new Array<Buffer | undefined>(SHORT_BYTES + 1).fill(undefined);
   #longBytes: Buffer | undefined;
   #source: { readonly bytes: Uint8Array; readonly start: number; readonly view: Uint8Array } | undefined;
 
   /** Its content is arbitrary. */
   ofLength(length: number): Buffer {
-    if (length > MAX_BYTES) return Buffer.allocUnsafe(length);
+    if (length > MAX_BYTES) return allocate(length);
     if (length > SHORT_BYTES) {
-      this.#longBytes ??= Buffer.allocUnsafeSlow(MAX_BYTES);
+      this.#longBytes ??= Buffer.alloc(MAX_BYTES);
       return this.#longBytes.subarray(0, length);
     }
     this.#viewsByLength[length] ??= this.#bytes.subarray(0, length);

@@ -64,7 +64,7 @@ export class RowCache {
   drop(key: Uint8Array, knownHash?: number): void {
     if (this.#young.count + this.#old.count === 0) return;
     const hash = knownHash ?? hashOf(key);
-    // The row's bytes stay counted until its log is evicted. At worst, that happens early.
+    // The row's bytes stay counted until its chunk is dropped. At worst, the log is evicted early.
     this.#young.forget(key, hash);
     this.#old.forget(key, hash);
   }

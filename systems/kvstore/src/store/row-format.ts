@@ -14,6 +14,9 @@ import { type Span, varintAt, varintEnd } from "./bytes.ts";
 
 export const CHUNK_BITS = 18;
 export const CHUNK_BYTES = 1 << CHUNK_BITS;
+/** The room that a resizable row reserves: the capacity of a B-tree leaf (collections/runs.ts). */
+export const RESIZABLE_BYTES = 2048;
+export const PADDED_SIZE_BYTES = 3;
 
 export interface Chunk<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
   readonly bytes: Bytes;
@@ -22,7 +25,7 @@ export interface Chunk<Bytes extends Uint8Array = Buffer<ArrayBuffer>> {
   staleBytes: number;
 }
 
-/** A RowLog's buffers, for another thread. The log must have no keys dropped by `RowLog.forget`. */
+/** A RowLog's buffers, for another thread. */
 export interface RowImage {
   /** The chunks. */
   readonly parts: readonly Chunk<Uint8Array<ArrayBuffer>>[];
@@ -73,6 +76,23 @@ export const keyStartIn = (bytes: Buffer, at: number): number => varintEnd(bytes
 export function keyIn(bytes: Buffer, at: number): Buffer {
   const start = keyStartIn(bytes, at);
   return bytes.subarray(start, start + varintAt(bytes, at));
+}
+
+export function hasKeyAt(bytes: Buffer, at: number, key: Uint8Array): boolean {
+  const { length } = key;
+  if (varintAt(bytes, at) !== length) return false;
+  const start = keyStartIn(bytes, at);
+  for (let i = 0; i < length; i++) if (bytes[start + i] !== key[i]) return false;
+  return true;
+}
+
+/** The bytes that the row takes in its chunk. */
+export function rowLengthAt(bytes: Buffer, at: number): number {
+  const valueSizeAt = varintEnd(bytes, at);
+  const storedBytes = isResizableAt(bytes, valueSizeAt)
+    ? RESIZABLE_BYTES + 1
+    : Math.max(0, varintAt(bytes, valueSizeAt) - 1);
+  return varintEnd(bytes, valueSizeAt) - at + varintAt(bytes, at) + storedBytes;
 }
 
 export function keyTextIn(bytes: Buffer, at: number): string {

@@ -4,6 +4,7 @@
  * lookup creates no string. The rows lie back to back in chunks (row-format.ts has their bytes). A row's `position`
  * packs its chunk's index (the high bits) and its offset in that chunk (the low `CHUNK_BITS`) into one integer.
  */
+
 import { isMainThread } from "node:worker_threads";
 import { copyInto } from "../buffers.ts";
 import { type Span, varintAt, varintEnd, varintSize, writeVarint } from "./bytes.ts";
@@ -12,26 +13,26 @@ import {
   CHUNK_BITS,
   CHUNK_BYTES,
   type Chunk,
+  hasKeyAt,
   isResizableAt,
   keyIn,
-  keyStartIn,
   keyTextIn,
+  PADDED_SIZE_BYTES,
+  RESIZABLE_BYTES,
   type RowCopy,
   type RowImage,
+  rowLengthAt,
   valueSpanIn,
   writePaddedSize,
 } from "./row-format.ts";
+import { recordCopy, type UndoRecord } from "./undo-log.ts";
 import { NO_EXPIRY_TAG } from "./value.ts";
 import { Views } from "./views.ts";
 
 /** Small, since most logs hold only a few rows. */
 const FIRST_CHUNK_BYTES = 4096;
 const FIRST_SLOTS = 64;
-/** The room that a resizable row reserves: the capacity of a B-tree leaf (collections/runs.ts). */
-const RESIZABLE_BYTES = 2048;
-const PADDED_SIZE_BYTES = 3;
-/** A slot whose key was dropped by `forget`. It can't become free, since linear probing would stop there. */
-const DELETED_SLOT = -1;
+const NOT_RECORDING = -1;
 
 const FREED_CHUNK: Chunk = { bytes: Buffer.alloc(0), usedBytes: 0, staleBytes: 0 };
 
@@ -46,11 +47,14 @@ export class RowLog {
    * 0 if the slot is free.
    */
   #hashTable = new Int32Array(0);
-  /** Slots that are not free, including deleted ones. */
-  #usedSlots = 0;
   #count = 0;
   #sizeBytes = 0;
   #staleBytes = 0;
+  /** A row's sequence number is how many bytes were appended before it. These are those of each chunk's first row. */
+  readonly #firstSequences: number[] = [];
+  #nextSequence = 0;
+  #recordsBefore = NOT_RECORDING;
+  #newestRecord: UndoRecord | undefined;
 
   get count(): number {
     return this.#count;
@@ -59,6 +63,40 @@ export class RowLog {
   /** The bytes of all rows, including replaced ones that are still there. */
   get sizeBytes(): number {
     return this.#sizeBytes;
+  }
+
+  /** Keeps what is needed to undo the changes from now on (undo-log.ts), except those of `absorb` and `forget`. */
+  startRecording(): void {
+    this.#recordsBefore = this.#nextSequence;
+  }
+
+  /** Returns the newest record. */
+  stopRecording(): UndoRecord | undefined {
+    const newest = this.#newestRecord;
+    this.#recordsBefore = NOT_RECORDING;
+    this.#newestRecord = undefined;
+    return newest;
+  }
+
+  /** Call this before changing a row in place. If it returns false, write the row anew instead. */
+  prepareChangeAt(position: number): boolean {
+    const span = this.#needsRecord(position) ? this.spanAt(position) : undefined;
+    if (!span) return true;
+    const record = recordCopy(span.bytes, position & (CHUNK_BYTES - 1), span.end, this.#newestRecord);
+    if (record) this.#newestRecord = record;
+    return record !== undefined;
+  }
+
+  #needsRecord(position: number): boolean {
+    if (this.#recordsBefore === NOT_RECORDING) return false;
+    return (
+      (this.#firstSequences[position >>> CHUNK_BITS] as number) + (position & (CHUNK_BYTES - 1)) < this.#recordsBefore
+    );
+  }
+
+  #record(position: number, isNew: boolean): void {
+    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
+    this.#newestRecord = { bytes, at: position & (CHUNK_BYTES - 1), isNew, earlier: this.#newestRecord };
   }
 
   /** Where the newest row of the key is; -1 if there is none. `hash` is the key's hash from key-hash.ts. */
@@ -91,7 +129,7 @@ export class RowLog {
 
   /**
    * Replaces the bytes `from` (inclusive) to `to` (exclusive) of a resizable string by a gap of `length` bytes, which
-   * the caller must fill at once. Returns the string's span; undefined, with nothing changed, if the row has no room.
+   * the caller must fill at once. Returns the string's span; undefined, with nothing changed, if it must be written anew.
    */
   splice(position: number, from: number, to: number, length: number): Span | undefined {
     const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
@@ -100,7 +138,7 @@ export class RowLog {
     if (!isResizableAt(bytes, valueSizeAt)) return undefined;
     const oldLength = varintAt(bytes, valueSizeAt) - 2;
     const newLength = oldLength - (to - from) + length;
-    if (newLength > RESIZABLE_BYTES) return undefined;
+    if (newLength > RESIZABLE_BYTES || !this.prepareChangeAt(position)) return undefined;
     const start = valueSizeAt + PADDED_SIZE_BYTES + varintAt(bytes, at) + 1;
     if (to - from !== length) bytes.copyWithin(start + from + length, start + to, start + oldLength);
     writePaddedSize(bytes, newLength + 2, valueSizeAt);
@@ -110,9 +148,18 @@ export class RowLog {
   /** Drops the key from the hash table. Unlike `set` without a value, this leaves no tombstone. */
   forget(key: Uint8Array, hash: number): void {
     if (this.#count === 0) return;
-    const slot = this.#slotOf(key, hash);
-    if (this.#hashTable[slot + 1] === 0) return;
-    this.#hashTable[slot + 1] = DELETED_SLOT;
+    const table = this.#hashTable;
+    const mask = table.length - 1;
+    let gap = this.#slotOf(key, hash);
+    if (table[gap + 1] === 0) return;
+    this.#markStale((table[gap + 1] as number) - 1);
+    // A search stops at a free slot, so each later key whose search passes the gap moves into it (backward shift).
+    for (let slot = (gap + 2) & mask; table[slot + 1] !== 0; slot = (slot + 2) & mask) {
+      if (((slot - ((table[slot] as number) << 1)) & mask) < ((slot - gap) & mask)) continue;
+      table.copyWithin(gap, slot, slot + 2);
+      gap = slot;
+    }
+    table[gap + 1] = 0;
     this.#count--;
   }
 
@@ -173,7 +220,7 @@ export class RowLog {
   copy(): RowCopy {
     if (2 * this.#staleBytes > this.#sizeBytes) return this.#withoutStale().copy();
     const chunks = this.#chunks.map(({ bytes, usedBytes }) => {
-      const copy = Buffer.allocUnsafeSlow(usedBytes);
+      const copy = Buffer.alloc(usedBytes);
       bytes.copy(copy, 0, 0, usedBytes);
       return copy;
     });
@@ -193,10 +240,10 @@ export class RowLog {
     const isEmpty = this.#chunks.length === 0;
     const chunkIndexes = chunks.map((chunk) => (isEmpty || chunk.usedBytes > 0 ? this.#adopt(chunk) : -1));
     if (isEmpty && !onRow) {
-      [this.#hashTable, this.#usedSlots, this.#count] = [table, count, count];
+      [this.#hashTable, this.#count] = [table, count];
       return;
     }
-    if (4 * (this.#usedSlots + count) > this.#hashTable.length) this.#growHashTable(2 * (this.#count + count));
+    if (4 * (this.#count + count) > this.#hashTable.length) this.#growHashTable(2 * (this.#count + count));
     for (let from = 0; from < table.length; from += 2) {
       if ((table[from + 1] as number) <= 0) continue;
       const hash = table[from] as number;
@@ -220,6 +267,7 @@ export class RowLog {
   #setChunk(chunkIndex: number, chunk: Chunk): void {
     this.#chunks[chunkIndex] = chunk;
     this.#views[chunkIndex] = new Views(chunk.bytes);
+    this.#firstSequences[chunkIndex] = this.#nextSequence - chunk.usedBytes;
   }
 
   #withoutStale(): RowLog {
@@ -241,6 +289,7 @@ export class RowLog {
     copyInto(chunk.bytes, key, valueSizeAt + sizeFieldBytes);
     chunk.usedBytes += length;
     this.#sizeBytes += length;
+    this.#nextSequence += length;
     return chunk;
   }
 
@@ -250,23 +299,25 @@ export class RowLog {
     const chunkBytes = last ? Math.min(CHUNK_BYTES, 4 * last.bytes.length) : FIRST_CHUNK_BYTES;
     // Under load, chunks soon become garbage. Only the main thread tunes the GC: a worker may exit before undoing it.
     if (chunkBytes === CHUNK_BYTES && isMainThread) expectGarbage();
-    const chunk = { bytes: Buffer.allocUnsafeSlow(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
+    const chunk = { bytes: Buffer.alloc(Math.max(chunkBytes, length)), usedBytes: 0, staleBytes: 0 };
     this.#activeChunk = this.#freeChunks.pop() ?? this.#chunks.length;
     this.#setChunk(this.#activeChunk, chunk);
     return chunk;
   }
 
   #indexRow(key: Uint8Array, hash: number, position: number): void {
-    if (4 * (this.#usedSlots + 1) > this.#hashTable.length) this.#growHashTable(4 * this.#count);
-    this.#setSlot(this.#slotOf(key, hash), hash, position);
+    if (4 * (this.#count + 1) > this.#hashTable.length) this.#growHashTable(4 * this.#count);
+    const slot = this.#slotOf(key, hash);
+    const old = (this.#hashTable[slot + 1] as number) - 1;
+    if (old >= 0 && this.#needsRecord(old)) this.#record(old, false);
+    else if (old < 0 && this.#recordsBefore !== NOT_RECORDING) this.#record(position, true);
+    this.#setSlot(slot, hash, position);
   }
 
   #setSlot(slot: number, hash: number, position: number): void {
     const old = this.#hashTable[slot + 1] as number;
-    if (old === 0) {
-      this.#usedSlots++;
-      this.#count++;
-    } else this.#markStale(old - 1);
+    if (old === 0) this.#count++;
+    else this.#markStale(old - 1);
     this.#hashTable[slot] = hash;
     this.#hashTable[slot + 1] = position + 1;
   }
@@ -278,7 +329,7 @@ export class RowLog {
   #markStale(position: number): void {
     const chunkIndex = position >>> CHUNK_BITS;
     const chunk = this.#chunks[chunkIndex] as Chunk;
-    const length = this.#lengthAt(position);
+    const length = rowLengthAt(chunk.bytes, position & (CHUNK_BYTES - 1));
     chunk.staleBytes += length;
     this.#staleBytes += length;
     if (chunk.staleBytes < chunk.usedBytes || chunkIndex === this.#activeChunk) return;
@@ -288,24 +339,13 @@ export class RowLog {
     this.#sizeBytes -= chunk.usedBytes;
   }
 
-  #lengthAt(position: number): number {
-    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
-    const at = position & (CHUNK_BYTES - 1);
-    const valueSizeAt = varintEnd(bytes, at);
-    const start = varintEnd(bytes, valueSizeAt);
-    const storedBytes = isResizableAt(bytes, valueSizeAt)
-      ? RESIZABLE_BYTES + 1
-      : Math.max(0, varintAt(bytes, valueSizeAt) - 1);
-    return start - at + varintAt(bytes, at) + storedBytes;
-  }
-
   /** The slot of the key, or the free slot where it would go. */
   #slotOf(key: Uint8Array, hash: number): number {
     const table = this.#hashTable;
     const mask = table.length - 1;
     for (let slot = (hash << 1) & mask; ; slot = (slot + 2) & mask) {
       const position = table[slot + 1] as number;
-      if (position === 0 || (position > 0 && table[slot] === hash && this.#hasKeyAt(position - 1, key))) return slot;
+      if (position === 0 || (table[slot] === hash && this.#hasKeyAt(position - 1, key))) return slot;
     }
   }
 
@@ -323,13 +363,7 @@ export class RowLog {
   }
 
   #hasKeyAt(position: number, key: Uint8Array): boolean {
-    const { bytes } = this.#chunks[position >>> CHUNK_BITS] as Chunk;
-    const start = position & (CHUNK_BYTES - 1);
-    const { length } = key;
-    if (varintAt(bytes, start) !== length) return false;
-    const at = keyStartIn(bytes, start);
-    for (let i = 0; i < length; i++) if (bytes[at + i] !== key[i]) return false;
-    return true;
+    return hasKeyAt((this.#chunks[position >>> CHUNK_BITS] as Chunk).bytes, position & (CHUNK_BYTES - 1), key);
   }
 
   /** Keeps at most half of the slots taken, so that a lookup needs only a step or two. */
@@ -344,6 +378,5 @@ export class RowLog {
       table[slot + 1] = old[from + 1] as number;
     }
     this.#hashTable = table;
-    this.#usedSlots = this.#count;
   }
 }

@@ -22,6 +22,7 @@ export class SizeCounter {
   readonly #table: { readonly layer: Layer };
   /** The last key that the walk has passed. */
   #last: Buffer | undefined;
+  #saved: readonly [bytes: number, isComplete: boolean, last: Buffer | undefined] = [0, false, undefined];
 
   constructor(table: { readonly layer: Layer }) {
     this.#table = table;
@@ -40,6 +41,15 @@ export class SizeCounter {
   /** Call this when all rows are removed or replaced. */
   restart(isEmpty: boolean): void {
     [this.bytes, this.isComplete, this.#last] = [0, isEmpty, undefined];
+  }
+
+  save(): void {
+    this.#saved = [this.bytes, this.isComplete, this.#last];
+  }
+
+  /** Call this when the changes since `save` are undone. */
+  restore(): void {
+    [this.bytes, this.isComplete, this.#last] = this.#saved;
   }
 
   /** Walks over up to `limit` more rows. */

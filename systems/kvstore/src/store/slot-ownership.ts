@@ -127,7 +127,7 @@ export class SlotOwnership implements KeyspaceOwnership {
 
   /**
    * Like `checkRead`, before a write. The server holds back writes to a frozen slot. A write that arrives anyway can't
-   * be refused, since it may have changed rows already. It aborts the migration instead, whose target would miss it.
+   * be refused, since it may be a part of a script. It aborts the migration instead, whose target would miss it.
    */
   checkWrite(key: Uint8Array, database: number): void {
     const record = this.record;

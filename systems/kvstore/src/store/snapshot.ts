@@ -13,7 +13,9 @@
  * in version 2 (databases other than 0) and version 3 (format-mark.ts; it may be null). Then comes the state of
  * restores in a snapshot for a replica, or null and the slots in a shard's backup.
  */
+
 import { crc32 } from "node:zlib";
+import { allocate } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
@@ -152,7 +154,7 @@ function headerFrame({
 }
 
 function rowsFrame(tag: number, rows: readonly Row[], size: number): Buffer {
-  const frame = Buffer.allocUnsafe(PREFIX_BYTES + 1 + size);
+  const frame = allocate(PREFIX_BYTES + 1 + size);
   frame[PREFIX_BYTES] = tag;
   let at = PREFIX_BYTES + 1;
   for (const { key, stored } of rows) at = writeSized(frame, stored, writeSized(frame, key, at));

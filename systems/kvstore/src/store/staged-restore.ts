@@ -12,7 +12,7 @@ import type { Args } from "./collections/arguments.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
-import { MAX_VALUE_BYTES, type Query, runOperation } from "./operations.ts";
+import { atomically, MAX_VALUE_BYTES, orReplyError, type Query, runOperation } from "./operations.ts";
 import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
 import { HANDING_OVER, isSlotsRow, multiDatabaseProblem } from "./slot-ownership.ts";
 import { valueIn } from "./value.ts";
@@ -51,6 +51,11 @@ export const RESTORE_OPERATIONS = {
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
 const BY_CODE = new Map<number, Run>(Object.values(RESTORE_OPERATIONS).map(({ code, run }) => [code, run]));
+
+/** The steps that write rows. `perform` has a savepoint for each of its operations, and the rest switch whole tables. */
+const ROW_CODES = new Set<number>(
+  (["add", "extend", "addParts", "extendPart"] as const).map((name) => RESTORE_OPERATIONS[name].code),
+);
 
 export const isRestoreOperation = ({ code }: Operation): boolean => BY_CODE.has(code);
 
@@ -94,7 +99,10 @@ export class StagedRestore {
 
   /** Runs an operation of `RESTORE_OPERATIONS`. Returns undefined for any other operation. */
   run({ code, args }: DecodedOperation): Reply | undefined {
-    return BY_CODE.get(code)?.(this, String(args[0]), args.slice(1));
+    const step = BY_CODE.get(code);
+    if (!step) return undefined;
+    const run = (): Reply => step(this, String(args[0]), args.slice(1));
+    return ROW_CODES.has(code) ? atomically(this.#staging, run, args, NO_QUERIES) : orReplyError(run);
   }
 
   begin(id: string): Reply {

@@ -7,8 +7,7 @@
  *     2, 3                       the same for a collection; collections/head.ts describes its bytes
  *     6, 7                       the same for a hash in which fields expire; its bytes begin with `FieldTimes`
  */
-import { Buffer } from "node:buffer";
-import { copyInto } from "../buffers.ts";
+import { allocate, copyInto } from "../buffers.ts";
 import { WRONG_TYPE } from "../errors.ts";
 
 const EXPIRES = 1;
@@ -37,9 +36,8 @@ export const storedValue = (value: Uint8Array, expiresAt?: number): Buffer => wi
 /** The stored form of a string of this length, which begins with `start`, and is followed by zeros. */
 export function storedPadded(start: Uint8Array, length: number, expiresAt?: number): Buffer {
   const stored = allocateStored(NO_EXPIRY_TAG, length, expiresAt);
-  const at = stored.length - length;
-  stored.set(start, at);
-  return stored.fill(0, at + start.length);
+  stored.set(start, stored.length - length);
+  return stored;
 }
 
 /** The tag of a string that never expires. Nothing else precedes the string. */
@@ -63,7 +61,7 @@ function withTag(tag: number, body: Uint8Array, expiresAt: number | undefined): 
 }
 
 function allocateStored(tag: number, length: number, expiresAt: number | undefined): Buffer {
-  const stored = Buffer.allocUnsafe((expiresAt === undefined ? 1 : 1 + EXPIRY_BYTES) + length);
+  const stored = allocate((expiresAt === undefined ? 1 : 1 + EXPIRY_BYTES) + length);
   stored[0] = expiresAt === undefined ? tag : tag | EXPIRES;
   if (expiresAt !== undefined) stored.writeUIntBE(expiresAt, 1, EXPIRY_BYTES);
   return stored;

@@ -12,4 +12,6 @@ export const LOADED_SCRIPTS_VERSION = 4;
 export const DATABASES_VERSION = 5;
 /** The commands of Redis 7.4, eviction, and slots that belong to shards. */
 export const SHARDS_VERSION = 6;
-export const COMMANDS_VERSION = SHARDS_VERSION;
+/** Setting the store's time back (clock.ts). */
+export const INTEGRITY_VERSION = 7;
+export const COMMANDS_VERSION = INTEGRITY_VERSION;

@@ -1,9 +1,5 @@
 /** Creates Buffer views into one buffer, faster than `subarray`. */
-
-type View = new (buffer: ArrayBufferLike, byteOffset: number, length: number) => Buffer;
-
-/** The class with which typed arrays derive a Buffer from another. */
-const BufferView = (Buffer as unknown as { readonly [Symbol.species]: View })[Symbol.species];
+import { BufferView } from "../buffers.ts";
 
 /** `subarray` asks native code for the underlying memory each time, which takes longer than making the view. */
 export class Views {

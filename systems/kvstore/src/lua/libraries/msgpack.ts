@@ -1,5 +1,5 @@
 /** Lua's `cmsgpack`. Strings are treated as bytes. The hex numbers are MessagePack's format tags (msgpack.org). */
-import { fromLatin1 } from "../../buffers.ts";
+import { allocate, fromLatin1 } from "../../buffers.ts";
 import type { Arguments, Library } from "../arguments.ts";
 import { LuaTable } from "../table.ts";
 import type { Value } from "../values.ts";
@@ -13,7 +13,7 @@ const ARRAY_TAGS = [0, 0xdc, 0xdd] as const;
 const MAP_TAGS = [0, 0xde, 0xdf] as const;
 
 class Writer {
-  #bytes = Buffer.allocUnsafe(256);
+  #bytes = allocate(256);
   #size = 0;
 
   get text(): string {
@@ -37,7 +37,7 @@ class Writer {
     const at = this.#size;
     this.#size += length;
     if (this.#size > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(2 * this.#size);
+      const larger = allocate(2 * this.#size);
       this.#bytes.copy(larger, 0, 0, at);
       this.#bytes = larger;
     }

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
-import { EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import type { KvServer } from "../../server/server.ts";
 import { THROTTLE_FILL } from "../../server/write-throttle.ts";
@@ -308,7 +308,7 @@ const NO_CLAIMS: readonly SlotClaim[] = [];
 /** The message as JSON, then the rows, each with its length. */
 function encode(message: Message, rows: Uint8Array = EMPTY): Buffer {
   const text = Buffer.from(JSON.stringify(message));
-  const body = Buffer.allocUnsafe(sizedLength(text) + sizedLength(rows));
+  const body = allocate(sizedLength(text) + sizedLength(rows));
   writeSized(body, rows, writeSized(body, text, 0));
   return body;
 }

@@ -2,6 +2,8 @@
  * Carries published messages to the other members: those of PUBLISH to all, those of SPUBLISH to the members of this
  * shard. As in Redis Cluster, a member that can't be reached misses them.
  */
+
+import { allocate } from "../../buffers.ts";
 import type { Shards } from "../../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
 import type { Backend } from "../backend.ts";
@@ -17,7 +19,7 @@ export function forward(
   name: Buffer,
   message: Buffer,
 ): void {
-  const body = Buffer.allocUnsafe(sizedLength(name) + sizedLength(message));
+  const body = allocate(sizedLength(name) + sizedLength(message));
   writeSized(body, message, writeSized(body, name, 0));
   if (kind === "channel") {
     shards.bus.broadcast(TOPICS.channel, body);

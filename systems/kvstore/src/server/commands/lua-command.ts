@@ -76,6 +76,7 @@ export function luaCommand(
 }
 
 function outcomeOf({ calls }: PreparedScript, result: Result): CommandResult {
+  calls.throwIfFailed();
   const reply = result instanceof ReplyError ? result : toReply(result, calls.respVersion);
   return { reply, operations: calls.operations, afterCommit: calls.afterCommit };
 }

@@ -5,7 +5,7 @@
 
 import { performance } from "node:perf_hooks";
 import { fromLatin1 } from "../../buffers.ts";
-import { KvStoreError } from "../../errors.ts";
+import { KvStoreError, messageOf } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import type { Value } from "../../lua/values.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
@@ -50,6 +50,7 @@ export class ScriptCalls implements ScriptHost {
   readonly #clusterCheck: CallCheck | undefined;
   #writtenBytes = 0;
   #logLines = 0;
+  #failure: unknown;
 
   constructor(
     session: Session,
@@ -69,9 +70,26 @@ export class ScriptCalls implements ScriptHost {
 
   /** For a script on the main thread. A slow command throws, which restarts the script on a worker thread. */
   call(words: readonly string[]): Value {
-    const value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
+    this.throwIfFailed();
+    let value: MaybePromise<Value> | typeof LONG;
+    try {
+      value = unlessLong(this.#session.server.workLimits, () => this.callFromThread(words));
+    } catch (error) {
+      // No call here: the stack may be full.
+      this.#failure = error;
+      throw error;
+    }
     if (value === LONG) throw new ScriptLimitError();
     return value as Value;
+  }
+
+  /**
+   * Throws if a command has failed for a reason of this member's own. Lua takes a RangeError, such as a lack of memory,
+   * for its own stack overflow: `pcall` catches it, and without `pcall` the earlier writes would be kept.
+   */
+  throwIfFailed(): void {
+    if (this.#failure !== undefined)
+      throw new KvStoreError("failed", messageOf(this.#failure), { cause: this.#failure });
   }
 
   callFromThread(words: readonly string[]): MaybePromise<Value> {

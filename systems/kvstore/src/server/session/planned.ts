@@ -153,9 +153,10 @@ function write(
   return outcomeOf(command, operation, runOperation(space, operation as DecodedOperation, session.server.query));
 }
 
+/** A refused write has changed nothing, so it is not logged. A member of an earlier version might keep a part of it. */
 const outcomeOf = (command: WriteCommand, operation: Operation, reply: Reply): CommandResult => ({
   reply: replyToWrite(command, reply),
-  operations: [operation],
+  operations: reply instanceof ReplyError ? [] : [operation],
 });
 
 /** Like `writeOrOffload`, for a read. */

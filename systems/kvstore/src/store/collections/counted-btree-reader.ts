@@ -11,15 +11,19 @@
  * In a sorted sequence, a child's separator key is at most its first item, and greater than every item
  * before it. The first child's separator is never read. Nodes that have become small are not merged. Each has at least
  * one item, so there are never more nodes than items.
+ *
+ * Earlier versions could leave a head that counts more items than the nodes hold. So no count is trusted further than
+ * the node's own bytes go.
  */
 
 import { Buffer } from "node:buffer";
-import { copyOf, EMPTY } from "../../buffers.ts";
+import { allocate, copyOf, EMPTY } from "../../buffers.ts";
+import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import { type Span, setUint48, spanOf, uint32At, uint48At } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import { Views } from "../views.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemIn, itemOffset, itemOffsets } from "./runs.ts";
+import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemIn, itemOffsetIn, itemOffsets } from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -40,7 +44,7 @@ export function rootIn(typeMeta: Buffer): Root {
 }
 
 export function rootBytes({ id, height, lastId }: Root): Buffer {
-  const typeMeta = Buffer.allocUnsafe(1 + 2 * ID_BYTES);
+  const typeMeta = allocate(1 + 2 * ID_BYTES);
   typeMeta[0] = height;
   setUint48(typeMeta, id, 1);
   setUint48(typeMeta, lastId, 1 + ID_BYTES);
@@ -64,7 +68,7 @@ export class CountedBTreeReader {
 
   at(index: number): Buffer {
     const { leaf, first } = this.#leafAt(index);
-    return copyOf(meteredItem(itemAt(leaf.bytes, itemOffset(leaf.bytes, index - first, leaf.start))));
+    return copyOf(meteredItem(itemAt(leaf.bytes, itemOffsetIn(leaf, index - first))));
   }
 
   /**
@@ -78,6 +82,7 @@ export class CountedBTreeReader {
       const run = new Views(copyItems(leaf, next - first - (isReverse ? max - 1 : 0), max));
       const starts = itemOffsets(run.bytes);
       const count = starts.length - 1;
+      if (isReverse && count < max) throw INCONSISTENT_COLLECTION;
       for (let i = 0; i < count; i++) yield meteredItem(itemIn(run, starts[isReverse ? count - 1 - i : i] as number));
       next += isReverse ? -count : count;
       left -= count;
@@ -113,7 +118,9 @@ export class CountedBTreeReader {
   }
 
   protected nodeBytes(id: number): Span {
-    return this.#parts.find(NODES, id) ?? EMPTY_SPAN;
+    const node = this.#parts.find(NODES, id);
+    if (!node && this.itemCount > 0) throw INCONSISTENT_COLLECTION;
+    return node ?? EMPTY_SPAN;
   }
 
   protected innerNode(id: number): InnerNode {
@@ -139,11 +146,13 @@ export class InnerNode {
   readonly #childTableOffset: number;
   readonly #counts: Span;
 
-  constructor({ bytes, start }: Span, counts: Span) {
+  constructor({ bytes, start, end }: Span, counts: Span) {
     this.#bytes = bytes;
     this.#childTableOffset = start + 2;
     this.#counts = counts;
     this.size = (counts.end - counts.start) / ID_BYTES;
+    const hasChildren = this.size > 0 && this.#separatorOffset(0) <= end && this.#separatorOffset(this.size) === end;
+    if (!hasChildren) throw INCONSISTENT_COLLECTION;
   }
 
   childId(child: number): number {

@@ -2,7 +2,9 @@
  * Inserts into and removes from the counted B+ tree of a large list or sorted set (counted-btree-reader.ts). Nearly all
  * changes affect a single leaf. The others split nodes, add a root above them, or remove nodes.
  */
-import { copyInto, EMPTY } from "../../buffers.ts";
+
+import { allocate, copyInto, EMPTY } from "../../buffers.ts";
+import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import {
   type Span,
   setUint32,
@@ -31,7 +33,7 @@ import {
   encodeRun,
   fitsInNode,
   itemEnd,
-  itemOffset,
+  itemOffsetIn,
   itemOffsets,
   type Side,
   spliceRun,
@@ -124,7 +126,7 @@ export class CountedBTree extends CountedBTreeReader {
       id = node.childId(child);
     }
     const run = this.nodeBytes(id);
-    const at = left === count ? run.end : itemOffset(run.bytes, left, run.start);
+    const at = left === count ? run.end : itemOffsetIn(run, left);
     return this.#tryEditInPlace({ parent, leaf: id, count }, run, at, removed, item);
   }
 
@@ -152,6 +154,7 @@ export class CountedBTree extends CountedBTreeReader {
   ): boolean {
     if (removed > 0 && at >= end) return false;
     const to = removed > 0 ? itemEnd(bytes, at) : at;
+    if (!(to <= end)) throw INCONSISTENT_COLLECTION;
     const added = item ? sizedLength(item) : 0;
     const difference = (item ? 1 : 0) - removed;
     if (count + difference === 0 || !fitsInNode(count + difference, end - start - (to - at) + added)) return false;
@@ -195,6 +198,7 @@ export class CountedBTree extends CountedBTreeReader {
     const child =
       removed === 0 && this.#isSorted ? node.childForItem(items[0] as Buffer) : node.childForIndex(index).child;
     const first = node.itemsBefore(child);
+    if (index + removed > node.itemsBefore(node.size)) throw INCONSISTENT_COLLECTION;
     if (index + removed > first + node.itemsUnder(child)) return this.#removeAcross(id, height, node, change);
     const nodes = this.#spliceSubtree(node.childId(child), height - 1, { index: index - first, removed, items });
     if (nodes.length === 1) {
@@ -211,6 +215,7 @@ export class CountedBTree extends CountedBTreeReader {
   #spliceLeaf(id: number, { index, removed, items }: Change): Child[] {
     const run = viewOf(this.nodeBytes(id));
     const starts = itemOffsets(run);
+    if (index + removed >= starts.length) throw INCONSISTENT_COLLECTION;
     const size = starts.length - 1 - removed + items.length;
     if (size === 0) {
       this.#parts.remove(NODES, id);
@@ -333,7 +338,7 @@ function separatorBetween(last: Buffer, first: Buffer): Buffer {
 
 function encodeInnerNode(children: readonly Child[]): Buffer {
   const separatorsAt = 2 + children.length * CHILD_BYTES;
-  const node = Buffer.allocUnsafe(children.reduce((size, { separator }) => size + separator.length, separatorsAt));
+  const node = allocate(children.reduce((size, { separator }) => size + separator.length, separatorsAt));
   let at = node.writeUInt16BE(children.length, 0);
   let end = 0;
   for (const { id, separator } of children) {

@@ -9,7 +9,7 @@
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `MAX_SHORT_NAME_BYTES`
  */
 import { createHash } from "node:crypto";
-import { copyInto, EMPTY } from "../../buffers.ts";
+import { allocate, copyInto, EMPTY } from "../../buffers.ts";
 import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
@@ -329,7 +329,7 @@ export function pairsIn(run: Buffer): Member[] {
 }
 
 function checksumBytes(value: number): Buffer {
-  const bytes = Buffer.allocUnsafe(4);
+  const bytes = allocate(4);
   setUint32(bytes, value % CHECKSUM_RANGE, 0);
   return bytes;
 }

@@ -9,7 +9,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY } from "../../buffers.ts";
 import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
@@ -54,7 +54,7 @@ export class PartsReader {
 
   /** The full key of a part. The caller must fill in its last `length` bytes. */
   keyFor(table: number, length: number): Buffer {
-    const key = Buffer.allocUnsafe(PREFIX_BYTES + length);
+    const key = allocate(PREFIX_BYTES + length);
     setUint48(key, this.id, 0);
     key[ID_BYTES] = table;
     return key;
@@ -220,7 +220,7 @@ const NUMERIC_KEY_BUFFER = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
 
 function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
   const isNumber = typeof key === "number";
-  const bytes = isNumber ? NUMERIC_KEY_BUFFER : Buffer.allocUnsafe(PREFIX_BYTES + key.length);
+  const bytes = isNumber ? NUMERIC_KEY_BUFFER : allocate(PREFIX_BYTES + key.length);
   setUint48(bytes, id, 0);
   bytes[ID_BYTES] = table;
   if (isNumber) setUint48(bytes, key, PREFIX_BYTES);

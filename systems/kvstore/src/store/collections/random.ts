@@ -2,6 +2,8 @@
  * Picks random members for commands such as SPOP. The logged command carries a seed, so that every replica picks the
  * same ones. The members that follow from a seed must therefore never change.
  */
+
+import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import type { Member, ReadableMembers } from "./members.ts";
 
 /** Returns a number in [0, 1). */
@@ -23,6 +25,7 @@ export function randomSourceFrom(seed: Buffer): RandomSource {
 
 /** When more than one in this many members is wanted, reading all of them is cheaper. */
 const READ_ALL_RATIO = 16;
+const MAX_PICKS_PER_MEMBER = 64;
 
 /** Picks `count` different members, or all if there are fewer. Negative: that many members, with repetitions. */
 export function pickRandom(members: ReadableMembers, count: number, random: RandomSource): readonly Member[] {
@@ -38,9 +41,15 @@ const picker = (list: readonly Member[], random: RandomSource) => (): Member | u
   list[Math.floor(random() * list.length)];
 
 const pickWithRepeats = (count: number, pick: () => Member | undefined): Member[] =>
-  Array.from({ length: count }, () => pick() as Member);
+  Array.from({ length: count }, () => existing(pick()));
+
+function existing(member: Member | undefined): Member {
+  if (!member) throw INCONSISTENT_COLLECTION;
+  return member;
+}
 
 function pickByShuffle(list: Member[], count: number, random: RandomSource): Member[] {
+  if (list.length < count) throw INCONSISTENT_COLLECTION;
   for (let i = 0; i < count; i++) {
     const other = i + Math.floor(random() * (list.length - i));
     [list[i], list[other]] = [list[other] as Member, list[i] as Member];
@@ -50,8 +59,10 @@ function pickByShuffle(list: Member[], count: number, random: RandomSource): Mem
 
 function pickDistinct(members: ReadableMembers, count: number, random: RandomSource): Member[] {
   const found = new Map<string, Member>();
-  while (found.size < count) {
-    const member = members.randomMember(random()) as Member;
+  for (let picks = 0; found.size < count; picks++) {
+    // The members may be fewer than their count says, or their checksums so close that most are never hit.
+    if (picks > MAX_PICKS_PER_MEMBER * count) return pickByShuffle([...members.all()], count, random);
+    const member = existing(members.randomMember(random()));
     found.set(member[0].toString("latin1"), member);
   }
   return [...found.values()];

@@ -3,8 +3,9 @@
  * tree (counted-btree.ts) consist of them.
  */
 
-import { Buffer } from "node:buffer";
-import { copyRange, EMPTY } from "../../buffers.ts";
+import type { Buffer } from "node:buffer";
+import { allocate, copyRange, EMPTY } from "../../buffers.ts";
+import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import { type Span, sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import { Views } from "../views.ts";
@@ -63,9 +64,10 @@ export const encodeRun = (items: readonly Uint8Array[]): Buffer => spliceRun(EMP
 
 /** The run with its bytes `from` (inclusive) to `to` (exclusive) replaced by the items. */
 export function spliceRun(run: Buffer, from: number, to: number, items: readonly Uint8Array[]): Buffer {
+  if (!(from >= 0 && from <= to && to <= run.length)) throw INCONSISTENT_COLLECTION;
   const length = run.length - (to - from) + runBytes(items);
   chargeSteps(0, length);
-  const next = Buffer.allocUnsafe(length);
+  const next = allocate(length);
   copyRange(next, 0, run, 0, from);
   copyRange(next, writeRun(next, items, from), run, to, run.length);
   return next;
@@ -84,6 +86,7 @@ export function itemAt(run: Buffer, start: number): Buffer {
 /** Like `itemAt`, but faster for several items of one run. */
 export function itemIn(run: Views, start: number): Buffer {
   const from = varintEnd(run.bytes, start);
+  if (from > run.bytes.length) throw INCONSISTENT_COLLECTION;
   return run.of(from, Math.min(varintAt(run.bytes, start), run.bytes.length - from));
 }
 
@@ -91,6 +94,14 @@ export function itemIn(run: Views, start: number): Buffer {
 export function itemOffset(run: Buffer, index: number, start = 0): number {
   let at = start;
   for (let left = index; left > 0; left--) at = itemEnd(run, at);
+  return at;
+}
+
+/** Like `itemOffset`, for an item that must be in the span. Other keys' rows lie behind that. */
+export function itemOffsetIn({ bytes, start, end }: Span, index: number): number {
+  let at = start;
+  for (let left = index; left > 0 && at < end; left--) at = itemEnd(bytes, at);
+  if (!(index >= 0 && at < end && itemEnd(bytes, at) <= end)) throw INCONSISTENT_COLLECTION;
   return at;
 }
 
@@ -109,11 +120,13 @@ export function countItems(run: Buffer): number {
 }
 
 /** A run with copies of up to `count` items, from the one at this index on. */
-export function copyItems({ bytes, start, end }: Span, index: number, count: number): Buffer {
-  const from = itemOffset(bytes, index, start);
+export function copyItems(span: Span, index: number, count: number): Buffer {
+  const { bytes, end } = span;
+  const from = itemOffsetIn(span, index);
   let to = from;
   for (let left = count; left > 0 && to < end; left--) to = itemEnd(bytes, to);
-  const copy = Buffer.allocUnsafe(to - from);
+  if (!(to <= end)) throw INCONSISTENT_COLLECTION;
+  const copy = allocate(to - from);
   copyRange(copy, 0, bytes, from, to);
   return copy;
 }

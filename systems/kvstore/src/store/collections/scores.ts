@@ -2,7 +2,9 @@
  * Scores are 64-bit floating-point numbers. They are read and printed as Redis does, and stored as bytes that sort as
  * the numbers do.
  */
+
 import { Buffer } from "node:buffer";
+import { allocate } from "../../buffers.ts";
 import { setUint32, uint32At } from "../bytes.ts";
 
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
@@ -68,7 +70,7 @@ const SCRATCH = new DataView(new ArrayBuffer(SCORE_BYTES));
 const SIGN = 0x80000000;
 
 export function scoreBytes(score: number): Buffer {
-  const bytes = Buffer.allocUnsafe(SCORE_BYTES);
+  const bytes = allocate(SCORE_BYTES);
   writeScore(bytes, score, 0);
   return bytes;
 }

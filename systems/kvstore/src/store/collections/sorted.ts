@@ -5,7 +5,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { copyInto, EMPTY } from "../../buffers.ts";
+import { allocate, copyInto, EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
 import { upTo } from "./bounds.ts";
@@ -35,7 +35,7 @@ export interface ReadableSortedSet extends ReadableItems {
 const itemOfMember = ([name, score]: Member): Buffer => Buffer.concat([score, name]);
 
 function itemOf(name: Uint8Array, score: number): Buffer {
-  const item = Buffer.allocUnsafe(SCORE_BYTES + name.length);
+  const item = allocate(SCORE_BYTES + name.length);
   writeScore(item, score, 0);
   copyInto(item, name, SCORE_BYTES);
   return item;

@@ -3,7 +3,7 @@
  * of large collections (directory.ts).
  */
 
-import { EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY } from "../../buffers.ts";
 import { setUint48, uint48At } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { CollectionParts, isSystemRow } from "../collections/parts.ts";
@@ -20,7 +20,7 @@ export const DB_PREFIX_BYTES = DB_AT + NUMBER_BYTES;
 
 /** The LMDB key for a client's key. */
 export function rowKeyOf(physicalDb: number, key: Uint8Array = EMPTY): Buffer {
-  const bytes = Buffer.allocUnsafe(DB_PREFIX_BYTES + key.length);
+  const bytes = allocate(DB_PREFIX_BYTES + key.length);
   setUint48(bytes, 0, 0);
   bytes[TABLE_AT] = TABLES.keys;
   setUint48(bytes, physicalDb, DB_AT);

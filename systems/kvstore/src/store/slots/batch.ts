@@ -6,7 +6,7 @@
  * A large value is split into pieces, one per batch. The last piece has the row's own kind, plus the flag `IS_JOINED`.
  */
 
-import { EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY } from "../../buffers.ts";
 import { ByteReader, sizedLength, writeSized } from "../bytes.ts";
 
 /** These numbers are stored in logs and must never change. */
@@ -51,7 +51,7 @@ export function* itemsIn(batch: Uint8Array): Generator<Item> {
 
 export class BatchWriter {
   readonly #complete: Buffer[] = [];
-  #bytes = Buffer.allocUnsafe(BATCH_BYTES);
+  #bytes = allocate(BATCH_BYTES);
   #at = 0;
   #items = 0;
   #owner: Uint8Array | undefined;

@@ -15,13 +15,8 @@ export function changeSlots(ownership: SlotOwnership, [text, batch = EMPTY]: rea
   const record = applyChange(ownership.record, change);
   if (!record || (change.type === "join" && ownership.whyNotJoin(change.shard) !== undefined)) return 0;
   if (change.type === "stage" && change.batch > 1) expectGarbage();
-  const rows = new SlotImport(ownership, record.version);
-  try {
-    rows.run(batch);
-  } catch (error) {
-    ownership.write({ ...record, incoming: undefined, hasLeftovers: true });
-    throw error;
-  }
+  const rows = new SlotImport(ownership, record.version, change.type === "stage" ? change.move.slots : undefined);
+  rows.run(batch);
   const hiddenKeys = Math.max(0, record.hiddenKeys + rows.addedKeys);
   ownership.write({ ...record, hiddenKeys, hiddenBytes: Math.max(0, record.hiddenBytes + rows.addedBytes) });
   return 1;

@@ -2,7 +2,9 @@
  * Stores a batch of a slot migration (batch.ts) on the target shard. Its keys stay hidden from clients until the shard
  * owns their slots, and cause no notifications.
  */
+
 import { KvStoreError, newerVersion } from "../../errors.ts";
+import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { uint48Bytes } from "../bytes.ts";
 import { collectionIdIn, decode, encode, typeOf } from "../collections/head.ts";
 import { CollectionParts, newCollection } from "../collections/parts.ts";
@@ -26,18 +28,23 @@ export class SlotImport {
   addedBytes = 0;
   readonly #ownership: SlotOwnership;
   readonly #version: number;
+  readonly #movingSlots: Uint8Array | undefined;
   readonly #pieces: CollectionParts;
   /** The key prefix of the large collection whose rows ("parts") come next. */
   #prefix: Buffer | undefined;
 
-  /** `version` is that of the shard's migration state (shards/record.ts). It differs for each batch. */
-  constructor(ownership: SlotOwnership, version: number) {
+  /**
+   * `version` is that of the shard's migration state (shards/record.ts). It differs for each batch. `slots` are those
+   * that move here; undefined for a batch that removes leftovers.
+   */
+  constructor(ownership: SlotOwnership, version: number, slots: SlotRanges | undefined) {
+    this.#movingSlots = slots && slotTable(slots);
     this.#ownership = ownership;
     this.#version = version;
     this.#pieces = new CollectionParts(ownership.space.parts, 0);
   }
 
-  /** Throws `corrupt` for a batch that does not fit the ones before. Some of its rows may be stored by then. */
+  /** Throws `corrupt` for a batch that does not fit the ones before. */
   run(batch: Uint8Array): void {
     for (const { kind, key, value } of itemsIn(batch))
       this.#store(kind & ~IS_JOINED, key, kind & IS_JOINED ? this.#joinPieces(value) : value);
@@ -75,6 +82,7 @@ export class SlotImport {
 
   #checkForeign(key: Buffer): Buffer {
     if (!this.#ownership.isForeign(key)) throw badBatch("a key of one of this shard's own slots");
+    if (this.#movingSlots?.[slotOf(key)] === 0) throw badBatch("a key of a slot that is not moving");
     return key;
   }
 

@@ -11,6 +11,8 @@
  * Its metadata caches the row count, first key and last key of BY_TIME. Most changes need these, and a scan from the
  * start of the table would have to skip the tombstones of all fields that just expired.
  */
+
+import { allocate } from "../../../buffers.ts";
 import { setUint48, uint48At, uint48Bytes } from "../../bytes.ts";
 import type { ReadablePartsTable } from "../../keyspace.ts";
 import { type Head, isPacked } from "../head.ts";
@@ -103,7 +105,7 @@ export class PackedExpiries implements Expiries {
   summary(): ExpirySummary | undefined {
     const [earliest, latest] = [this.#times[0], this.#times.at(-1)];
     if (earliest === undefined || latest === undefined) return undefined;
-    const typeMeta = Buffer.allocUnsafe(this.#times.length * TIME_BYTES);
+    const typeMeta = allocate(this.#times.length * TIME_BYTES);
     for (const [i, time] of this.#times.entries()) setUint48(typeMeta, time, i * TIME_BYTES);
     return { count: this.#times.length, earliest, latest, typeMeta };
   }

@@ -7,6 +7,8 @@
  *     (length | group) | consumer             last seen, last active, how many are pending
  *     (length | group) | (length | consumer) | id       the same pending entry, by its consumer
  */
+
+import { allocate } from "../../../buffers.ts";
 import { sizedLength, writeSized } from "../../bytes.ts";
 import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
@@ -45,7 +47,7 @@ export interface Consumer {
 }
 
 function lengthPrefixed(...names: readonly Uint8Array[]): Buffer {
-  const bytes = Buffer.allocUnsafe(names.reduce((size, name) => size + sizedLength(name), 0));
+  const bytes = allocate(names.reduce((size, name) => size + sizedLength(name), 0));
   names.reduce((at, name) => writeSized(bytes, name, at), 0);
   return bytes;
 }
@@ -115,7 +117,7 @@ export class Groups extends GroupsReader {
   }
 
   put({ name, lastId, read }: Group): void {
-    const value = Buffer.allocUnsafe(ID_BYTES + 6);
+    const value = allocate(ID_BYTES + 6);
     value.set(idBytes(lastId));
     value.writeUIntBE(read === undefined ? UNKNOWN_READ : Math.min(read, MAX_READ), ID_BYTES, 6);
     this.#parts.put(GROUPS, name, value);
@@ -127,7 +129,7 @@ export class Groups extends GroupsReader {
   }
 
   putConsumer(group: Uint8Array, { name, seenAt, activeAt, pending }: Consumer): void {
-    const value = Buffer.allocUnsafe(18);
+    const value = allocate(18);
     let at = 0;
     for (const part of [seenAt, activeAt, pending]) at = value.writeUIntBE(part, at, 6);
     this.#parts.put(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]), value);
@@ -149,7 +151,7 @@ export class Groups extends GroupsReader {
     const old = this.pendingAt(group, id);
     if (old && Buffer.compare(old.consumer, consumer) !== 0) this.acknowledge(group, id);
     const isNew = !old || Buffer.compare(old.consumer, consumer) !== 0;
-    const value = Buffer.allocUnsafe(10 + consumer.length);
+    const value = allocate(10 + consumer.length);
     value.writeUIntBE(deliveredAt, 0, 6);
     value.writeUInt32BE(Math.min(deliveries, MAX_DELIVERIES), 6);
     value.set(consumer, 10);

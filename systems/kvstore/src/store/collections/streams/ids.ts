@@ -1,6 +1,5 @@
 /** Ids of stream entries: milliseconds and a sequence number, 64 bits each, in one bigint that sorts by both. */
-import { Buffer } from "node:buffer";
-import { copyInto } from "../../../buffers.ts";
+import { allocate, copyInto } from "../../../buffers.ts";
 
 export type Id = bigint;
 
@@ -29,7 +28,7 @@ export function parseId(text: string, defaultSequence: bigint): Id | undefined {
 }
 
 export function idBytes(id: Id): Buffer {
-  const bytes = Buffer.allocUnsafe(ID_BYTES);
+  const bytes = allocate(ID_BYTES);
   writeId(bytes, id, 0);
   return bytes;
 }

@@ -3,8 +3,7 @@
  * own (parts.ts), and the key's row holds the last id.
  */
 
-import { Buffer } from "node:buffer";
-import { copyOf, copyRange } from "../../../buffers.ts";
+import { allocate, copyOf, copyRange } from "../../../buffers.ts";
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
 import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
@@ -94,7 +93,7 @@ const decodeMeta = (bytes: Buffer): StreamMeta => ({
 const MAX_ADDED = 2 ** 48 - 1;
 
 function encodeMeta({ lastId, maxDeletedId, added, firstId }: StreamMeta): Buffer {
-  const bytes = Buffer.allocUnsafe(FIRST_ID_AT + ID_BYTES);
+  const bytes = allocate(FIRST_ID_AT + ID_BYTES);
   writeId(bytes, lastId, 0);
   writeId(bytes, maxDeletedId, ID_BYTES);
   setUint48(bytes, Math.min(added, MAX_ADDED), ADDED_AT);
