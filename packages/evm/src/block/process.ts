@@ -1,4 +1,5 @@
 /** Validates and executes a block, and checks its header against the results. */
+import { damageIn } from "@coracle/base/integrity";
 import { areEqual, plainView } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
@@ -104,6 +105,7 @@ function runTransactions(
       if (!isSystem) checkTransaction(transaction, rules);
       run.transact(transaction);
     } catch (error) {
+      if (damageIn(error)) throw error;
       throw invalid(header, `transaction ${index} can't be in it: ${(error as Error).message}`, error);
     }
     index++;

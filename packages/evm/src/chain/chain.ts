@@ -1,4 +1,6 @@
 /** An Ethereum chain on disk: builds, imports and rewinds blocks, together with their state. */
+import assert from "node:assert/strict";
+import type { MemberDigest, Pace } from "@coracle/base/integrity";
 import type { ChainEvent } from "../backend.ts";
 import type { Block } from "../block/block.ts";
 import { type Header, hashHeader } from "../block/header.ts";
@@ -14,7 +16,9 @@ import type { Address, Bytes, Hash, StateChanges, StateReader } from "../types.t
 import type { Witness } from "../witness/witness.ts";
 import { type BranchChange, switchBranch } from "./branch.ts";
 import { type ExecutedBlock, packBlock } from "./codec.ts";
+import { digestsOf } from "./digests.ts";
 import type { Executor } from "./executor.ts";
+import type { ChainFiles } from "./files.ts";
 import type { ExportedState } from "./genesis.ts";
 import { type BlockRange, makeWitness } from "./make-witness.ts";
 import { prune } from "./prune.ts";
@@ -42,6 +46,7 @@ export interface ChainPosition {
 }
 
 export interface ChainDependencies {
+  readonly files: ChainFiles;
   readonly store: ChainStore;
   readonly states: StateStore;
   readonly forks: ForkSchedule;
@@ -179,6 +184,7 @@ export class Chain {
     const { block, state, changed } = candidate;
     const { number } = block.header;
     if (!areEqual(block.header.parentHash, this.#headHash)) throw this.#wrongParentError(block.header, packed.hash);
+    assert(areEqual(state.root, block.header.stateRoot), "A block must be stored with the state that it names.");
     const keepFrom = this.#deps.keepFrom?.(number);
     // Store the state before the block. A state without its block is found and undone at the next start, but a block
     // without its state would have to be executed again.
@@ -324,10 +330,21 @@ export class Chain {
     return this.#deps.store.queue?.hasFailed ?? false;
   }
 
+  /**
+   * Checks every page and checksum, and the state against its tries and the head's root, while the chain goes on. Rejects
+   * with a DamageError, or with `unknown-state` if the chain is restored or closed meanwhile.
+   */
+  scrub(pace: Pace): Promise<void> {
+    return this.#deps.files.scrub(pace);
+  }
+
+  /** The hashes of some blocks up to `newest`, chosen so that members at different heights can be compared. */
+  digests(member: string, newest = this.#head.number): MemberDigest[] {
+    return digestsOf(this.reader, member, Number(newest));
+  }
+
   async close(): Promise<void> {
-    await this.flush();
-    await this.#deps.states.close();
-    await this.#deps.store.close();
+    await this.flush().finally(() => this.#deps.files.close());
   }
 
   #moveTo(hash: Hash, header: Header): void {

@@ -7,16 +7,20 @@
  *     [chunk]              the state after the newest block, see ../state/snapshot.ts
  *     []                   the end, for receivers whose pipe stays open
  *
- * A receiver that knows the newest block's hash can check each item as it arrives; `restore.ts` does so.
+ * A receiver that knows the newest block's hash can check each item as it arrives; `verify-copy.ts` does so.
  */
+
 import { join } from "node:path";
-import { decodeHeader } from "../block/header.ts";
 import { EvmError } from "../errors.ts";
+import type { CheckedFile } from "../lmdb/file.ts";
 import { encodeRlp } from "../rlp/encode.ts";
-import { type KeptState, openStateStore, type StateStore } from "../state/store.ts";
+import { openDisk } from "../state/disk.ts";
+import { type KeptState, StateStore } from "../state/store.ts";
+import { snapshotVerifier } from "../state/verify-snapshot.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { Bytes } from "../types.ts";
 import { ChainStore } from "./store.ts";
+import { verifiedBlocks } from "./verify-blocks.ts";
 
 export const COPY_NAME = Buffer.from("coracle chain");
 export const COPY_VERSION = 1n;
@@ -29,6 +33,7 @@ export interface CopyOptions {
 export interface ChainCopy {
   /** The newest block in the copy. */
   readonly newest: BlockId;
+  /** Makes the checks of a restore on each item, and throws a DamageError instead of yielding one that fails. */
   items(options?: CopyOptions): Generator<Bytes>;
   /** Until it is closed, the chain's files grow, because they can't reuse space that becomes free. */
   close(): Promise<void>;
@@ -40,38 +45,38 @@ export interface ChainCopy {
  */
 export function openCopy(dir: string): ChainCopy {
   const store = new ChainStore(join(dir, "blocks"), { isReadOnly: true, manualRefresh: true });
-  const states = openStateStore({ dir: join(dir, "state"), readOnly: true, isFrozen: true });
+  const disk = openDisk({ dir: join(dir, "state"), readOnly: true, isFrozen: true });
+  const states = new StateStore(disk, {});
   // A block's state is stored a moment before the block, so take the newest state whose block exists.
   const head = states.kept.findLast(({ block }) => store.has(block.hash));
   if (!head) throw new EvmError("corrupt", "No block of this chain has its state. Open it once: that repairs it.");
   return {
     newest: head.block,
-    items: (options) => copyOf(store, states, head, options),
+    *items({ blocks = Number.POSITIVE_INFINITY } = {}) {
+      yield encodeRlp([COPY_NAME, COPY_VERSION]);
+      yield* blockItems(store, head, blocks);
+      yield* stateItems(disk.file, states.snapshot(head.root), head);
+      yield encodeRlp([]);
+    },
     close: async () => void (await Promise.all([store.close(), states.close()])),
   };
 }
 
-function* copyOf(
-  store: ChainStore,
-  states: StateStore,
-  head: KeptState,
-  { blocks = Number.POSITIVE_INFINITY }: CopyOptions = {},
-): Generator<Bytes> {
-  yield encodeRlp([COPY_NAME, COPY_VERSION]);
-  let { hash } = head.block;
-  for (let left = blocks; left > 0; left--) {
-    const [block, receipts, header] = [
-      store.read("block", hash),
-      store.read("receipts", hash),
-      store.read("header", hash),
-    ];
-    if (!header) break;
-    yield encodeRlp(block && receipts ? [block, receipts] : [[header]]);
-    const { number, parentHash } = decodeHeader(header);
+function* blockItems(store: ChainStore, head: KeptState, count: number): Generator<Bytes> {
+  let left = count;
+  for (const { header, encodedHeader, body } of verifiedBlocks(store, head.block.hash)) {
+    yield encodeRlp(body ? [body.encoded, body.receipts] : [[encodedHeader]]);
     // Every node can create the first block from the genesis file.
-    if (number <= 1n) break;
-    hash = parentHash;
+    if (--left <= 0 || header.number <= 1n) return;
   }
-  for (const chunk of states.snapshot(head.root)) yield encodeRlp([chunk]);
-  yield encodeRlp([]);
+}
+
+function* stateItems(file: CheckedFile, chunks: Iterator<Bytes>, { root, block }: KeptState): Generator<Bytes> {
+  const verifier = snapshotVerifier(root, block);
+  while (!verifier.isComplete)
+    yield file.verify("the state does not match its root", () => {
+      const chunk: Bytes = chunks.next().value;
+      verifier.add(chunk);
+      return encodeRlp([chunk]);
+    });
 }

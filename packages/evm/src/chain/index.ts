@@ -13,6 +13,10 @@ export type {
   Signer,
   SyncProgress,
 } from "../backend.ts";
+export { verifyChecksum, withChecksum } from "../lmdb/checksum.ts";
+export { reportDamage, watchDamage } from "../lmdb/damage.ts";
+export { CheckedFile } from "../lmdb/file.ts";
+export type { CheckedTable } from "../lmdb/table.ts";
 export { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 export { WriteQueue } from "../lmdb/write-queue.ts";
 export { PoolError, type PoolReason } from "../pool/errors.ts";
@@ -27,6 +31,7 @@ export type { BlockTemplate } from "./build.ts";
 export { type Candidate, Chain, type ChainPosition, type HeadEvent } from "./chain.ts";
 export { type ChainCopy, type CopyOptions, openCopy } from "./copy.ts";
 export { type CopyFileOptions, writeCopy } from "./copy-file.ts";
+export { checkChainFiles } from "./files.ts";
 export type { NodeService } from "./gateway.ts";
 export type { ExportedState, Genesis } from "./genesis.ts";
 export { type ImportResult, importBlocks } from "./import.ts";
@@ -34,5 +39,6 @@ export type { BlockRange } from "./make-witness.ts";
 export { ChainNode, type NodeOptions } from "./node.ts";
 export { type ChainOptions, openChain } from "./open.ts";
 export { backendSource, type ThreadChain } from "./thread.ts";
+export { verifyCopy } from "./verify-copy.ts";
 export { type ChainView, openView } from "./view.ts";
 export { type WitnessOptions, WitnessThread, witnessOf } from "./witness-thread.ts";

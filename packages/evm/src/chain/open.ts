@@ -1,35 +1,28 @@
-import { mkdirSync } from "node:fs";
-import { join } from "node:path";
 import { hashHeader } from "../block/header.ts";
 import { areEqual } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
-import type { WriteQueue } from "../lmdb/write-queue.ts";
+import type { CheckedFile } from "../lmdb/file.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
-import { openStateStore, type StateStore } from "../state/store.ts";
+import { openStateStore, StateStore } from "../state/store.ts";
 import type { Hash } from "../types.ts";
 import { Chain } from "./chain.ts";
 import { packBlock } from "./codec.ts";
 import { Executor, type ExecutorOptions } from "./executor.ts";
+import { ChainFiles, type FilesOptions } from "./files.ts";
 import { type Genesis, genesisBlock } from "./genesis.ts";
 import { genesisState } from "./genesis-state.ts";
 import { StoredChain } from "./reader.ts";
-import { ChainStore } from "./store.ts";
+import type { ChainStore } from "./store.ts";
 
-export interface ChainOptions extends ExecutorOptions {
-  /** A folder that only this chain uses. Created if it does not exist. */
-  readonly dir: string;
+export interface ChainOptions extends ExecutorOptions, FilesOptions {
   readonly genesis: Genesis;
   /**
    * For how many blocks the state is kept: it stays readable, and the chain can return to it. `Infinity` keeps all; see
    * `StateStoreOptions.history`.
    */
   readonly history?: number | undefined;
-  /** Whether to keep the addresses of accounts and the keys of slots, which `Chain.accounts` needs. */
-  readonly keepsPreimages?: boolean;
-  /** Whether the chain is needed only as long as this process runs. If so, nothing waits for the disk. */
-  readonly isTemporary?: boolean;
   /** How many blocks behind the newest one count as final. If left out, `finalize` sets the final block. */
   readonly finalityDistance?: bigint;
   /**
@@ -37,49 +30,43 @@ export interface ChainOptions extends ExecutorOptions {
    * as blocks are added, except for the last two. Default: all are kept.
    */
   readonly keepFrom?: ((head: bigint) => bigint) | undefined;
-  /**
-   * If given, this thread never waits for the disk: blocks and states reach their files through the queue. Other
-   * threads see a block once `Chain.settled` has resolved.
-   */
-  readonly queue?: WriteQueue | undefined;
 }
 
 /**
  * Opens a chain, or creates it from the genesis file. Repairs the effects of interrupted writes. Throws
- * `invalid-genesis` if the folder holds a chain with another genesis, and `corrupt` if the state of its last blocks is
- * lost.
+ * `invalid-genesis` if the folder holds a chain with another genesis. If its files are damaged or one is lost, the
+ * error is one that `damageIn` recognizes.
  */
 export async function openChain(options: ChainOptions): Promise<Chain> {
-  const { dir, genesis, history, keepsPreimages, isTemporary = false, finalityDistance, keepFrom, queue } = options;
+  const { genesis, finalityDistance, keepFrom, queue } = options;
   const forks = ForkSchedule.from(genesis.config);
   await loadFastCurves();
-  mkdirSync(dir, { recursive: true, mode: 0o700 });
-  const store = new ChainStore(join(dir, "blocks"), { isTemporary, queue });
-  // Without a queue no other thread writes, so a read transaction stays current until this one does.
-  const manualRefresh = queue === undefined;
-  const states = openStateStore({
-    dir: join(dir, "state"),
-    history,
-    keepsPreimages,
-    isTemporary,
-    queue,
-    manualRefresh,
-  });
+  const files = await ChainFiles.open(options);
+  const { store } = files;
+  const states = new StateStore(files.disk, options);
   try {
-    if (store.mark("restoring")) {
-      // A restore was interrupted, so delete everything it has written.
-      states.clear();
-      store.write((writer) => writer.clear());
-    }
+    if (!states.head && !files.disk.file.isEmpty("history")) throw lost(files.disk.file, "its list of states is lost");
     initGenesis(store, states, genesis);
     const executor = new Executor(forks, options);
-    repair(store, states, forks, executor);
+    repair(files, states, forks, executor);
     await queue?.flush();
-    return new Chain({ store, states, forks, executor, finalityDistance, keepFrom });
+    return new Chain({ files, store, states, forks, executor, finalityDistance, keepFrom });
   } catch (error) {
-    await Promise.all([store.close(), states.close()]);
+    await files.close();
     throw error;
   }
+}
+
+/** The most blocks that are executed again at a start. */
+const MAX_REPEATED_BLOCKS = 100_000;
+
+function lost(file: CheckedFile, problem: string): EvmError {
+  const cause = file.damaged(problem);
+  return new EvmError(
+    "corrupt",
+    `${cause.message} Restore the folder, or begin anew in an empty one and import the blocks.`,
+    { cause },
+  );
 }
 
 /** Calculates the genesis block at every start, so that a wrong genesis file is noticed. */
@@ -95,6 +82,8 @@ function initGenesis(store: ChainStore, states: StateStore, genesis: Genesis): v
       `This folder holds the chain that begins with block ${toHex(storedHash)}, but the genesis file gives ${toHex(hash)}. Use that chain's file, or another folder.`,
     );
   const { number } = block.header;
+  // No crash empties one file after the other has grown. Taking it for a new one would undo all states.
+  if (!storedHash && states.head && states.head.block.number > number) throw lost(store.file, "its blocks are lost");
   if (isNew) keep(states, { number, hash });
   if (storedHash) return;
   store.write((writer) => {
@@ -109,7 +98,7 @@ function initGenesis(store: ChainStore, states: StateStore, genesis: Genesis): v
  * Makes the two stores agree after a crash. They are written one after the other, so one may have lost more than the
  * other when the machine stopped. Goes back to the newest block that both have, and executes the later blocks again.
  */
-function repair(store: ChainStore, states: StateStore, forks: ForkSchedule, executor: Executor): void {
+function repair({ store, disk }: ChainFiles, states: StateStore, forks: ForkSchedule, executor: Executor): void {
   const chain = new StoredChain(store, states, forks);
   const latest = chain.heads().latest;
   const idOf = (hash: Hash) => store.changedState(hash)?.id ?? hash;
@@ -123,16 +112,13 @@ function repair(store: ChainStore, states: StateStore, forks: ForkSchedule, exec
     }
     withoutState.push(hash);
     const header = chain.header(hash);
-    if (!header || header.number === 0n || withoutState.length > 100_000)
-      throw new EvmError(
-        "corrupt",
-        "The states of this chain's last blocks are lost. Restore the folder, or begin anew in an empty one and import the blocks.",
-      );
+    if (!header || header.number === 0n || withoutState.length > MAX_REPEATED_BLOCKS)
+      throw lost(disk.file, "the states of the last blocks are lost");
     hash = header.parentHash;
   }
   for (const next of withoutState.reverse()) {
     const block = chain.block(next);
-    if (!block) throw new EvmError("corrupt", `Block ${toHex(next)} is lost. Restore the folder from a copy.`);
+    if (!block) throw lost(disk.file, "the states of the last blocks are lost");
     const root = chain.stateRoot(block.header.parentHash) as Hash;
     const { state } = executor.check(block, { root, states, chain });
     states.keep(state, { number: block.header.number, hash: next });

@@ -1,9 +1,10 @@
 /** The block store, in LMDB: blocks, receipts, the canonical chain and the index of transactions. */
-import { type Database, open, type RootDatabase } from "lmdb";
+import { open, type RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
-import { scratchCopy } from "../bytes/scratch-copy.ts";
+import { CheckedFile } from "../lmdb/file.ts";
+import type { ReadView, CheckedTable as Table } from "../lmdb/table.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes, Hash } from "../types.ts";
@@ -46,13 +47,9 @@ const NO_SYNC_FLUSH = 0x10000;
 
 const MAX_CACHED = 1_024;
 
-type Table = Database<Buffer, Bytes>;
-interface View {
-  readonly transaction: ReturnType<RootDatabase["useReadTransaction"]>;
-}
-/** The real signature of `getBinary`; lmdb's types lack the last parameter. */
-type GetBinary = (this: Table, key: Bytes, view?: View) => Buffer | undefined;
 const parts: readonly BlockPart[] = ["header", "block", "senders", "receipts"];
+/** The marks are migrated first: an earlier release then takes the file for that of another chain, and leaves it alone. */
+export const BLOCK_TABLES = ["marks", ...parts, "canonical", "positions", "changed"];
 
 export interface StoreOptions {
   /** Set this if another thread or process writes to the store. */
@@ -73,6 +70,7 @@ export interface StoreOptions {
  * effect completely or not at all, even if the process or the machine stops.
  */
 export class ChainStore {
+  readonly file: CheckedFile;
   readonly #root: RootDatabase<Buffer, Bytes>;
   readonly #parts: Readonly<Record<BlockPart, Table>>;
   readonly #canonical: Table;
@@ -86,7 +84,7 @@ export class ChainStore {
   readonly queue: WriteQueue | undefined;
   readonly #writeBehind: WriteBehind | undefined;
   readonly #manualRefresh: boolean;
-  #readView: View | undefined;
+  #readView: ReadView | undefined;
 
   constructor(
     dir: string,
@@ -104,7 +102,8 @@ export class ChainStore {
     });
     this.queue = queue;
     this.#writeBehind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
-    const table = (name: string): Table => this.#root.openDB<Buffer, Bytes>({ name, ...encoding });
+    this.file = CheckedFile.of(this.#root, { dir, tables: BLOCK_TABLES, isReadOnly });
+    const table = (name: string): Table => this.file.table(name);
     this.#parts = Object.fromEntries(parts.map((part) => [part, table(part)])) as Record<BlockPart, Table>;
     this.#canonical = table("canonical");
     this.#positions = table("positions");
@@ -140,7 +139,7 @@ export class ChainStore {
     const changed = this.#writeBehind?.find(table, name);
     if (changed) return changed.value && Buffer.from(changed.value);
     if (this.#manualRefresh) this.#readView ??= { transaction: this.#root.useReadTransaction() };
-    return (table.getBinary as unknown as GetBinary).call(table, name, this.#readView);
+    return table.get(name, this.#readView);
   }
 
   #cached(name: string, read: () => Hash | undefined): Hash | undefined {
@@ -168,8 +167,7 @@ export class ChainStore {
     const writeBehind = this.#writeBehind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
       if (writeBehind) writeBehind.put(table, name, value);
-      else if (value) table.putSync(name, scratchCopy(value));
-      else table.removeSync(name);
+      else table.write(name, value);
     };
     this.#cache.clear();
     const change = () => {
@@ -194,9 +192,14 @@ export class ChainStore {
         },
       });
     };
-    if (writeBehind) writeBehind.transact(change);
-    else this.#root.transactionSync(change, ABORTABLE | NO_SYNC_FLUSH);
-    this.#cache.clear();
+    try {
+      if (writeBehind) writeBehind.transact(change);
+      else this.#root.transactionSync(change, ABORTABLE | NO_SYNC_FLUSH);
+    } catch (error) {
+      throw this.file.classify(error);
+    } finally {
+      this.#cache.clear();
+    }
   }
 
   /** Makes everything that other threads have written so far visible. */

@@ -6,10 +6,14 @@
  * without any protection from a power loss. Its asynchronous commit runs on another thread, but reads don't see the
  * changes until then. So the changes stay here, and reads look here first.
  */
+
 import { promisify } from "node:util";
+import { damageIn } from "@coracle/base/integrity";
+import { asLmdbDamage } from "@coracle/base/lmdb";
 import { toText } from "../bytes/text.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes } from "../types.ts";
+import { reportDamage } from "./damage.ts";
 import type { WriteQueue } from "./write-queue.ts";
 
 /**
@@ -145,6 +149,8 @@ export class WriteBehind {
     } catch (error) {
       // LMDB tells the reason through a second promise.
       const cause = await (error as { commitError?: Promise<never> }).commitError?.catch((reason: Error) => reason);
+      const damage = damageIn(asLmdbDamage(cause ?? error, dir));
+      if (damage) throw reportDamage(damage, { cause: error });
       const { message } = cause ?? (error as Error);
       throw new EvmError("disk", `${dir} takes no writes: ${message}. All before is safe. Look at its disk.`, {
         cause: error,

@@ -4,26 +4,24 @@
  * process is killed; `flush` waits until they are on the disk. Threads and processes that only read see complete
  * blocks, because each keeps one read transaction for a whole turn of the event loop.
  */
-import { type Database, open, type RootDatabase } from "lmdb";
+import { open } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
-import { scratchCopy } from "../bytes/scratch-copy.ts";
 import { EvmError } from "../errors.ts";
+import { CheckedFile } from "../lmdb/file.ts";
+import { CheckedTable, type RawTable, type ReadView } from "../lmdb/table.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes } from "../types.ts";
 import type { Archive } from "./archive.ts";
-import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
+import { isInTrie } from "./consistency.ts";
+import { MAX_KEY_BYTES, readRowKey, rowKeyBytes, writeRowKey } from "./keys.ts";
 import { RowCache } from "./row-cache.ts";
 import { isPermanent, type RowKey } from "./rows.ts";
-import { bucketOf, findRow, packRows, unpackRows } from "./undo-data.ts";
+import { bucketOf, findRow, packRows, type UndoRow, unpackRows } from "./undo-data.ts";
 import { decodeArchive, decodeVersions, encodeVersions } from "./version-codec.ts";
 import type { RowStorage, RowWriter, Version } from "./versions.ts";
 
-type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
-type Table = Database<Bytes, string | Buffer>;
-/** A read transaction: a consistent snapshot of the file. */
-interface View {
-  readonly transaction: ReadTransaction;
+interface View extends ReadView {
   versionsRow?: VersionsRow;
 }
 /** The row that lists the retained versions (see versions.ts). */
@@ -32,8 +30,6 @@ interface VersionsRow {
   readonly versions: readonly Version[];
   readonly archive?: Archive | undefined;
 }
-/** The real signature of `getBinary`; lmdb's types lack the last parameter. */
-type GetBinary = (this: Table, key: string | Buffer, view?: View) => Buffer | undefined;
 
 /** LMDB's flag that lets other threads see a commit while this one still waits for the disk. */
 const NO_SYNC_FLUSH = 0x10000;
@@ -45,24 +41,44 @@ const SHARED_OPTIONS = { encoding: "binary", cache: false } as const;
 const writeKey: typeof writeRowKey = (key, target, start) =>
   key.length === 0 ? start : writeRowKey(key, target, start);
 const ROWS = { ...SHARED_OPTIONS, keyEncoder: { writeKey, readKey: readRowKey } } as const;
-const BINARY_KEYS = { ...SHARED_OPTIONS, keyEncoding: "binary" } as const;
+export const STATE_TABLES = ["rows", "history", "index"];
+/** The keys of the state itself are between these. */
+const FIRST_STATE_KEY: RowKey = "a";
+const STATE_KEYS_END: RowKey = "u";
 const VERSIONS_KEY: RowKey = "w";
 /** The number of rows in each of `RowCache`'s two generations. The cache takes about 10 MB. */
 const CACHED_ROWS = 1 << 14;
+const MAX_ABSENT_BUCKETS = 1 << 17;
 
 export interface DiskOptions {
   readonly dir: string;
   /** Enforced here and not by LMDB, where all threads of a process share the flags of the first to open the file. */
   readonly readOnly: boolean;
-  readonly isTemporary: boolean;
-  readonly isFrozen: boolean;
-  readonly manualRefresh: boolean;
-  readonly queue: WriteQueue | undefined;
+  readonly isTemporary?: boolean;
+  readonly isFrozen?: boolean;
+  readonly manualRefresh?: boolean;
+  readonly queue?: WriteQueue | undefined;
 }
 
-export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, queue }: DiskOptions): RowStorage {
+export interface DiskStorage extends RowStorage {
+  readonly file: CheckedFile;
+  /** For walks over all rows, which would push those out of the cache that blocks need. */
+  getUncached(key: RowKey): Bytes | undefined;
+  /** Keys of the state's rows in the file, in order; "" is before the first. Those that wait in a queue are left out. */
+  keysFrom(start: RowKey, limit: number): RowKey[];
+  undoData(sequence: number): readonly UndoRow[];
+}
+
+export function openDisk({
+  dir,
+  readOnly,
+  isTemporary = false,
+  isFrozen,
+  manualRefresh,
+  queue,
+}: DiskOptions): DiskStorage {
   const env = open<Bytes, RowKey>({
-    ...ROWS,
+    ...SHARED_OPTIONS,
     ...WRITE_BEHIND_OPTIONS,
     path: dir,
     noSubdir: false,
@@ -70,9 +86,12 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     maxReaders: 256,
     noSync: isTemporary,
   });
-  const rows = env.openDB<Bytes, RowKey>({ ...ROWS, name: "rows" });
-  const undoTable = env.openDB<Bytes, Buffer>({ ...BINARY_KEYS, name: "history" });
-  const index = env.openDB<Bytes, Buffer>({ ...BINARY_KEYS, name: "index" });
+  const file = CheckedFile.of(env, { dir, tables: STATE_TABLES, isReadOnly: readOnly });
+  const rows = new CheckedTable(file, "rows", env.openDB({ ...ROWS, name: "rows" }) as RawTable<RowKey>, rowKeyBytes);
+  const undoTable = file.table<Buffer>("history");
+  const index = file.table<Buffer>("index");
+  /** Buckets of undo data that were found to be absent. A read of an old state passes many of them. */
+  const absentBuckets = new Set<number>();
   const cache = new RowCache(CACHED_ROWS);
   let view: View | undefined;
   let cachedVersions: VersionsRow = { encoded: EMPTY, versions: [] };
@@ -91,13 +110,16 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     }
     return view;
   };
-  const read = (table: Table, key: string | Buffer): Bytes | undefined => {
+  // Inside a write, pass no read transaction: a cursor would use it and miss the new entries.
+  const readView = () => (openBatches > 0 && !writeBehind ? undefined : currentView());
+  const read = <Key extends string | Buffer>(table: CheckedTable<Key>, key: Key, checksAbsence: boolean) => {
     const changed = writeBehind?.find(table, key);
     if (changed) return changed.value;
-    const row = (table.getBinary as unknown as GetBinary).call(table, key, currentView());
+    const row = checksAbsence ? table.get(key, readView()) : table.find(key, readView());
     return row && new Uint8Array(row.buffer, row.byteOffset, row.length);
   };
-  const readRow = (key: RowKey) => read(rows, key);
+  // `viewOf` checks the absence of the tries' rows.
+  const readRow = (key: RowKey): Bytes | undefined => read(rows, key, !isInTrie(key));
   // Don't cache code here: it is large, and the machine keeps the code that it runs.
   const get = (key: RowKey) => (isPermanent(key) ? readRow(key) : cache.get(key, readRow));
 
@@ -110,28 +132,28 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
   };
   const versionsRow = (): VersionsRow => {
     const view = currentView();
-    view.versionsRow ??= decodeVersionsRow(read(rows, VERSIONS_KEY) ?? EMPTY);
+    view.versionsRow ??= decodeVersionsRow(readRow(VERSIONS_KEY) ?? EMPTY);
     return view.versionsRow;
   };
 
   const nextIndexed = (key: RowKey, from: number): number | undefined => {
     const range = { start: indexKey(key, from), end: indexKey(key, MAX_SEQUENCE) };
-    // Inside a write, pass no read transaction: unlike `getBinary`, `getRange` would use it and miss the new entries.
-    const isWriting = openBatches > 0 && !writeBehind;
-    const stored = index.getRange(isWriting ? range : { ...range, transaction: currentView().transaction });
     const isInRange = (other: Buffer) => other.compare(range.start) >= 0 && other.compare(range.end) < 0;
+    const stored = index.range(range.start, isInRange, readView());
     const [next] = writeBehind?.range(index, stored, isInRange) ?? stored;
     return next?.key.readUIntBE(next.key.length - 6, 6); // The sequence number.
   };
 
-  const write = (table: Table, key: string | Buffer, row: Bytes | undefined): void => {
+  const write = <Key extends string | Buffer>(table: CheckedTable<Key>, key: Key, row: Bytes | undefined): void => {
     if (writeBehind) writeBehind.put(table, key, row);
-    else void (row ? table.putSync(key, scratchCopy(row)) : table.removeSync(key));
+    else table.write(key, row);
   };
-  const clear = (table: Table): void => (writeBehind ? writeBehind.clear(table) : table.clearSync());
+  const clear = (table: typeof rows | typeof index): void =>
+    writeBehind ? writeBehind.clear(table) : table.clearSync();
   const undoBuckets = (sequence: number) => {
-    const stored = undoTable.getRange(undoBucketRange(sequence));
-    return Array.from(writeBehind?.range(undoTable, stored, (key) => key.readUIntBE(0, 6) === sequence) ?? stored);
+    const isInRange = (key: Buffer) => key.readUIntBE(0, 6) === sequence;
+    const stored = undoTable.range(undoBucketKey(sequence, 0), isInRange, readView());
+    return Array.from(writeBehind?.range(undoTable, stored, isInRange) ?? stored);
   };
 
   const writer: RowWriter = {
@@ -145,10 +167,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     },
     getUndoData: (sequence) => undoBuckets(sequence).flatMap(({ value }) => [...unpackRows(value)]),
     deleteUndoData: (sequence) => {
-      const keys = writeBehind
-        ? undoBuckets(sequence).map(({ key }) => key)
-        : Array.from(undoTable.getKeys(undoBucketRange(sequence)));
-      for (const key of keys) write(undoTable, key, undefined);
+      for (const { key } of undoBuckets(sequence)) write(undoTable, key, undefined);
     },
     setVersions: (versions, archive) => write(rows, VERSIONS_KEY, encodeVersions(versions, archive)),
     setIndexed: (key, sequence, isIndexed) => write(index, indexKey(key, sequence), isIndexed ? EMPTY : undefined),
@@ -171,7 +190,7 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     } catch (error) {
       // The cache may contain rows that were rolled back.
       cache.clear();
-      throw asDiskError(error, dir);
+      throw asDiskError(file.classify(error), dir);
     } finally {
       openBatches--;
       releaseView();
@@ -185,10 +204,23 @@ export function openDisk({ dir, readOnly, isTemporary, isFrozen, manualRefresh, 
     get archive() {
       return versionsRow().archive;
     },
+    file,
+    damaged: (problem) => file.damaged(problem),
+    getUncached: readRow,
+    keysFrom: (start, limit) => {
+      const keys: RowKey[] = [];
+      for (const { key } of rows.range(start || FIRST_STATE_KEY, (key) => key < STATE_KEYS_END, readView()))
+        if (keys.push(key) === limit) break;
+      return keys;
+    },
+    undoData: writer.getUndoData,
     nextIndexed,
     get,
     undoRow: (sequence, key) => {
-      const bucket = read(undoTable, undoBucketKey(sequence, bucketOf(key)));
+      const id = sequence * 256 + bucketOf(key);
+      const bucket = read(undoTable, undoBucketKey(sequence, bucketOf(key)), !absentBuckets.has(id));
+      if (absentBuckets.size === MAX_ABSENT_BUCKETS) absentBuckets.clear();
+      if (!bucket) absentBuckets.add(id);
       return bucket && findRow(bucket, key);
     },
     transact: (change) => batch(() => change(writer)),
@@ -219,11 +251,6 @@ function undoBucketKey(sequence: number, bucket: number): Buffer {
   key[key.writeUIntBE(sequence, 0, 6)] = bucket;
   return key;
 }
-
-const undoBucketRange = (sequence: number) => ({
-  start: undoBucketKey(sequence, 0),
-  end: undoBucketKey(sequence + 1, 0),
-});
 
 /** Only LMDB's errors have numeric codes. All others come from the caller's function and stay as they are. */
 function asDiskError(error: unknown, dir: string): unknown {

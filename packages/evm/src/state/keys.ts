@@ -32,3 +32,9 @@ export function readRowKey(source: Buffer, start: number, end: number): RowKey {
   const split = start + 1 + (packedDigits[kind] as number) / 2;
   return kind + source.toString("hex", start + 1, split) + source.toString("latin1", split, end);
 }
+
+const scratch = Buffer.alloc(MAX_KEY_BYTES);
+const scratchByLength = Array.from({ length: MAX_KEY_BYTES + 1 }, (_, length) => scratch.subarray(0, length));
+
+/** The result is valid until the next call. */
+export const rowKeyBytes = (key: RowKey): Buffer => scratchByLength[writeRowKey(key, scratch, 0)] as Buffer;

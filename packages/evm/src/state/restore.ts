@@ -8,10 +8,10 @@ import { verifyRangeProof } from "../trie/range-proof.ts";
 import { type Change, updateTrie } from "../trie/update.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { decodeAccountRow, encodeAccount, encodeAccountRow, type StoredAccount } from "./account.ts";
-import { accountKey, accountNodeKey, codeKey, hexOf, Overlay, slotKey, slotNodeKey } from "./rows.ts";
+import { accountKey, accountNodeKey, codeKey, hexOf, Overlay, type RowReader, slotKey, slotNodeKey } from "./rows.ts";
 import { type ChunkAccount, decodeChunk } from "./snapshot.ts";
 import { accountTrie, slotTrie } from "./tries.ts";
-import type { BlockId, RowStorage } from "./versions.ts";
+import type { BlockId, RowWriter } from "./versions.ts";
 
 /** The last entry that was restored. */
 interface Progress {
@@ -21,14 +21,18 @@ interface Progress {
   readonly isComplete: boolean;
 }
 
+interface RestoreTarget extends RowReader {
+  transact(change: (writer: Pick<RowWriter, "put" | "clear" | "setVersions">) => void): void;
+}
+
 export class StateRestorer {
-  readonly #backend: RowStorage;
+  readonly #backend: RestoreTarget;
   readonly #root: Hash;
   readonly #block: BlockId;
   #progress: Progress;
 
   /** Empties the store. */
-  constructor(backend: RowStorage, root: Hash, block: BlockId) {
+  constructor(backend: RestoreTarget, root: Hash, block: BlockId) {
     this.#backend = backend;
     this.#root = root;
     this.#block = block;

@@ -14,6 +14,8 @@ export type Rows = ReadonlyMap<RowKey, Bytes | undefined>;
 /** The rows of one state. */
 export interface RowReader {
   get(key: RowKey): Bytes | undefined;
+  /** If the rows are in a file: reports that it is damaged, and returns the error to throw. */
+  readonly damaged?: ((problem: string) => Error) | undefined;
 }
 
 export const hexOf = (bytes: Bytes): string => toText(bytes, "hex");

@@ -2,7 +2,9 @@
  * Splits a whole state into chunks, in the order of the tries. Each chunk ends with a proof of its last entry. So a
  * receiver that gets the chunks in order can check each against the state's root before the next one arrives.
  */
-import { EMPTY } from "../bytes/bytes.ts";
+
+import { areEqual, EMPTY } from "../bytes/bytes.ts";
+import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
 import { encodeRlp } from "../rlp/encode.ts";
@@ -67,11 +69,11 @@ export function* chunksOf(rows: RowReader, maxBytes: number): Generator<Bytes> {
 }
 
 function codeOf(rows: RowReader, row: Bytes, sent: Set<string>): Bytes {
-  const hash = hexOf(decodeAccountRow(row).codeHash);
-  const code = rows.get(codeKey(hash));
-  if (!code || sent.has(hash)) return EMPTY;
+  const { codeHash } = decodeAccountRow(row);
+  const hash = hexOf(codeHash);
+  if (areEqual(codeHash, EMPTY_CODE_HASH) || sent.has(hash)) return EMPTY;
   sent.add(hash);
-  return code;
+  return requireRow(rows, codeKey(hash));
 }
 
 const encodeChunk = ({ accounts, accountProof, slotProof }: Chunk): Bytes =>

@@ -21,8 +21,11 @@ export const slotTrie = (rows: RowReader, account: string): TrieRows => ({
 const node = (rows: RowReader, key: RowKey, path: string): Bytes | undefined =>
   path === "" ? rows.get(key) : requireRow(rows, key);
 
+export const MISSING_ROW = "a row of the state is missing";
+
 export function requireRow(rows: RowReader, key: RowKey): Bytes {
   const row = rows.get(key);
   if (row) return row;
+  if (rows.damaged) throw rows.damaged(MISSING_ROW);
   throw new EvmError("corrupt", `The state lacks the row ${key}. Restore it from a snapshot or another node.`);
 }

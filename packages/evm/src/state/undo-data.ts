@@ -5,7 +5,7 @@
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import type { Bytes } from "../types.ts";
-import { MAX_KEY_BYTES, readRowKey, writeRowKey } from "./keys.ts";
+import { readRowKey, rowKeyBytes, writeRowKey } from "./keys.ts";
 import type { RowKey } from "./rows.ts";
 
 /** The row is undefined if the block added it. */
@@ -15,8 +15,6 @@ export type UndoRow = readonly [key: RowKey, row: Bytes | undefined];
 export function bucketOf(key: RowKey): number {
   return ((key.charCodeAt(key.length - 1) & 7) << 3) | (key.charCodeAt(key.length - 2) & 7);
 }
-
-const scratch = Buffer.alloc(MAX_KEY_BYTES);
 
 /** Each row consists of the key's length, the key, the row's length and the row. */
 export function packRows(rows: readonly UndoRow[]): ReadonlyMap<number, Bytes> {
@@ -45,7 +43,7 @@ function packBucket(rows: readonly UndoRow[]): Bytes {
 
 /** Returns the replaced row. Empty if the block added the row, and undefined if the block did not change it. */
 export function findRow(bucket: Bytes, key: RowKey): Bytes | undefined {
-  const encodedKey = scratch.subarray(0, writeRowKey(key, scratch, 0));
+  const encodedKey = rowKeyBytes(key);
   const buffer = Buffer.from(bucket.buffer, bucket.byteOffset, bucket.length);
   for (let at = 0; at < buffer.length; ) {
     const rowAt = at + 1 + (buffer[at] as number);

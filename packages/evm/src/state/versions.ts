@@ -4,6 +4,7 @@
  * searches the undo data of the later versions, oldest first, and falls back to the current row. Long histories have an
  * index for this; see archive.ts.
  */
+
 import { areEqual } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { Bytes, Hash } from "../types.ts";
@@ -16,7 +17,9 @@ import {
   setArchived,
   setUndoDataIndexed,
 } from "./archive.ts";
+import { isInTrie, isReferenced } from "./consistency.ts";
 import { isPermanent, type RowKey, type RowReader, type Rows } from "./rows.ts";
+import { MISSING_ROW } from "./tries.ts";
 import type { UndoRow } from "./undo-data.ts";
 
 export interface BlockId {
@@ -84,8 +87,24 @@ export function versionAt(backend: RowStorage, sequence: number): Version | unde
 
 /** Returns the rows of a version. Throws `unknown-state` once the version is no longer kept. */
 export function viewOf(backend: RowStorage, version: Version): RowReader {
+  const rows = rowsOf(backend, version);
+  const { damaged } = backend;
+  if (!damaged) return rows;
+  return {
+    damaged,
+    get(key) {
+      const row = rows.get(key);
+      // A row whose key or page is damaged is not found. The trie knows whether there must be one.
+      if (!row && isInTrie(key) && isReferenced(rows, version.root, key)) throw damaged(MISSING_ROW);
+      return row;
+    },
+  };
+}
+
+function rowsOf(backend: RowStorage, version: Version): RowReader {
   let checkedVersions: readonly Version[] | undefined;
   return {
+    damaged: backend.damaged,
     get(key) {
       const { versions } = backend;
       if (versions !== checkedVersions) {
