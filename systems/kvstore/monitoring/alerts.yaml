@@ -77,6 +77,20 @@ groups:
         annotations:
           summary: Connections over MAX_CLIENTS were refused.
           action: "Raise MAX_CLIENTS, or find the client that opens connections and keeps them."
+      - alert: KvstoreClockWrong
+        expr: abs(kvstore_clock_offset_seconds) > 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the other members'. Keys expire by theirs."
+          action: "Check the time synchronization of that pod's node."
+      - alert: KvstoreTimeAhead
+        expr: max(kvstore_time_ahead_seconds) > 3
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The store's time is ahead of the clock, so no key expires.
+          action: "Check the nodes' clocks. If they are right, send CLOCK RESET to the primary."
       - alert: KvstoreCertificateExpires
         expr: min(kvstore_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
         for: 10m

@@ -1,5 +1,24 @@
+import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { copyInto, copyRange, fromLatin1, wordOf } from "../src/buffers.ts";
+import { allocate, copyInto, copyRange, fromLatin1, wordOf } from "../src/buffers.ts";
+
+describe("allocate", () => {
+  it("gives zeroed bytes that no other buffer has", () => {
+    for (let length = 0; length < 9000; length += 1 + (length >> 4)) {
+      const bytes = allocate(length);
+      expect(bytes.equals(Buffer.alloc(length))).toBe(true);
+      bytes.fill(0xff);
+    }
+  });
+
+  it("is used in place of uninitialized memory throughout the source", () => {
+    const source = new URL("../src/", import.meta.url);
+    const files = readdirSync(source, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".ts"));
+    expect(files.filter((file) => /allocUnsafe|\bSlabs\b/.test(readFileSync(new URL(file, source), "utf8")))).toEqual(
+      [],
+    );
+  });
+});
 
 describe("wordOf", () => {
   it("returns the bytes as text, whatever its cache holds from earlier calls", () => {

@@ -1,7 +1,9 @@
-/** The log's time never runs backwards, so after a clock that was ahead, it is ahead of the primary's. */
+/** After a clock that was ahead, the log's time is ahead of the primary's until it is set back. */
 import { expect, it } from "vitest";
 import { encodeEntry } from "../src/store/entry.ts";
 import { send, wordsOf } from "./support/conversation.ts";
+import { many } from "./support/every-type.ts";
+import { redisClient } from "./support/fixtures.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const DAY_MS = 86_400_000;
@@ -26,4 +28,55 @@ it.each([
 it("a lock's TTL does not end early while the primary's clock is behind the last log entry's time", async () => {
   const [first, second] = await answersBehindLog("set lock a nx ex 100", "set lock b nx ex 100");
   expect([first, second]).toEqual(["+OK", "$-1"]);
+});
+
+const NOW = 1_000_000_000_000;
+const LATER = NOW + 365 * DAY_MS;
+
+it("expiry, stream ids and TIME follow the time that the members agree on, not this machine's clock", async () => {
+  await using solo = await startSolo({}, {}, () => NOW);
+  const client = redisClient(solo.server.port);
+  await client.set("plain", "v", "PX", 1);
+  await client.multi().set("multi", "v", "PX", 1).exec();
+  await client.eval("redis.call('set', 'script', 'v', 'px', 1)", 0);
+  for (const key of ["plain", "multi", "script"]) expect(await client.pexpiretime(key)).toBe(NOW + 1);
+  expect([await client.xadd("s", "*", "f", "v"), await client.time()]).toEqual([`${NOW}-0`, [`${NOW / 1000}`, "0"]]);
+});
+
+it("after CLOCK RESET keys expire again, and none returns that clients have seen expired", async () => {
+  let now = NOW;
+  await using solo = await startSolo({}, {}, () => now);
+  const client = redisClient(solo.server.port);
+  await client.eval("for i = 1, 5500 do redis.call('set', i, 'v', 'ex', 100) end", 0);
+  await solo.log.propose(encodeEntry(LATER, []));
+  expect([await client.call("clock", "reset"), await client.call("clock", "reset")]).toEqual([LATER, 0]);
+  await client.set("lock", "v", "PX", 1000);
+  await client.set("session", "v", "PXAT", NOW + DAY_MS);
+  now += 1000;
+  expect(await client.keys("*")).toEqual(["session"]);
+});
+
+it("CLOCK REBASE restarts the times to live that count from the wrong time, in all databases", async () => {
+  await using solo = await startSolo({}, {}, () => NOW);
+  const ask = (line: string) => send(solo.server.port, ...line.split("; ").map(wordsOf));
+  await solo.log.propose(encodeEntry(LATER, []));
+  await send(solo.server.port, ["mset", ...many(1500, (i) => [`key ${i}`, "v"])]);
+  await ask("set lock v ex 60; set long v ex 61; select 15; set lock v ex 5");
+  expect(await ask(`clock rebase ${LATER} 60`)).toEqual([expect.stringContaining("run CLOCK RESET first")]);
+  expect(await ask(`clock reset; clock rebase ${LATER} 60; ttl lock; pexpiretime long; select 15; ttl lock`)).toEqual([
+    `:${LATER}`,
+    ":2",
+    ":60",
+    `:${LATER + 61_000}`,
+    "+OK",
+    ":5",
+  ]);
+});
+
+it("CLOCK RESET is refused while a member could not apply it", async () => {
+  await using solo = await startSolo();
+  await solo.log.propose(encodeEntry(Date.now() + DAY_MS, []));
+  solo.log.become({ replicas: [{ id: "old", state: "streaming", commandsVersion: 6 }] });
+  expect(await send(solo.server.port, ["clock", "reset"])).toEqual([expect.stringContaining("older version: old")]);
+  expect(solo.log.entries).toBe(1);
 });

@@ -33,7 +33,7 @@ it("expired keys are deleted in back-to-back batches, and the store is not acces
   };
   const log = { propose, status: () => ({ role: "primary" }) };
   const stop = reapExpired(
-    { nextReap, fill: 0, maxOperations: Number.POSITIVE_INFINITY },
+    { clockMs: Date.now, nextReap, fill: 0, maxOperations: Number.POSITIVE_INFINITY },
     log,
     silentLogger,
     () => false,
@@ -51,7 +51,7 @@ it("expired keys are deleted in back-to-back batches, and the store is not acces
 });
 
 it("expired keys are not deleted while the store's write buffer is full", async () => {
-  const store = { nextReap: () => 0, fill: 1, maxOperations: Number.POSITIVE_INFINITY };
+  const store = { clockMs: Date.now, nextReap: () => 0, fill: 1, maxOperations: Number.POSITIVE_INFINITY };
   const propose = vi.fn(async () => {
     store.fill = 1;
   });

@@ -57,7 +57,7 @@ export async function keepDiskChecked(disk: DiskGuard, logger: Logger): Promise<
  * removed.
  */
 export function reapExpired(
-  store: Pick<Store, "nextReap" | "fill" | "maxOperations">,
+  store: Pick<Store, "clockMs" | "nextReap" | "fill" | "maxOperations">,
   log: Pick<ReplicatedLog, "propose" | "status">,
   logger: Logger,
   isDataFrozen: () => boolean,
@@ -80,7 +80,7 @@ export function reapExpired(
   /** Resolves with whether an entry was applied. */
   const reap = async (): Promise<boolean> => {
     const nextDueAt = store.nextReap();
-    startedAt = Date.now();
+    startedAt = store.clockMs();
     if (isDataFrozen() || nextDueAt === undefined || nextDueAt > startedAt || log.status().role !== "primary")
       return false;
     // A disk that is nearly full takes only small entries.

@@ -1,8 +1,10 @@
 /** Prometheus metrics. Gauges are read at each scrape; counters and histograms are updated by the log's hooks. */
+
 import type { LogMetrics, LogStatus } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { writesBlocked } from "../server/backend.ts";
+import { aheadMs } from "../server/rewind.ts";
 import type { Replica } from "./running-replica.ts";
 
 type Registry = HealthServer["metrics"];
@@ -29,6 +31,16 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
     "kvstore_data_bytes",
     "Bytes that count towards maxmemory; -1 without a limit",
     ({ server }) => server.eviction.evictor?.usedBytes ?? -1,
+  ],
+  [
+    "kvstore_time_ahead_seconds",
+    "How far the store's time is ahead of the clock",
+    ({ store }) => aheadMs(store) / 1000,
+  ],
+  [
+    "kvstore_clock_offset_seconds",
+    "This member's clock minus the time that the members agree on",
+    ({ store }) => (Date.now() - store.clockMs()) / 1000,
   ],
   ["kvstore_clients", "Client connections", ({ server }) => server.clients],
   ["kvstore_tls_clients", "Client connections with TLS", ({ server }) => server.tlsClients],

@@ -13,10 +13,12 @@
  * | `MISCONF`           | nothing was written; the disk is (nearly) full                     | call the operator    |
  * | `UNCERTAIN`         | the write may or may not survive: the primary changed meanwhile    | read, then try again |
  */
+
+import { damageIn } from "@coracle/base/integrity";
 import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
-import { DATABASES_VERSION, SHARDS_VERSION } from "../store/versions.ts";
+import { DATABASES_VERSION, INTEGRITY_VERSION, SHARDS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
 
@@ -58,6 +60,10 @@ export function checkDatabasesFormat(backend: Backend): ReplyError | undefined {
 export const checkShardsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SHARDS_VERSION, backend.store.hasHadShardsFormat, "this command");
 
+/** An older member would stop at the entry that sets the store's time back. */
+export const checkRewindVersion = (backend: Backend): ReplyError | undefined =>
+  checkNewFormat(backend, INTEGRITY_VERSION, false, "CLOCK RESET");
+
 /**
  * Once a new format is used, no downgrade is possible. So before its first use, it is not enough that no older member
  * is connected: every member must have reported its version.
@@ -93,12 +99,21 @@ export function redirectToPrimary(backend: Backend, primary: string | undefined)
     : new ReplyError(`MOVED 0 ${address}`);
 }
 
+/** If the error is of damaged data: tells the member, and returns the client's error. */
+export function reportDamage(backend: Backend, error: unknown): ReplyError | undefined {
+  const damage = error instanceof LeaseLogError ? undefined : damageIn(error);
+  if (damage) backend.onDamage?.(damage);
+  const isDamage = damage !== undefined || (error instanceof KvStoreError && error.code === "damaged");
+  return isDamage ? new ReplyError(`MISCONF ${messageOf(error)}`) : undefined;
+}
+
 /** The error for a client whose command the log refused or lost. */
 export function failureReply(backend: Backend, error: unknown): ReplyError {
   if (error instanceof KvStoreError && error.code === "disk-full") return new ReplyError(`MISCONF ${error.message}`);
   if (error instanceof KvStoreError && ["ended", "busy", "too-large", "wrong-slot"].includes(error.code))
     return new ReplyError(error.message);
-  if (!(error instanceof LeaseLogError)) return new ReplyError(`ERR internal error: ${messageOf(error)}`);
+  if (!(error instanceof LeaseLogError))
+    return reportDamage(backend, error) ?? new ReplyError(`ERR internal error: ${messageOf(error)}`);
   switch (error.code) {
     case "not-primary":
       return redirectToPrimary(backend, error.primary ?? backend.log.status().primary);

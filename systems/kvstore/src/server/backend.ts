@@ -1,4 +1,6 @@
 /** The interface through which the Redis server reaches its member's store, replicated log and disk. */
+
+import type { Damage } from "@coracle/base/integrity";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
@@ -22,6 +24,8 @@ export interface Backend {
   readonly isSettling: boolean;
   /** Where clients reach a member: `host:port` by its stable name. */
   clientAddress(id: string): string | undefined;
+  /** Called when a command has met damaged data, on whichever thread. */
+  onDamage?(damage: Damage): void;
 }
 
 /** Why this member refuses writes, whether it is the primary or not. */

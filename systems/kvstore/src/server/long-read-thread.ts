@@ -4,7 +4,6 @@
  */
 
 import { parentPort, workerData } from "node:worker_threads";
-import { KvStoreError, messageOf } from "../errors.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
 import { OutputBuffer } from "../resp/output.ts";
@@ -18,6 +17,7 @@ import { answerRead, type ReadCommand } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
 import type { ReadJob, ReadResult, ThreadData } from "./reads/long-reads.ts";
+import { failureOf } from "./thread-failure.ts";
 
 const { dir, limits } = workerData as ThreadData;
 lowerThreadPriority();
@@ -32,8 +32,7 @@ function runJob(job: ReadJob): ReadResult {
   try {
     return readLmdb(lmdb, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
   } catch (error) {
-    const code = error instanceof KvStoreError ? error.code : "failed";
-    return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
+    return { failure: failureOf(error), heldBytes: Number.POSITIVE_INFINITY };
   }
 }
 

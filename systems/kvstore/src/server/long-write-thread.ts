@@ -3,8 +3,9 @@
  * overlay of the data, and returns the changed rows, the notifications and the replies. It also estimates the memory
  * that this took (`heldBytes`), so that the thread can be ended after a large job.
  */
+
 import { parentPort, workerData } from "node:worker_threads";
-import { KvStoreError, messageOf } from "../errors.ts";
+import { KvStoreError } from "../errors.ts";
 import { EncodedReply, type Reply, replyBytes } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import { DryRun } from "../store/dry-run.ts";
@@ -20,6 +21,7 @@ import { isRestoreOperation } from "../store/staged-restore.ts";
 import { queriesWith } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
 import { encoded } from "./encoded-reply.ts";
+import { failureOf } from "./thread-failure.ts";
 import type { ReplyMode, ThreadData, WriteAnswer, WriteJob } from "./writes/long-writes.ts";
 import { packReply } from "./writes/packed-reply.ts";
 
@@ -52,8 +54,7 @@ function runJob(job: WriteJob): WriteAnswer {
   try {
     return everySteps(REPORT_STEPS, reportProgress, () => prepare(job));
   } catch (error) {
-    const code = error instanceof KvStoreError ? error.code : "failed";
-    return { failure: { code, message: messageOf(error) }, heldBytes: Number.POSITIVE_INFINITY };
+    return { failure: failureOf(error), heldBytes: Number.POSITIVE_INFINITY };
   } finally {
     lmdb.release();
   }

@@ -58,7 +58,7 @@ type ProposerStore = Pick<
   Store,
   "timeMs" | "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
 > &
-  Pick<Store, "version" | "tellsNew" | "setPrepared">;
+  Pick<Store, "clockMs" | "version" | "tellsNew" | "setPrepared">;
 
 export class Proposer {
   /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
@@ -90,7 +90,7 @@ export class Proposer {
     limits: WorkLimits,
     longWrites: Pick<LongWrites, "prepareEntry" | "runIn">,
     blockedClients?: BlockedClients,
-    now: () => number = Date.now,
+    now: () => number = () => store.clockMs(),
   ) {
     this.#log = log;
     this.#store = store;

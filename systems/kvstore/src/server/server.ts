@@ -2,6 +2,7 @@
  * The Redis server. `startServer` listens, and `contextOf` wires up the state that all clients share. `accept` gives
  * each client a `Session` and a `Connection`, and enforces the limits on clients, idle time and time to log in.
  */
+
 import { randomBytes } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
@@ -26,6 +27,7 @@ import { OutputBudget } from "./output-budget.ts";
 import type { Passwords } from "./passwords.ts";
 import { Proposer } from "./proposer.ts";
 import { LongReads } from "./reads/long-reads.ts";
+import { rewindStore } from "./rewind.ts";
 import { RuntimeConfig } from "./runtime-config.ts";
 import { ScriptCache } from "./scripts/cache.ts";
 import { Libraries } from "./scripts/libraries.ts";
@@ -94,6 +96,8 @@ export interface KvServer {
   readonly isDataFrozen: boolean;
   /** @deprecated Use `isDataFrozen`. */
   readonly isHolding: boolean;
+  /** Sets the store's time back to the clock, as CLOCK RESET does. */
+  rewind(): Promise<number | ReplyError>;
   /** Closes every connection once its received requests are answered. Call this on losing the primary role. */
   retireClients(): void;
   /** Stops accepting clients, and waits at most `drainMs` before it disconnects the remaining ones. Idempotent. */
@@ -161,6 +165,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     get isHolding() {
       return isDataFrozen();
     },
+    rewind: () => rewindStore(context),
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.counterRates.stop();

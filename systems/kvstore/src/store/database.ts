@@ -101,6 +101,10 @@ export class Database implements Keyspace {
     this.#root.clear();
   }
 
+  nextExpiry(): number | undefined {
+    return this.#root.nextExpiry();
+  }
+
   reap(limit: number): number {
     return this.#root.reap(limit);
   }

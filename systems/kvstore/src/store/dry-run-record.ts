@@ -18,7 +18,7 @@ const MAX_CHANGED_BYTES = 4 * 1024 * 1024;
 
 /** These also change what the keyspace keeps beside its rows. */
 const hasEffectBesideRows = ({ code }: Operation): boolean =>
-  code === OPERATIONS.reap.code || code === OPERATIONS.slots.code;
+  code === OPERATIONS.reap.code || code === OPERATIONS.rewind.code || code === OPERATIONS.slots.code;
 
 type RecordedKeyspace = Pick<LayeredKeyspace, "now" | "tellsNew" | "changedBytes" | "commitTo">;
 

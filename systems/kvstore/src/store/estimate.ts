@@ -26,7 +26,7 @@ import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
 export type CostBound = "request" | "members" | "value" | "items" | "trimming" | "dry-run";
 
 const OPERATION_BOUNDS: Readonly<Record<Exclude<OperationName, "edit" | "query" | "transaction">, CostBound>> = {
-  ...{ put: "request", remove: "request", clear: "request", reap: "request", slots: "request" },
+  ...{ put: "request", remove: "request", clear: "request", reap: "request", rewind: "request", slots: "request" },
   ...{ putIf: "value", increment: "value", incrementFloat: "value", append: "value", overwrite: "value" },
   ...{ expireAt: "value", persist: "value", take: "value", setBit: "value" },
   ...{

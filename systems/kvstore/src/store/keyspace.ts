@@ -142,6 +142,8 @@ export interface Keyspace extends ReadableDatabase {
    * kind. Returns how many keys were due to expire.
    */
   reap(limit: number): number;
+  /** The time at which the next key or field of any database expires, if any does. */
+  nextExpiry(): number | undefined;
 }
 
 /**

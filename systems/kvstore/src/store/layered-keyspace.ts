@@ -341,7 +341,6 @@ export class LayeredKeyspace implements Keyspace {
     return this.#mayHaveDisposed;
   }
 
-  /** The time at which the next key of any database expires, if any does. */
   nextExpiry(): number | undefined {
     const [first] = this.ownership.reapable(this.#rows.byExpiry());
     const times = [...(first ? [first.expiresAt] : []), ...(this.hasDatabases ? this.parts.expiries(1) : [])];

@@ -9,6 +9,7 @@ import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
+import { rewoundTo } from "./clock.ts";
 import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
@@ -143,6 +144,10 @@ export class LmdbStore implements Store {
 
   get timeMs(): number {
     return this.#timeMs;
+  }
+
+  clockMs(): number {
+    return this.#now();
   }
 
   count(database?: number): KeyCounts {
@@ -283,7 +288,7 @@ export class LmdbStore implements Store {
     return replies;
   };
 
-  /** Time never runs backwards from one entry to the next, even if the clocks of successive primaries differ. */
+  /** An entry's time never sets the store's back, even if the clocks of successive primaries differ. */
   #run(entry: Entry): readonly Reply[] {
     this.#stagedRestore.enter(entry.epoch);
     if (entry.command.length === 0) return [];
@@ -294,7 +299,7 @@ export class LmdbStore implements Store {
     if (prepared?.space.commitTo(this.#space)) return this.#replay(prepared);
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
-    this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
+    if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.now = this.#timeMs;
     return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
   }
@@ -318,8 +323,12 @@ export class LmdbStore implements Store {
     return replies;
   }
 
-  readonly #runOperation = (operation: DecodedOperation): Reply =>
-    this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
+  readonly #runOperation = (operation: DecodedOperation): Reply => {
+    const reply = this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
+    const timeMs = rewoundTo(operation, reply);
+    if (timeMs !== undefined) [this.#timeMs, this.#space.now] = [timeMs, timeMs];
+    return reply;
+  };
 
   get #state(): Omit<AppliedState, "sequence"> {
     const features = featuresOf(this.#space, this.#stagedSpace, this.staged !== undefined);

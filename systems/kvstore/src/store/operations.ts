@@ -16,6 +16,7 @@ import {
   TOO_LARGE_A_REPLY,
   WOULD_OVERFLOW,
 } from "../reply.ts";
+import { REWIND_CODE, rewind } from "./clock.ts";
 import type { Args } from "./collections/arguments.ts";
 import { copyValue } from "./collections/copy-value.ts";
 import { EDITS } from "./edits.ts";
@@ -278,6 +279,7 @@ export const OPERATIONS = {
   swap: { code: 22, run: swap },
   /** Like `copy`, with the database of `to` as a further argument. */
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
+  rewind: { code: REWIND_CODE, run: rewind },
   slots: { code: 48, run: (space, args) => changeSlots(space.ownership as SlotOwnership, args) },
 } as const satisfies Record<string, OperationRow>;
 

@@ -65,8 +65,10 @@ export interface Store extends StateMachine {
   readonly place: number;
   /** Whether a snapshot is being copied in, or a crash has left a part of an entry. Reads would see only half of it. */
   readonly isRestoring: boolean;
-  /** The time of the newest applied entry. Later entries never get an earlier time. */
+  /** The time of the newest applied entry. Only `rewind` (clock.ts) sets it back. */
   readonly timeMs: number;
+  /** `StoreOptions.now`. Whatever enters the data must come from this clock. */
+  clockMs(): number;
   /** The time at which the next key or field expires. */
   nextExpiry(): number | undefined;
   /** The times at which the next keys of a database expire, the earliest first. It may find fewer than there are. */
@@ -103,7 +105,7 @@ export interface Store extends StateMachine {
 export interface StoreOptions {
   /** Folder of the data; created when missing. */
   readonly dir: string;
-  /** Milliseconds since 1970, for judging expiry in reads. */
+  /** Milliseconds since 1970, for expiry in reads and for new entries. */
   readonly now?: () => number;
   /** How read commands inside transactions are answered. */
   readonly query?: Query;

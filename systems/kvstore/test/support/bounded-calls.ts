@@ -93,6 +93,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "the size of a transaction, whose commands of the session run in turns": ["multi", "discard", "watch", "unwatch"],
   "the memory for unread output": ["spublish", "monitor"],
   "the same, and the patterns that one channel is searched for": ["publish"],
+  "a page of keys for each log entry": of("clock", "reset rebase"),
   "a stream that waits for its reader": ["snapshot"],
   "the size of all stored code": [
     ...of("script", "load flush"),

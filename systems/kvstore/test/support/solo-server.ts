@@ -24,11 +24,12 @@ export interface SoloServer extends AsyncDisposable {
 export async function startSolo(
   options: Partial<ServerOptions> = {},
   backend: Partial<Backend> = {},
+  now = (): number => Date.now(),
 ): Promise<SoloServer> {
   const dir = await mkdtemp(join(tmpdir(), "kvstore-server-"));
   const cursors = new ScanCursors();
   const query = queriesWith(cursors, options.workLimits ?? workLimitsOf());
-  const store = await openStore({ dir, query, warn: (message, fields) => options.logger?.warn(message, fields) });
+  const store = await openStore({ dir, query, now, warn: (message, fields) => options.logger?.warn(message, fields) });
   const log = soloLog(store);
   const server = await startServer({
     backend: {

@@ -1,4 +1,5 @@
 /** The command table: every Redis command that kvstore implements, by name. */
+
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
@@ -9,6 +10,7 @@ import type { Command } from "../session/command.ts";
 import { ACL_COMMAND } from "./acl.ts";
 import { BIT_COMMANDS } from "./bits.ts";
 import { blockingCommands } from "./blocking.ts";
+import { CLOCK_COMMAND } from "./clock.ts";
 import { CLUSTER_COMMANDS } from "./cluster.ts";
 import { commandCommand } from "./command.ts";
 import { CONFIG_COMMAND } from "./config.ts";
@@ -73,7 +75,7 @@ export const COMMANDS: readonly Command[] = withOneShape([
     commandCommand(() => COMMANDS),
   ),
   ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, MODULE_COMMAND),
-  ...inGroup("server", STAGED_RESTORE_COMMAND),
+  ...inGroup("server", STAGED_RESTORE_COMMAND, CLOCK_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ]);
 

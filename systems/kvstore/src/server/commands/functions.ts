@@ -225,7 +225,7 @@ const ALLOWED_WHILE_BUSY = new Set(["KILL", "STATS"]);
 
 function runFunction(session: Session, args: Args): Reply | Promise<Reply> {
   if (!ALLOWED_WHILE_BUSY.has(keyword(args[0]))) return runPlanned(planFunction, session, args);
-  const now = Date.now();
+  const now = session.server.backend.store.clockMs();
   return planFunction(session, args, { space: session.server.backend.store.scratch(now), now, deadline: now }).reply;
 }
 

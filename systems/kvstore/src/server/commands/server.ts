@@ -72,8 +72,8 @@ const statusJson = ({ server }: Session): Reply =>
 /** The error for MONITOR in a transaction, where each command has one reply. */
 const MONITOR_NOT_ALLOWED = new ReplyError("ERR MONITOR isn't allowed for DENY BLOCKING client");
 
-function time(): Reply {
-  const now = Date.now();
+function time({ server }: Session): Reply {
+  const now = server.backend.store.clockMs();
   return [String(Math.floor(now / 1000)), String((now % 1000) * 1000)];
 }
 

@@ -119,7 +119,7 @@ function runCommands(session: Session, [, id, number, ...words]: Args): Reply | 
     if (isLibrary) sentMetadata(session, String(id))?.add("libraries");
     const planned =
       command.kind === "write"
-        ? session.planWrite(command, args, Date.now(), database)
+        ? session.planWrite(command, args, session.server.backend.store.clockMs(), database)
         : libraryToRestore(session, args);
     if (planned instanceof ReplyError) return planned;
     operations.push(encodeOperation(planned));

@@ -1,4 +1,5 @@
 /** Redis' stream commands, such as XADD and XRANGE. Most of this file is XREAD and XREADGROUP, which can block. */
+
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
@@ -11,6 +12,7 @@ import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { orReplyError } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
+import { abortError } from "../cluster/wrong-slot.ts";
 import type { CommandResult, ReadCommand, WriteCommand } from "../command.ts";
 import { readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
@@ -191,12 +193,16 @@ function readForGroup(
   }) as MaybePromise<CommandResult>;
 }
 
-/** Merges the streams' results. An error concerns the consumer or this member, so it applies to all streams. */
+/** Merges the streams' results. An error refuses the command for all streams. */
 function joinOutcomes(keys: Args, outcomes: readonly CommandResult[]): CommandResult {
   const found: [Reply, Reply][] = [];
   const operations: Operation[] = [];
   for (const [i, { reply, operations: logged }] of outcomes.entries()) {
-    if (reply instanceof ReplyError) return { reply, operations: [] };
+    if (reply instanceof ReplyError) {
+      // If other streams have changed the overlay, throw to have it discarded.
+      if (outcomes.some((other) => other.operations.length > 0)) throw abortError(reply);
+      return { reply, operations: [] };
+    }
     if (reply !== NULL_ARRAY) found.push([keys[i] as Buffer, reply]);
     operations.push(...logged);
   }

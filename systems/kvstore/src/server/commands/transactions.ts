@@ -261,7 +261,7 @@ async function commit(session: Session, queued: readonly QueuedInDatabase[], wat
       ? checkDatabasesFormat(session.server.backend)
       : undefined;
   if (refusal) return refusal;
-  const now = Date.now();
+  const now = session.server.backend.store.clockMs();
   // No await here: all commands must see the same time, and the same answer to whether writes are accepted.
   const planned = queued.map((item) => operationFor(session, item, now));
   if (session.transaction.refusal) return session.transaction.refusal;

@@ -132,7 +132,7 @@ export class Evictor {
   }
 
   get #hasGarbage(): boolean {
-    return (this.#store.nextReap() ?? Number.POSITIVE_INFINITY) <= Date.now();
+    return (this.#store.nextReap() ?? Number.POSITIVE_INFINITY) <= this.#store.clockMs();
   }
 
   /** Records a client's read, for LRU and LFU. A key that is not tracked yet is added only if it exists. */

@@ -5,11 +5,11 @@
  * That thread sees only the LMDB file. So buffered changes are flushed first, and the read sees a snapshot from between
  * its request and its reply. One read runs at a time, which bounds their memory.
  */
+
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, heapLimits, JobThread } from "@coracle/base/threads";
 import { fromLatin1 } from "../../buffers.ts";
-import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { encodeEntryInSteps, inDatabase } from "../../store/entry.ts";
@@ -18,6 +18,7 @@ import type { Store } from "../../store/store.ts";
 import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
+import { errorOf, type ThreadFailure } from "../thread-failure.ts";
 
 /** Some minutes of work (store/meter.ts). That is acceptable, since only other slow reads wait for the thread. */
 const MAX_STEPS = 250_000_000;
@@ -50,7 +51,7 @@ export interface ReadResult {
   /** Each reply's length in `bytes`, or its error message. Undefined if the LMDB file was not up to date. */
   readonly replies?: readonly (number | string)[] | undefined;
   readonly bytes?: Uint8Array<ArrayBuffer>;
-  readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
+  readonly failure?: ThreadFailure;
   /** For SCAN: the key position of the reply's cursor. */
   readonly position?: string | undefined;
   readonly heldBytes: number;
@@ -109,7 +110,7 @@ export class LongReads {
         return requests.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
       const { replies, bytes, failure, position, heldBytes } = answer;
       if (heldBytes > LARGE_BYTES) await this.#thread.end();
-      if (failure) throw new KvStoreError(failure.code, failure.message);
+      if (failure) throw errorOf(failure);
       if (position !== undefined) this.#cursors.keep(position);
       if (replies && bytes) return repliesIn(bytes, replies);
       if (store.applied().index === index) break;

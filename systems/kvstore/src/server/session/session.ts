@@ -7,7 +7,14 @@ import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { inDatabase, type Operation } from "../../store/entry.ts";
 import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
-import { checkDatabasesFormat, checkShardsFormat, checkVersions, checkWritable, failureReply } from "../access.ts";
+import {
+  checkDatabasesFormat,
+  checkShardsFormat,
+  checkVersions,
+  checkWritable,
+  failureReply,
+  reportDamage,
+} from "../access.ts";
 import { type ReadCommand, replyToWrite, runReadMetered, type WriteCommand } from "../command.ts";
 import type { Proposal, WriteBarrier } from "../proposal.ts";
 import type { Call, OnReplies } from "./call.ts";
@@ -152,10 +159,8 @@ export class Session {
     if (error instanceof KvStoreError && error.code === "wrong-slot")
       return calls.map(() => new ReplyError(error.message));
     this.server.logger.error("a command failed unexpectedly", { error });
-    const isDamage = error instanceof KvStoreError && error.code === "damaged";
-    const reply = new ReplyError(
-      isDamage ? `MISCONF ${error.message}` : "ERR internal error; the server's log says more",
-    );
+    const reply =
+      reportDamage(this.server.backend, error) ?? new ReplyError("ERR internal error; the server's log says more");
     return calls.map(() => reply);
   }
 
@@ -176,7 +181,7 @@ export class Session {
   }
 
   #write(calls: readonly Call[], done: OnReplies): void {
-    const now = Date.now();
+    const now = this.server.backend.store.clockMs();
     const operations: Operation[] = [];
     // The replies that are already known. The log's results fill the gaps in order.
     const known: (Reply | undefined)[] = [];

@@ -3,11 +3,12 @@
  * ("prepares") their effects on a worker thread (store/prepared.ts), while it answers reads and renews the Lease. On
  * the primary that is also the write's dry run, before it is logged. A replica does it once the entry is committed.
  */
+
 import { Worker } from "node:worker_threads";
 import { createSerialQueue } from "@coracle/base/async";
 import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { LongEntryPreparer } from "@coracle/lease-log";
-import { KvStoreError, type KvStoreErrorCode } from "../../errors.ts";
+import { KvStoreError } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import type { DryRun } from "../../store/dry-run.ts";
@@ -18,6 +19,7 @@ import { buffersOf, copyOfOverlay, type KeyspaceChanges } from "../../store/over
 import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
 import { inTurns, nextTurn } from "../../turns.ts";
+import { errorOf, type ThreadFailure } from "../thread-failure.ts";
 import { type PackedReply, unpackReply } from "./packed-reply.ts";
 
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
@@ -62,10 +64,7 @@ interface WriteResult {
   readonly replies: readonly PackedReply[];
 }
 
-export type WriteAnswer = { readonly heldBytes: number } & (
-  | { readonly failure: { readonly code: KvStoreErrorCode; readonly message: string } }
-  | WriteResult
-);
+export type WriteAnswer = { readonly heldBytes: number } & ({ readonly failure: ThreadFailure } | WriteResult);
 
 type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "baseState" | "setPrepared">;
 
@@ -169,7 +168,7 @@ export class LongWrites implements LongEntryPreparer {
 }
 
 function resultOf(answer: WriteAnswer): WriteResult {
-  if ("failure" in answer) throw new KvStoreError(answer.failure.code, answer.failure.message);
+  if ("failure" in answer) throw errorOf(answer.failure);
   return answer;
 }
 
