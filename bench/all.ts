@@ -22,6 +22,7 @@ const PROGRAMS = {
   "valkey-server": "VALKEY",
   anvil: "ANVIL",
   bcoin: "BCOIN",
+  "another checkout": "BASELINE",
   "wasmoon and the other libraries": "LIBRARIES",
 };
 
@@ -46,6 +47,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   blockchain: { needs: ["bcoin", "redis-server"] },
   evm: { needs: ["anvil"] },
   "evm-accounts": { args: ["10000000"] },
+  regression: { needs: ["another checkout", "redis-benchmark"] },
   mezo: {},
   mojave: { needs: ["kubectl", "anvil"] },
 };

@@ -9,15 +9,15 @@
  */
 
 import { execFileSync, spawn } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, median, pluck } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, findProgram, residentMb } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
+import { timeFailover } from "./whitewater/failover.ts";
 import { apiServerVersion, type Create, createConfigMaps, startApiServer } from "./whitewater/kube-apiserver.ts";
 import { LARGE_HEAD, large } from "./whitewater/large.js";
-import { fill, type LoadResult, load, PUT, putOf, putOnce, RANGE, rangeOf, VALUE } from "./whitewater/load.js";
+import { fill, type LoadResult, load, PUT, putOf, RANGE, rangeOf, VALUE } from "./whitewater/load.js";
 import { endpointsOf, type System, startEtcd, startWhitewater, V3 } from "./whitewater/servers.js";
 import { watched } from "./whitewater/watchers.js";
 
@@ -129,28 +129,6 @@ async function checkPerf(system: System, size: string): Promise<Row> {
   const verdict = /^PASS$/m.test(text) ? "PASS" : "FAIL";
   console.error(`check perf ${size}, ${system.name}: ${rate} writes/s, ${verdict}`);
   return [`${size}, ${system.name}`, fixed(rate), slowest.toFixed(2), deviation.toFixed(3), fixed(cpuUs), verdict];
-}
-
-/**
- * The time from the leader's death until one of the other members acknowledges a write. Writes are tried continuously.
- */
-async function timeFailover(system: System): Promise<number> {
-  const dead = await system.killLeader();
-  const diedAt = performance.now();
-  const left = system.ports.filter((port) => port !== dead);
-  const ms = await Promise.race(left.map((port) => untilWritten(port, diedAt)));
-  await system.heal();
-  await sleep(1500);
-  return ms;
-}
-
-async function untilWritten(port: number, since: number): Promise<number> {
-  while (performance.now() - since < 30_000) {
-    // Give up an attempt that hangs, like a client with a deadline, and try again at once.
-    if (await putOnce(port, putOf("bench/after-kill", VALUE), 500)) return performance.now() - since;
-    await sleep(5);
-  }
-  return Number.NaN;
 }
 
 async function kills(systems: readonly System[]): Promise<Row[]> {

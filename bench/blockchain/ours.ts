@@ -2,8 +2,7 @@
 
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { freePorts, until as waitUntil } from "@coracle/testing";
+import { freePorts, root, until as waitUntil } from "@coracle/testing";
 import { openChain } from "../../systems/blockchain/dist/chain/open-chain.js";
 import { callRpc, readCookie } from "../../systems/blockchain/dist/cli/rpc-client.js";
 import { regtest } from "../../systems/blockchain/dist/consensus/params.js";
@@ -12,7 +11,7 @@ import { createVerifier } from "../../systems/blockchain/dist/consensus/verifier
 import { decodeBlock } from "../../systems/blockchain/dist/primitives/block.js";
 import { startProcess } from "../harness/processes.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../systems/blockchain/bin/blockchain.js", import.meta.url));
+const PROGRAM = "systems/blockchain/bin/blockchain.js";
 
 /** Syncing a long chain takes minutes. */
 export const until = (condition: () => unknown, what: string): Promise<void> => waitUntil(condition, what, 300_000);
@@ -44,9 +43,9 @@ export async function connectNode(child: ChildProcess, port: number, rpcPort: nu
   return { child, pid: child.pid as number, port, rpc, height };
 }
 
-export async function startOurNode(dir: string, env: NodeJS.ProcessEnv = {}) {
+export async function startOurNode(dir: string, env: NodeJS.ProcessEnv = {}, checkout = root) {
   const [port = 0, webPort = 0, rpcPort = 0, healthPort] = await freePorts(4);
-  const child = startProcess(process.execPath, [PROGRAM, "node"], {
+  const child = startProcess(process.execPath, [join(checkout, PROGRAM), "node"], {
     stdio: ["ignore", "ignore", "inherit"],
     env: {
       ...process.env,

@@ -1,8 +1,9 @@
 /** A node under test. It runs in a process of its own, speaks JSON-RPC, and its CPU time is read from /proc. */
 
 import type { ChildProcess } from "node:child_process";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { root } from "@coracle/testing";
 import { cpuSeconds, processTree, startProcess } from "../harness/processes.ts";
 
 /** A publicly known mnemonic. Both nodes fund its accounts, so that they accept the same transactions. */
@@ -69,8 +70,8 @@ interface Answer {
   readonly error?: { readonly message: string };
 }
 
-export function startOurs(): Promise<Server> {
-  const program = fileURLToPath(new URL("../../packages/evm/bin/evm.js", import.meta.url));
+export function startOurs(checkout = root): Promise<Server> {
+  const program = join(checkout, "packages/evm/bin/evm.js");
   const chain = ["--dev", "--accounts", `${ACCOUNTS}`, "--mnemonic", MNEMONIC, "--hardfork", "prague"];
   const rest = ["--gas-limit", `${GAS_LIMIT}`, "--http-port", "0", "--json"];
   return Server.start("coracle", [process.execPath, program, "node", ...chain, ...rest], /"http":"([^"]+)"/);

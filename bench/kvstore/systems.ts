@@ -31,11 +31,13 @@ export async function startValkey(): Promise<System> {
   return { name: "Valkey", port, pids: [pid, ...pluck(replicas, "pid")] };
 }
 
+/** `Group` may be that of another checkout. */
 export async function startKvstore(
   mode: "sync" | "async",
   members = 3,
+  Group = ProcessGroup,
 ): Promise<System & { readonly group: ProcessGroup }> {
-  const group = new ProcessGroup({
+  const group = new Group({
     dir: tempDir(),
     leaseMs: 15_000,
     flags: ["--replication-mode", mode],
@@ -43,19 +45,19 @@ export async function startKvstore(
   });
   defer(() => group[Symbol.asyncDispose]());
   for (let i = 0; i < members; i++) await group.start(`kvstore-${i}`);
-  let primary: MemberProcess | undefined;
-  await eventually(async () => {
-    primary = await group.holder();
-    const status = JSON.parse(String(await callRedis(primary?.port ?? 0, "STATUS")));
-    return status.role === "primary" && status.inSync.length === members;
-  }, Boolean);
-  const first = primary as MemberProcess;
+  const first = await settledPrimary(group);
   return {
     name: `kvstore ${mode}`,
     port: first.port,
     pids: [first, ...group.members.filter((member) => member !== first)].map(({ pid }) => pid),
     group,
   };
+}
+
+/** Resolves once all members are in sync. */
+export async function settledPrimary(group: ProcessGroup): Promise<MemberProcess> {
+  await eventually(async () => (await group.status())?.inSync.length === group.members.length, Boolean);
+  return (await group.holder()) as MemberProcess;
 }
 
 export async function startBareServer(): Promise<System> {

@@ -25,8 +25,9 @@ async function allServe(ports: readonly number[]): Promise<void> {
     await eventually(() => putOnce(port, putOf("bench/serves", Buffer.from("x")), 1000), Boolean);
 }
 
-export async function startWhitewater(): Promise<System> {
-  const group = new ProcessGroup({ dir: tempDir(), flags: ["--quota-mib", "0"] });
+/** `Group` may be that of another checkout. */
+export async function startWhitewater(Group = ProcessGroup): Promise<System> {
+  const group = new Group({ dir: tempDir(), flags: ["--quota-mib", "0"] });
   defer(() => group[Symbol.asyncDispose]());
   await group.startAll();
   const portOf = (address: string): number => Number(address.split(":").at(-1));
