@@ -9,10 +9,13 @@ export type WalErrorCode = "corrupt" | "compacted" | "failed" | "closed" | "too-
 export class WalError extends Error {
   override readonly name = "WalError";
   readonly code: WalErrorCode;
+  /** With `corrupt`: the byte of the segment file at which the damage begins, if that is known. */
+  readonly offset?: number | undefined;
 
-  constructor(code: WalErrorCode, message: string, options?: ErrorOptions) {
+  constructor(code: WalErrorCode, message: string, options?: ErrorOptions & { readonly offset?: number | undefined }) {
     super(message, options);
     this.code = code;
+    this.offset = options?.offset;
   }
 }
 
@@ -20,7 +23,7 @@ export const corrupt = (file: string, problem: string, offset?: number): WalErro
   new WalError(
     "corrupt",
     `The log ${file} is damaged${offset === undefined ? "" : ` at byte ${offset}`}: ${problem}. Nothing was changed. Move the data folder away and let this member copy from another, or restore a backup.`,
-    { cause: new DamageError({ file, problem }) },
+    { cause: new DamageError({ file, problem }), offset },
   );
 
 export const locked = (dir: string, who: string): WalError =>

@@ -390,7 +390,7 @@ class SegmentedWal implements OpenWal {
 
   async #remove(segment: Segment): Promise<void> {
     await segment.close();
-    await rm(segment.path);
+    await rm(segment.path, { force: true });
     await syncFolder(this.#options.dir);
   }
 }
