@@ -2,7 +2,7 @@
  * Restores backups, reads them back and compares them. A damaged file must be refused with the reason, and nothing may
  * change.
  */
-import { cp, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
+import { cp, mkdir, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
@@ -165,6 +165,15 @@ describe("an offline restore", () => {
     } finally {
       await server.kill("SIGTERM");
     }
+  });
+
+  it("accepts a new ext4 volume, and keeps its lost+found also after a failure", async () => {
+    const [path, dataDir] = [await backedUp(), join(dir, "volume")];
+    await mkdir(join(dataDir, "lost+found"), { recursive: true });
+    await expect(restoreOffline({ dataDir, path: `${path}.absent`, from: "latest" })).rejects.toThrow(/does not exist/);
+    expect(await readdir(dataDir)).toEqual(["lost+found"]);
+    await restoreOffline({ dataDir, path, from: "latest" });
+    expect(await readdir(dataDir)).toEqual(expect.arrayContaining(["lost+found", "state"]));
   });
 
   it("refuses a folder that is not empty, and a damaged backup, leaving nothing behind", async () => {

@@ -51,6 +51,13 @@ describe("a pod starts", () => {
     expect(placed({ membership, ordinal: 6 })).toEqual(waits("mount its own claim"));
   });
 
+  it("in the shard whose data it has, if the record on its disk is lost or damaged", () => {
+    const inputs = { dataId: "own", shardDataId: "own" };
+    expect(placed(inputs)).toEqual({ kind: "start", shard: 1, layout });
+    expect(placed({ ...inputs, shardDataId: "other" })).toEqual(waits("data of another store"));
+    expect(placed({ dataId: "own", isMembershipDamaged: true, lease: undefined })).toEqual(waits("shard.json"));
+  });
+
   it("in sharded mode at once if its shard 0 is new, since that may replace a lost one", () => {
     const inputs = { ordinal: 0, settings: { shards: 2 } };
     const none = { layout: undefined, data: undefined };

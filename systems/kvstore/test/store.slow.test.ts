@@ -177,8 +177,9 @@ describe("a reopened store", () => {
     const at = bytes.indexOf("value-123-value-123-") + 25;
     bytes.writeUInt8((bytes[at] as number) ^ 4, at);
     await writeFile(path, bytes);
-    store = await openStore({ dir, now: () => now });
-    const damaged = { code: "damaged", message: expect.stringMatching(/wrong checksum.*move this member's/) };
+    const damaged = { code: "damaged", message: expect.stringMatching(/wrong checksum.*restore the last backup/) };
+    await expect(openStore({ dir })).rejects.toMatchObject(damaged);
+    store = await openStore({ dir, now: () => now, ignoreDamage: true });
     expect(() => read("key123")).toThrow(expect.objectContaining(damaged));
     expect(() => keys()).toThrow(expect.objectContaining(damaged));
     expect(() => [...store.ownership.keys.rows({ reusesBuffers: true })]).toThrow(expect.objectContaining(damaged));
@@ -193,15 +194,15 @@ describe("a reopened store", () => {
 
   it.each([
     ["a file of another format", (path: string) => writeFile(path, Buffer.alloc(100_000, 7)), "not one of a data file"],
-    ["a truncated file", (path: string) => truncate(path, 20_000), "bytes where"],
-    ["a file of 100 bytes", (path: string) => truncate(path, 100), "not one of a data file"],
+    ["a truncated file", (path: string) => truncate(path, 20_000), "pages in use are missing"],
+    ["a file of 100 bytes", (path: string) => truncate(path, 100), "ends after 100 bytes"],
   ])("refuses %s and says what to do", async (_, damage, reason) => {
     apply(...Array.from({ length: 2000 }, (_, i) => set(`key${i}`, "value".repeat(10))));
     await store.close();
     await damage(join(dir, "data.mdb"));
     await expect(openStore({ dir })).rejects.toMatchObject({
       code: "damaged",
-      message: expect.stringMatching(new RegExp(`${reason}.*move this member's whole data folder away`)),
+      message: expect.stringMatching(new RegExp(`${reason}.*restore the last backup`)),
     });
     await rm(join(dir, "data.mdb"));
     store = await openStore({ dir });

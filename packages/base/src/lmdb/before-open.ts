@@ -3,7 +3,8 @@
  * scrubber. But its damage may end the process by a signal before the scrubber gets there, at every start. So this
  * counts the crashes that come soon after a start, and after the second in a row it checks a file of any size.
  */
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { writeFileSync } from "node:fs";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createPace } from "../integrity/pace.ts";
 import { type CheckOptions, checkClosedFile, dataFileBytes } from "./check.ts";
@@ -20,6 +21,8 @@ export interface BeforeOpenOptions extends CheckOptions {
 
 export interface OpenGuard {
   readonly isFullyChecked: boolean;
+  /** Makes the next start check the whole file, even if the process ends right after this call. */
+  suspect(): void;
   /** Call this after a clean close, or the run may count as a crash. */
   closed(): Promise<void>;
 }
@@ -32,15 +35,27 @@ export async function checkBeforeOpen(dir: string, options: BeforeOpenOptions = 
   const isFullyChecked = crashes >= MAX_EARLY_CRASHES || dataFileBytes(dir) <= maxFullCheckBytes;
   // A long check lets the event loop run, so that the process answers its probes.
   await checkClosedFile(dir, isFullyChecked ? "whole" : "start", options, createPace(1));
-  // On a full disk this start is not counted.
-  await writeFile(path, String(crashes + 1)).catch(() => {});
-  const resetCount = (): Promise<void> => rm(path, { force: true });
+  writeCount(path, crashes + 1);
+  let isSuspect = false;
+  const resetCount = async (): Promise<void> => (isSuspect ? undefined : rm(path, { force: true }));
   const timer = setTimeout(() => void resetCount().catch(() => {}), STEADY_MS).unref();
   return {
     isFullyChecked,
+    suspect: () => {
+      if (!isSuspect) writeCount(path, MAX_EARLY_CRASHES);
+      isSuspect = true;
+    },
     closed: () => {
       clearTimeout(timer);
       return resetCount();
     },
   };
+}
+
+function writeCount(path: string, crashes: number): void {
+  try {
+    writeFileSync(path, String(crashes));
+  } catch {
+    // A full disk must not keep the file from being opened.
+  }
 }

@@ -3,19 +3,18 @@ import { createHash } from "node:crypto";
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { renameDurably } from "@coracle/base/files";
-import { Client, chunksFrom, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
-import { type Reply, SimpleString } from "../reply.ts";
 import type { SlotRanges } from "../shards/slot.ts";
 import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
-import type { BackupOptions, Snapshot } from "./backup-options.ts";
+import type { BackupOptions } from "./backup-options.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
 import { snapshotOfShards } from "./shards/backup.ts";
 import { readLayout } from "./shards/layout.ts";
 import { keysIn } from "./snapshot-keys.ts";
+import { SnapshotSources } from "./snapshot-sources.ts";
 
 export interface BackupResult {
   readonly file: string;
@@ -27,19 +26,38 @@ export interface BackupResult {
   readonly removed: readonly string[];
   /** The slots whose keys it lacks. */
   readonly missing: SlotRanges;
+  /** Why the members that were tried first could not be copied, if any. */
+  readonly failures?: readonly string[];
 }
 
 /** A partial file that is older than this is left over from an interrupted backup. */
 const ABANDONED_MS = 24 * 3600_000;
 
-/** Checks the copy frame by frame as it arrives. The file gets its final name only once it is on disk. */
+/**
+ * Checks the copy frame by frame as it arrives. The file gets its final name only once it is on disk. With
+ * `fromReplica`, a member whose copy fails is left out, and the backup begins again.
+ */
 export async function backup(options: BackupOptions): Promise<BackupResult> {
+  const sources = new SnapshotSources();
+  for (;;) {
+    const { failures } = sources;
+    try {
+      return { ...(await backupFrom(sources, options)), ...(failures.length > 0 && { failures }) };
+    } catch (cause) {
+      if (options.fromReplica && sources.failures.length > failures.length) continue;
+      if (failures.length === 0 || !(cause instanceof KvStoreError)) throw cause;
+      throw new KvStoreError(cause.code, [...failures, cause.message].join("\n"), { cause });
+    }
+  }
+}
+
+async function backupFrom(sources: SnapshotSources, options: BackupOptions): Promise<BackupResult> {
   const { dir, keep, fromReplica = false, format = "kvstore", now = new Date() } = options;
-  const target = fromReplica ? await findReplica(options.target) : options.target;
+  const target = fromReplica ? await findReplica(options.target, sources.isUsable) : options.target;
   await mkdir(dir, { recursive: true });
   await using source = (await readLayout(target))
-    ? await snapshotOfShards({ ...options, target })
-    : await snapshotOf(target);
+    ? await snapshotOfShards(sources, { ...options, target })
+    : await sources.open(target);
   const { from, missing } = source;
   const kind = missing.length > 0 ? "incomplete" : (options.kind ?? "kvstore");
   const file = join(dir, backupName(kind, now, String(source.epoch), String(source.index), format));
@@ -54,25 +72,6 @@ export async function backup(options: BackupOptions): Promise<BackupResult> {
     await rm(partial, { force: true });
     throw error;
   }
-}
-
-async function snapshotOf(target: Target): Promise<Snapshot> {
-  const client = await Client.open(target);
-  const close = () => client[Symbol.asyncDispose]();
-  try {
-    const [, epoch, index] = parseSnapshotReply(await client.call("SNAPSHOT"));
-    const at = { epoch: Number(epoch), index: Number(index) };
-    return { ...at, from: target.host, missing: [], chunks: chunksFrom(client), [Symbol.asyncDispose]: close };
-  } catch (error) {
-    await close();
-    throw error;
-  }
-}
-
-function parseSnapshotReply(reply: Reply): RegExpExecArray {
-  const match = reply instanceof SimpleString && /^SNAPSHOT (\d+) (\d+)$/.exec(reply.text);
-  if (!match) throw new KvStoreError("protocol", "The server does not know SNAPSHOT. Is it a kvstore of this version?");
-  return match;
 }
 
 async function writeChecked(

@@ -17,8 +17,10 @@ interface FoundMember {
  * may stand for any number of members, like the name of a headless Service. Rejects with `connection` if no member
  * answers.
  */
-export const findReplica = async (target: Target): Promise<Target> =>
-  replicaAmong(await targetsBehind(target), `behind ${target.host}`);
+export const findReplica = async (
+  target: Target,
+  isUsable: (member: Target) => boolean = () => true,
+): Promise<Target> => replicaAmong((await targetsBehind(target)).filter(isUsable), `behind ${target.host}`);
 
 /** Like `findReplica`, among these members. `where` describes them in the error. */
 export async function replicaAmong(targets: readonly Target[], where: string): Promise<Target> {

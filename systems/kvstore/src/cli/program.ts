@@ -136,11 +136,12 @@ function addBackup(command: Command): void {
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
       const { backup } = await import("./backup.ts");
-      const { file, from, keys, sizeBytes, removed, missing } = await backup({
+      const { file, from, keys, sizeBytes, removed, missing, failures } = await backup({
         target: targetOf(command),
         dir,
         ...options,
       });
+      for (const failure of failures ?? []) process.stderr.write(`${failure}\n`);
       const gone = removed.length > 0 ? `; removed ${removed.join(", ")}` : "";
       print(`${file}: ${keys} keys, ${sizeBytes} bytes, from ${from}${gone}`);
       if (missing.length > 0)

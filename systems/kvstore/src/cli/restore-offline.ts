@@ -14,6 +14,8 @@ import { type RestoreOptions, type RestoreResult, restore } from "./restore.ts";
 
 const HOST = "127.0.0.1";
 const TIMEOUT_MS = 60_000;
+/** A new ext4 volume has this folder. */
+const LOST_AND_FOUND = "lost+found";
 
 export interface OfflineOptions extends Omit<RestoreOptions, "target" | "replace"> {
   /** Must be empty or not exist yet. */
@@ -28,13 +30,15 @@ export async function restoreOffline(options: OfflineOptions): Promise<RestoreRe
     const message = `${dataDir} can't be used as a folder: ${messageOf(cause)}. Nothing was changed; choose another folder.`;
     throw new KvStoreError("bad-config", message, { cause });
   });
-  if (names && names.length > 0)
+  if (names?.some((name) => name !== LOST_AND_FOUND))
     throw new KvStoreError("bad-config", `${dataDir} is not empty. Nothing was changed; choose another folder.`);
   try {
     return await restoreInto(options);
   } catch (error) {
     // A folder that was there may be a mount point.
-    const createdPaths = names ? (await readdir(dataDir)).map((name) => join(dataDir, name)) : [dataDir];
+    const createdPaths = names
+      ? (await readdir(dataDir)).filter((name) => name !== LOST_AND_FOUND).map((name) => join(dataDir, name))
+      : [dataDir];
     for (const path of createdPaths) await rm(path, { recursive: true, force: true });
     throw error;
   }

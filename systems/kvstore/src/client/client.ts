@@ -220,6 +220,7 @@ export function formatReply(reply: Reply): string {
 export async function* chunksFrom(client: Client): AsyncGenerator<Buffer> {
   for (;;) {
     const chunk = await client.next();
+    if (chunk instanceof ReplyError) throw new KvStoreError("refused", chunk.message);
     if (!(chunk instanceof Uint8Array)) throw new KvStoreError("protocol", "The server ended the snapshot early.");
     if (chunk.length === 0) return;
     yield Buffer.from(chunk);

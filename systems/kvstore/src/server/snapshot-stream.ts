@@ -1,8 +1,21 @@
 /** Sends a snapshot on a client's connection: bulk strings of any length, then an empty one as the end. */
+
 import type { Socket } from "node:net";
+import { damageIn } from "@coracle/base/integrity";
+import { messageOf } from "../errors.ts";
 import { drained } from "./sockets.ts";
 
+/** If the data turns out to be damaged, an error reply takes the place of the end. */
 export async function streamSnapshot(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  try {
+    await sendChunks(socket, chunks);
+  } catch (error) {
+    if (!damageIn(error)) throw error;
+    socket.write(`-MISCONF ${messageOf(error).replaceAll(/[\r\n]/g, " ")}\r\n`);
+  }
+}
+
+async function sendChunks(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const chunk of chunks) {
     if (socket.destroyed) return;
     socket.cork();

@@ -1,10 +1,7 @@
-/** Turns LMDB's various errors into ones that say clearly that the disk is full or damaged. */
+/** Turns LMDB's various errors into ones that say clearly that the disk is full. */
 import { diskSpaceSync } from "@coracle/base/disk";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
-import { corrupt } from "./datafile.ts";
 
-/** LMDB's own error codes for a damaged file, by message prefix. */
-const DAMAGED = /^MDB_(CORRUPTED|PAGE_NOTFOUND|INVALID|VERSION_MISMATCH|PANIC)/;
 const NO_SPACE = /No space left on device|MDB_MAP_FULL|ENOSPC/;
 /**
  * LMDB's message when the disk accepted only some of its pages. This happens while the disk still has a little room.
@@ -18,7 +15,7 @@ export function asDiskError(error: unknown, dir: string): unknown {
   const message = messageOf(error);
   if (systemCode(error) === "ENOSPC" || NO_SPACE.test(message)) return diskFull(dir, error);
   if (SHORT_WRITE.test(message) && isNearlyFull(dir)) return diskFull(dir, error);
-  return DAMAGED.test(message) ? corrupt(dir, message, error) : error;
+  return error;
 }
 
 export const isNearlyFull = (dir: string): boolean => diskSpaceSync(dir).freeBytes < NEARLY_FULL_BYTES;

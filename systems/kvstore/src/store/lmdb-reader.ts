@@ -6,7 +6,7 @@ import { LayeredKeyspace } from "./layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
 import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { LmdbTable } from "./lmdb-table.ts";
-import { isRestoring, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
+import { checkMetadata, isRestoring, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
 import { Overlay, type OverlayImage } from "./overlay.ts";
 import type { BaseState } from "./prepared.ts";
 
@@ -22,6 +22,7 @@ export function readLmdb<T>(
   lmdb.renew();
   try {
     const { meta } = lmdb;
+    checkMetadata(meta, dir);
     if (isRestoring(meta) || readProgress(meta) || readPosition(meta, dir).index < index) return undefined;
     const space = keyspaceIn(lmdb, readRestoreState(meta).live);
     space.now = Math.max(now, readTime(meta));

@@ -3,24 +3,42 @@
  * restore may be filling ("staged"). Each has a table of keys, and one of "parts": the rows of large collections and
  * the store's own bookkeeping, from which the header is made.
  */
+
 import type { Position } from "@coracle/lease-log";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";
-import { type LmdbFile, partsOf, type TableSet } from "./lmdb-file.ts";
-import { readPosition, readRestoreState, readTime } from "./meta-table.ts";
+import { corrupt } from "./integrity/damage.ts";
+import type { Row } from "./keyspace.ts";
+import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
+import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";
 import { RECORD_KEY, recordIn } from "./slot-ownership.ts";
 import { ownContent, slotsIn } from "./slots/backup.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 import { valueIn } from "./value.ts";
 
-/** A replica's snapshot (`isForMember`) includes an unfinished restore. Read all chunks, or stop the iterator. */
+/**
+ * A replica's snapshot (`isForMember`) includes an unfinished restore. Read all chunks, or stop the iterator. It rejects
+ * with `damaged` before the last frame if a row is corrupt or missing.
+ */
 export function snapshotOf(
   lmdb: LmdbFile,
   dir: string,
   isForMember: boolean,
-): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array> } {
+): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array>; readonly sizeBytes: number } {
   const frozen = lmdb.freeze();
+  try {
+    const { at, frames } = framesOf(frozen, dir, isForMember);
+    const { sizeBytes, reusableBytes } = lmdb.use;
+    return { at, chunks: releaseWhenDone(frames, frozen.release, lmdb.reported), sizeBytes: sizeBytes - reusableBytes };
+  } catch (error) {
+    frozen.release();
+    throw lmdb.reported(error);
+  }
+}
+
+function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
+  checkMetadata(frozen.meta, dir);
   const at = readPosition(frozen.meta, dir);
   const restoreState = readRestoreState(frozen.meta);
   const { live } = restoreState;
@@ -43,8 +61,8 @@ export function snapshotOf(
     hasShardsFormat: hasPart(FORMAT_MARK_KEY),
   };
   const contentOf = (tableSet: TableSet): SnapshotContent => ({
-    rows: frozen.rows(tableSet),
-    parts: frozen.rows(partsOf(tableSet)),
+    rows: allRows(frozen, tableSet, dir),
+    parts: allRows(frozen, partsOf(tableSet), dir),
   });
   const sendsRestoreState = isForMember && (restoreState.staged !== undefined || restoreState.replaced.length > 0);
   const ownershipJson = isForMember ? undefined : partIn(live, RECORD_KEY);
@@ -59,11 +77,29 @@ export function snapshotOf(
         { ...header, slots: record && slotsIn(record) },
         record ? ownContent(record, contentOf(live)) : contentOf(live),
       );
-  return { at, chunks: releaseWhenDone(frames, frozen.release) };
+  return { at, frames };
+}
+
+/** A damaged page may hide rows from LMDB's cursor, or lead it to others, without an error. */
+function* allRows(frozen: FrozenView, table: TableIndex, dir: string): Generator<Row> {
+  let count = 0;
+  let previous: Buffer | undefined;
+  for (const row of frozen.rows(table)) {
+    if (previous && previous.compare(row.key) >= 0) throw corrupt(dir, "its rows are out of order");
+    previous = row.key;
+    count++;
+    yield row;
+  }
+  const expected = frozen.rowCounts[table];
+  if (count !== expected) throw corrupt(dir, `${count} rows can be read from a table that has ${expected}`);
 }
 
 /** Lets other work run between frames. Calls `release` once, even if the reader stops before the first frame. */
-function releaseWhenDone(frames: Iterator<Buffer>, release: () => void): AsyncIterable<Uint8Array> {
+function releaseWhenDone(
+  frames: Iterator<Buffer>,
+  release: () => void,
+  reported: LmdbFile["reported"],
+): AsyncIterable<Uint8Array> {
   let isReleased = false;
   const end = (): void => {
     if (!isReleased) release();
@@ -72,9 +108,14 @@ function releaseWhenDone(frames: Iterator<Buffer>, release: () => void): AsyncIt
   const next = async (): Promise<IteratorResult<Uint8Array>> => {
     await new Promise((resolve) => setImmediate(resolve));
     if (isReleased) return { done: true, value: undefined };
-    const result = frames.next();
-    if (result.done) end();
-    return result;
+    try {
+      const result = frames.next();
+      if (result.done) end();
+      return result;
+    } catch (error) {
+      end();
+      throw reported(error);
+    }
   };
   const finish = async (): Promise<IteratorResult<Uint8Array>> => {
     end();

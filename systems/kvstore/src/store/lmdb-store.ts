@@ -5,6 +5,7 @@
  * ("spilled") midway, and resumed after a crash (applier.ts).
  */
 
+import type { Pace, PartDigest } from "@coracle/base/integrity";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
@@ -15,6 +16,8 @@ import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
 import { featuresOf } from "./format-features.ts";
 import { hasShardsFormat } from "./format-mark.ts";
+import { DIGEST_VERSION, digestPart } from "./integrity/content-digest.ts";
+import { checkWrite, scrubFile } from "./integrity/scrub.ts";
 import type { ChangeListener, ReadableDatabase } from "./keyspace.ts";
 import { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
@@ -23,19 +26,12 @@ import { copyOfChanges, layersOver, type Memtables, rowsOver } from "./lmdb-laye
 import { snapshotOf } from "./lmdb-snapshot.ts";
 import { type LmdbTables, renew, tablesOf } from "./lmdb-table.ts";
 import { LmdbWriter } from "./lmdb-writer.ts";
-import {
-  markRestoring,
-  readHasCollections,
-  readPosition,
-  readProgress,
-  readRestoreState,
-  readTime,
-} from "./meta-table.ts";
+import { readHasCollections, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
 import { type Query, runOperation } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
-import { clearInterruptedRestore, installSnapshot } from "./restore.ts";
+import { clearInterruptedRestore, failLostEntry, installSnapshot } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { otherTableSet, StagedRestore } from "./staged-restore.ts";
@@ -54,6 +50,7 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 
 export class LmdbStore implements Store {
   readonly dir: string;
+  readonly digestVersion = DIGEST_VERSION;
   hasHadDatabases: boolean;
   hasHadShardsFormat: boolean;
   onRecord: (() => void) | undefined;
@@ -82,27 +79,15 @@ export class LmdbStore implements Store {
   #isRestoring = false;
   #isClosed = false;
 
-  constructor(
-    lmdb: LmdbFile,
-    unlock: () => Promise<void>,
-    {
-      dir,
-      now = Date.now,
-      query = NO_QUERIES,
-      writeDelayMs = WRITE_DELAY_MS,
-      spillBytes = SPILL_BYTES,
-      disk = UNLIMITED_DISK,
-      transactionChanges,
-      warn,
-    }: StoreOptions,
-  ) {
+  constructor(lmdb: LmdbFile, unlock: () => Promise<void>, options: StoreOptions) {
+    const { dir, now = Date.now, query = NO_QUERIES, disk = UNLIMITED_DISK, warn } = options;
+    const { writeDelayMs = WRITE_DELAY_MS, spillBytes = SPILL_BYTES, transactionChanges } = options;
     this.dir = dir;
     this.#lmdb = lmdb;
     this.#query = query;
     this.#disk = disk;
     this.#unlock = unlock;
     this.#now = now;
-    readPosition(lmdb.meta, dir);
     this.#tables = tablesOf(lmdb);
     clearInterruptedRestore(lmdb, this.#tables);
     renew(this.#tables);
@@ -123,7 +108,11 @@ export class LmdbStore implements Store {
       delayMs: writeDelayMs,
       disk,
       transactionChanges,
+      onWritten: (outcome) => checkWrite(lmdb, dir, outcome),
     });
+    // A write copies damaged pages into new ones, which then look sound.
+    if (!options.ignoreDamage) lmdb.onDamage(() => this.#writeBehind.abandon());
+    if (options.onDamage) lmdb.onDamage(options.onDamage);
     this.#applied = readPosition(lmdb.meta, dir);
     this.#timeMs = readTime(lmdb.meta);
     this.#resumed = readProgress(lmdb.meta);
@@ -278,7 +267,7 @@ export class LmdbStore implements Store {
 
   readonly #applyEntry = (entry: Entry): readonly Reply[] => {
     if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index))
-      this.#failLostEntry();
+      failLostEntry(this.#lmdb);
     const before = this.#resumed ? undefined : this.ownership.record;
     const replies = this.#run(entry);
     this.#resumed = undefined;
@@ -337,13 +326,13 @@ export class LmdbStore implements Store {
     return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
   }
 
-  /** In async mode, a failover can lose an entry that is partly spilled here. Those changes can't be undone. */
-  #failLostEntry(): never {
-    this.#lmdb.transact(() => markRestoring(this.#lmdb.meta));
-    throw new KvStoreError(
-      "failed",
-      "The data has a part of a write that was lost in a failover. Restart this member: it then copies the data again.",
-    );
+  digest(cursor: string | undefined): PartDigest | undefined {
+    const { live } = this.#stagedRestore.state;
+    return this.isRestoring ? undefined : digestPart([this.#layers[live], this.#layers[partsOf(live)]], cursor);
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return scrubFile(this.#lmdb, this.dir, pace);
   }
 
   snapshot(): ReturnType<StateMachine["snapshot"]> {
@@ -361,8 +350,7 @@ export class LmdbStore implements Store {
     do await this.#writeBehind.drain();
     while (!this.#isRestoring && readProgress(this.#lmdb.meta));
     if (this.#isRestoring) throw new KvStoreError("failed", "The data is being copied from the primary; try again.");
-    const { sizeBytes, reusableBytes } = this.#tables[0].use;
-    return { ...snapshotOf(this.#lmdb, this.dir, isForMember), sizeBytes: sizeBytes - reusableBytes };
+    return snapshotOf(this.#lmdb, this.dir, isForMember);
   }
 
   async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -1,11 +1,13 @@
 /** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
 
-import { allocate, EMPTY } from "../buffers.ts";
+import { EMPTY } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
+import { expiryRange, indexKey } from "./expiry-index.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { ExpiringKey, LowerLayer, Presence } from "./layer.ts";
-import { type LmdbFile, type PerTable, type RowTable, rowsOf, type TableIndex } from "./lmdb-file.ts";
+import type { LmdbFile, PerTable, TableIndex } from "./lmdb-file.ts";
+import { countOf, type RowTable } from "./lmdb-rows.ts";
 import { chargeSteps } from "./meter.ts";
 import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
@@ -13,7 +15,6 @@ import { RowCache } from "./row-cache.ts";
 import { cacheBytesFor, memoryLimitBytes } from "./row-cache-size.ts";
 import { firstExpiryIn } from "./value.ts";
 
-const TIME_BYTES = 6;
 /** The extra cost of a cache miss, for the work limit (meter.ts). */
 const READ_STEPS = 2;
 const CACHE_BYTES = cacheBytesFor(memoryLimitBytes());
@@ -111,13 +112,9 @@ export class LmdbTable implements LowerLayer {
       for (const key of [...table.getKeys({ start: EMPTY, limit })]) table.removeSync(key);
   }
 
-  *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
-    if (this.#expiring === 0) return;
-    if (after && after.expiresAt >= time) return;
-    const from = after && { start: indexKey(after.expiresAt, after.key), afterStart: true };
-    const until = { ...from, end: indexKey(time), includeEnd: false };
-    for (const { key } of rowsOf(this.#content.expiries, until, this.#lmdb.view))
-      yield { key: key.subarray(TIME_BYTES), expiresAt: key.readUIntBE(0, TIME_BYTES) };
+  expiringBefore(time: number, after?: ExpiringKey): Iterable<ExpiringKey> {
+    if (this.#expiring === 0 || (after && after.expiresAt >= time)) return [];
+    return this.#content.expiring(expiryRange(after, time));
   }
 
   /** Caches the changes that the writer thread has just flushed. If they began with a clear, so does the cache. */
@@ -167,13 +164,4 @@ export const tablesOf = (lmdb: LmdbFile): LmdbTables => [
 export function renew([first, ...others]: LmdbTables): void {
   first.renew();
   for (const other of others) other.recount();
-}
-
-const countOf = (table: RowTable["expiries"]): number => (table.getStats() as { entryCount: number }).entryCount;
-
-function indexKey(timeMs: number, key: Uint8Array = EMPTY): Buffer {
-  const bytes = allocate(TIME_BYTES + key.length);
-  bytes.writeUIntBE(timeMs, 0, TIME_BYTES);
-  bytes.set(key, TIME_BYTES);
-  return bytes;
 }

@@ -4,13 +4,14 @@
  */
 
 import { workerData } from "node:worker_threads";
+import { damageIn } from "@coracle/base/integrity";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { lowerThreadPriority } from "../thread-priority.ts";
 import { reportGarbage } from "./garbage.ts";
 import { openLmdb, partsOf } from "./lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
 import type { CommitTask, SweepTask, TableChanges, Task, ThreadData, WriterAnswer } from "./lmdb-writer.ts";
-import { writePosition, writeRestoreState, writeTime } from "./meta-table.ts";
+import { writeMetadata } from "./meta-table.ts";
 import { newestRows } from "./row-sort.ts";
 
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
@@ -46,7 +47,8 @@ function attempt(change: () => void): WriterAnswer {
     });
     return {};
   } catch (error) {
-    return { failure: { code: error instanceof KvStoreError ? error.code : "failed", message: messageOf(error) } };
+    const code = error instanceof KvStoreError ? error.code : "failed";
+    return { failure: { code, message: messageOf(error), damage: damageIn(error) } };
   }
 }
 
@@ -55,11 +57,9 @@ function sweep({ sweeps }: SweepTask): void {
   tables[partsOf(sweeps)].sweep(SWEEP_ROWS);
 }
 
-function commit({ changes, position, timeMs, restoreState, features, progress }: CommitTask): void {
+function commit({ changes, ...metadata }: CommitTask): void {
   for (const [tableIndex, table] of tables.entries()) applyChanges(table, changes[tableIndex] as TableChanges);
-  writePosition(lmdb.meta, position, restoreState.live, features, progress);
-  writeTime(lmdb.meta, timeMs);
-  writeRestoreState(lmdb.meta, restoreState);
+  writeMetadata(lmdb.meta, metadata);
 }
 
 function applyChanges(table: LmdbTable, { clears, rows }: TableChanges): void {

@@ -9,13 +9,12 @@
  */
 
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
+import type { Damage } from "@coracle/base/integrity";
 import { compiledPath } from "@coracle/base/threads";
-import type { Position } from "@coracle/lease-log";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
-import type { EntryProgress } from "./applier.ts";
+import { damagedError } from "./integrity/damage.ts";
 import type { TableSet } from "./lmdb-file.ts";
-import type { FormatFeatures } from "./meta-table.ts";
-import type { StagedRestoreState } from "./restore-state.ts";
+import type { StoreMetadata } from "./meta-table.ts";
 import type { RowCopy } from "./row-format.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 
@@ -32,13 +31,8 @@ export interface TableChanges {
   readonly clears: boolean;
 }
 
-export interface CommitTask {
+export interface CommitTask extends StoreMetadata {
   readonly changes: readonly TableChanges[];
-  readonly position: Position;
-  readonly timeMs: number;
-  readonly restoreState: StagedRestoreState;
-  readonly features: FormatFeatures;
-  readonly progress?: EntryProgress | undefined;
 }
 
 /** Removes some rows of the set of tables that is not live. */
@@ -56,7 +50,11 @@ export interface ThreadData {
 }
 
 export interface WriterAnswer {
-  readonly failure?: { readonly code: KvStoreErrorCode; readonly message: string };
+  readonly failure?: {
+    readonly code: KvStoreErrorCode;
+    readonly message: string;
+    readonly damage?: Damage | undefined;
+  };
 }
 
 interface Thread {
@@ -174,7 +172,8 @@ export class LmdbWriter {
   }
 
   #onAnswer({ failure }: WriterAnswer): void {
-    this.#completeWrite(failure && new KvStoreError(failure.code, failure.message));
+    if (failure?.damage) this.#completeWrite(damagedError(failure.damage));
+    else this.#completeWrite(failure && new KvStoreError(failure.code, failure.message));
   }
 
   #completeWrite(failure: KvStoreError | undefined): void {

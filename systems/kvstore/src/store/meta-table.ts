@@ -3,11 +3,13 @@
  * live, and whether a snapshot is being installed.
  */
 
+import { crc32 } from "node:zlib";
 import type { Position } from "@coracle/lease-log";
 import { allocate } from "../buffers.ts";
+import { KvStoreError } from "../errors.ts";
 import type { EntryProgress } from "./applier.ts";
-import { corrupt } from "./datafile.ts";
-import type { LmdbFile, ReadableTable, TableSet } from "./lmdb-file.ts";
+import { corrupt } from "./integrity/damage.ts";
+import type { LmdbFile, ReadableTable } from "./lmdb-file.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 
 type MetaTable = LmdbFile["meta"];
@@ -36,13 +38,19 @@ const READABLE: readonly number[] = [
   SHARDS_FORMATS,
 ].flat();
 const POSITION_BYTES = 13;
+const TIME_BYTES = 6;
+const CHECKED_TIME_BYTES = TIME_BYTES + 4;
 
-/** Throws `damaged` when the data was written in another format. */
+/** Throws `damaged` when the data was written in another format, but without the cause that would start a repair. */
 export function readPosition(meta: ReadableTable, dir: string): Position {
   const bytes = meta.getBinary(APPLIED);
   if (!bytes) return { epoch: 0, index: 0 };
   if (bytes.length !== POSITION_BYTES || !READABLE.includes(bytes[12] as number))
-    throw corrupt(dir, `it was written by another version of kvstore (this one reads formats ${READABLE.join(", ")})`);
+    throw new KvStoreError(
+      "damaged",
+      `The data in ${dir} was written by another version of kvstore (this one reads formats ${READABLE.join(", ")}). ` +
+        "Nothing was changed. Run that version, or restore a backup into an empty folder.",
+    );
   return { epoch: bytes.readUIntBE(0, 6), index: bytes.readUIntBE(6, 6) };
 }
 
@@ -61,14 +69,45 @@ const FORMATS_OF = {
   shards: SHARDS_FORMATS,
 };
 
-/** `progress` is given if the data has a part of the entry after the position too. */
-export function writePosition(
-  meta: MetaTable,
-  { epoch, index }: Position,
-  live: TableSet,
-  features: FormatFeatures,
-  progress?: EntryProgress,
-): void {
+export interface StoreMetadata {
+  readonly position: Position;
+  readonly timeMs: number;
+  readonly restoreState: StagedRestoreState;
+  readonly features: FormatFeatures;
+  /** Given if the data has a part of the entry after `position` too. */
+  readonly progress?: EntryProgress | undefined;
+}
+
+/**
+ * The checksum of all these rows follows the time in its row. Versions without it ignore it there, and drop it with
+ * their first write. In a row of its own, it would outlive a downgrade and then look like damage.
+ */
+export function writeMetadata(meta: MetaTable, metadata: StoreMetadata): void {
+  writePosition(meta, metadata);
+  writeRestoreState(meta, metadata.restoreState);
+  const time = Buffer.alloc(CHECKED_TIME_BYTES);
+  time.writeUIntBE(metadata.timeMs, 0, TIME_BYTES);
+  time.writeUInt32BE(checksumOf(meta, time), TIME_BYTES);
+  meta.putSync(TIME, time);
+}
+
+/** Throws `damaged`. With a wrong position, the log would skip entries or apply them twice. */
+export function checkMetadata(meta: ReadableTable, dir: string): void {
+  const time = meta.getBinary(TIME);
+  const isIntact =
+    time?.length === CHECKED_TIME_BYTES
+      ? time.readUInt32BE(TIME_BYTES) === checksumOf(meta, time)
+      : time?.length === (meta.getBinary(APPLIED) ? TIME_BYTES : undefined);
+  if (!isIntact) throw corrupt(dir, "the record of the last applied entry has a wrong checksum");
+}
+
+function checksumOf(meta: ReadableTable, time: Buffer): number {
+  const rows = [APPLIED, PROGRESS, REPLACEMENT].flatMap((name) => meta.getBinary(name) ?? []);
+  return crc32(Buffer.concat([...rows, time.subarray(0, TIME_BYTES)]));
+}
+
+function writePosition(meta: MetaTable, { position, restoreState: { live }, features, progress }: StoreMetadata): void {
+  const { epoch, index } = position;
   const bytes = allocate(POSITION_BYTES);
   bytes.writeUIntBE(epoch, 0, 6);
   bytes.writeUIntBE(index, 6, 6);
@@ -91,18 +130,12 @@ export function readRestoreState(meta: ReadableTable): StagedRestoreState {
 }
 
 /** Does not write `live`, which `writePosition` stores. */
-export function writeRestoreState(meta: MetaTable, { staged, replaced }: StagedRestoreState): void {
+function writeRestoreState(meta: MetaTable, { staged, replaced }: StagedRestoreState): void {
   if (staged || replaced.length > 0) meta.putSync(REPLACEMENT, Buffer.from(JSON.stringify({ staged, replaced })));
   else meta.removeSync(REPLACEMENT);
 }
 
-export const readTime = (meta: ReadableTable): number => meta.getBinary(TIME)?.readUIntBE(0, 6) ?? 0;
-
-export function writeTime(meta: MetaTable, timeMs: number): void {
-  const bytes = allocate(6);
-  bytes.writeUIntBE(timeMs, 0, 6);
-  meta.putSync(TIME, bytes);
-}
+export const readTime = (meta: ReadableTable): number => meta.getBinary(TIME)?.readUIntBE(0, TIME_BYTES) ?? 0;
 
 export const isRestoring = (meta: ReadableTable): boolean => meta.getBinary(RESTORING) !== undefined;
 

@@ -2,20 +2,14 @@
  * Installs another member's snapshot in place of the data in LMDB. A flag stays set from the first change to the last,
  * so that an interrupted installation leaves an empty store and not half of one.
  */
+
 import type { Position } from "@coracle/lease-log";
+import { KvStoreError } from "../errors.ts";
 import { diskFull } from "./disk-errors.ts";
 import type { Row } from "./keyspace.ts";
 import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { type LmdbTables, renew } from "./lmdb-table.ts";
-import {
-  type FormatFeatures,
-  isRestoring,
-  markRestoring,
-  unmarkRestoring,
-  writePosition,
-  writeRestoreState,
-  writeTime,
-} from "./meta-table.ts";
+import { type FormatFeatures, isRestoring, markRestoring, unmarkRestoring, writeMetadata } from "./meta-table.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
@@ -55,9 +49,7 @@ export async function installSnapshot(
     renew(tables);
   }
   lmdb.transact(() => {
-    writePosition(lmdb.meta, at, restoreState.live, features);
-    writeTime(lmdb.meta, timeMs);
-    writeRestoreState(lmdb.meta, restoreState);
+    writeMetadata(lmdb.meta, { position: at, timeMs, restoreState, features });
     unmarkRestoring(lmdb.meta);
   });
   await lmdb.flush();
@@ -71,14 +63,26 @@ export function clearInterruptedRestore(lmdb: LmdbFile, tables: LmdbTables): boo
   return true;
 }
 
+/** In async mode, a failover can lose an entry that is partly spilled to LMDB. Those changes can't be undone. */
+export function failLostEntry(lmdb: LmdbFile): never {
+  lmdb.transact(() => markRestoring(lmdb.meta));
+  throw new KvStoreError(
+    "failed",
+    "The data has a part of a write that was lost in a failover. Restart this member: it then copies the data again.",
+  );
+}
+
 const NO_RESTORES: StagedRestoreState = { live: 0, replaced: [] };
 
 function wipe(lmdb: LmdbFile, tables: LmdbTables, updateRestoringFlag: (meta: LmdbFile["meta"]) => void): void {
   lmdb.transact(() => {
     for (const table of tables) table.clear();
-    writePosition(lmdb.meta, { epoch: 0, index: 0 }, NO_RESTORES.live, "none");
-    writeRestoreState(lmdb.meta, NO_RESTORES);
-    writeTime(lmdb.meta, 0);
+    writeMetadata(lmdb.meta, {
+      position: { epoch: 0, index: 0 },
+      timeMs: 0,
+      restoreState: NO_RESTORES,
+      features: "none",
+    });
     updateRestoringFlag(lmdb.meta);
   });
 }

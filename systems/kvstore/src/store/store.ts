@@ -5,14 +5,13 @@ import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
-import { detectCrashLoop } from "./crash-loop.ts";
-import { checkDataFile, markBoot } from "./datafile.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
+import { asDamage } from "./integrity/damage.ts";
+import { type DamageOptions, openChecked } from "./integrity/open-checked.ts";
 import type { ChangeListener, Keyspace, ReadableDatabase, Warn } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
-import { openLmdb } from "./lmdb-file.ts";
 import { LmdbStore } from "./lmdb-store.ts";
 import type { Query } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
@@ -102,7 +101,7 @@ export interface Store extends StateMachine {
   close(): Promise<void>;
 }
 
-export interface StoreOptions {
+export interface StoreOptions extends DamageOptions {
   /** Folder of the data; created when missing. */
   readonly dir: string;
   /** Milliseconds since 1970, for expiry in reads and for new entries. */
@@ -132,17 +131,16 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   await mkdir(dir, { recursive: true });
   const unlock = await lock(dir);
   try {
-    await checkDataFile(dir);
-    const markCleanClose = await detectCrashLoop(dir);
-    const lmdb = openLmdb(dir);
-    await markBoot(dir);
-    const closed = async (): Promise<void> => {
-      await markCleanClose();
-      await unlock();
-    };
-    return new LmdbStore(lmdb, closed, options);
+    const { lmdb, closed } = await openChecked(dir, options);
+    try {
+      return new LmdbStore(lmdb, () => closed().finally(unlock), options);
+    } catch (error) {
+      // lmdb would hand the same environment to whoever opens this path next, also after a repair.
+      await lmdb.close();
+      throw error;
+    }
   } catch (error) {
     await unlock();
-    throw error;
+    throw asDamage(error, dir);
   }
 }

@@ -24,14 +24,13 @@
  */
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
-import type { EntryProgress } from "./applier.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { reportGarbage } from "./garbage.ts";
 import { type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
 import type { Memtables } from "./lmdb-layers.ts";
 import { renew } from "./lmdb-table.ts";
 import type { LmdbWriter } from "./lmdb-writer.ts";
-import type { FormatFeatures } from "./meta-table.ts";
+import type { StoreMetadata } from "./meta-table.ts";
 import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 import { memoryLimitBytes } from "./row-cache-size.ts";
@@ -54,13 +53,7 @@ const RETRY_MS = 250;
 const SWEEP_MS = 50;
 const MEMORY_LIMIT_BYTES = memoryLimitBytes();
 
-export interface AppliedState {
-  readonly position: Position;
-  readonly timeMs: number;
-  readonly restoreState: StagedRestoreState;
-  readonly features: FormatFeatures;
-  /** Given if the changes include a part of the entry after `position`. */
-  readonly progress?: EntryProgress | undefined;
+export interface AppliedState extends StoreMetadata {
   /** Numbers the calls of `advance` and `spill`, so that `drain` can tell when a state is on disk. */
   readonly sequence: number;
 }
@@ -78,6 +71,8 @@ interface WriteBehindOptions {
   readonly disk: GenerationLimits;
   /** Default: by the size of the file (transaction-size.ts). */
   readonly transactionChanges?: number | undefined;
+  /** Called after each write, with the position that LMDB must show now, or with the failure. */
+  readonly onWritten: (outcome: Position | KvStoreError) => void;
 }
 
 export class WriteBehind {
@@ -86,6 +81,7 @@ export class WriteBehind {
   readonly #delayMs: number;
   readonly #limits: GenerationLimits;
   readonly #transactionChanges: number | undefined;
+  readonly #onWritten: WriteBehindOptions["onWritten"];
   #flushTimer: NodeJS.Timeout | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
   #isFlushOverdue = false;
@@ -106,13 +102,14 @@ export class WriteBehind {
     layers: PerTable<Memtables>,
     writer: LmdbWriter,
     restoreState: StagedRestoreState,
-    { delayMs, disk, transactionChanges }: WriteBehindOptions,
+    { delayMs, disk, transactionChanges, onWritten }: WriteBehindOptions,
   ) {
     this.#layers = layers;
     this.#writer = writer;
     this.#writtenRestoreState = restoreState;
     this.#delayMs = delayMs;
     this.#limits = disk;
+    this.#onWritten = onWritten;
     this.#transactionChanges = transactionChanges;
     this.#scheduleSweep();
   }
@@ -246,10 +243,10 @@ export class WriteBehind {
   }
 
   #onFlushed(failure: KvStoreError | undefined): void {
+    const { state, sizeBytes } = this.#sealed[0] as Generation;
     this.#problem = failure;
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
-      const { state, sizeBytes } = this.#sealed[0] as Generation;
       this.#writtenSequence = state.sequence;
       this.#writtenRestoreState = state.restoreState;
       for (const { oldest, lmdb } of this.#layers) lmdb.adopt(oldest);
@@ -257,6 +254,7 @@ export class WriteBehind {
       this.#renewTables();
       reportGarbage(sizeBytes);
     }
+    this.#onWritten(failure ?? state.position);
     this.#afterWrite();
   }
 
@@ -316,7 +314,10 @@ export class WriteBehind {
     if (sweeps === undefined || this.#writer.isBusy || this.#isAbandoned) return;
     this.#writer.write({ sweeps }, (failure) => {
       this.#renewTables();
-      if (failure) this.#scheduleSweep(RETRY_MS);
+      if (failure) {
+        this.#onWritten(failure);
+        this.#scheduleSweep(RETRY_MS);
+      }
       this.#afterWrite();
     });
   }

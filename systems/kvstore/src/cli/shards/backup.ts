@@ -2,10 +2,11 @@
  * Takes a snapshot of every shard at about the same moment, for a backup. The snapshots are accepted only if each hash
  * slot is in exactly one of them, so slots may migrate meanwhile.
  */
+
 import { randomUUID } from "node:crypto";
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { Client, chunksFrom, type Target } from "../../client/client.ts";
+import type { Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import type { SnapshotRows } from "../../rdb/content.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
@@ -15,6 +16,7 @@ import { PARTIAL } from "../backup-file.ts";
 import type { BackupOptions, Snapshot } from "../backup-options.ts";
 import { replicaAmong } from "../members.ts";
 import { keysIn } from "../snapshot-keys.ts";
+import type { SnapshotSources } from "../snapshot-sources.ts";
 import { allSettledOrThrow, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
 import { mergeCopies, type ShardCopy, summarizeSnapshot } from "./merge.ts";
 
@@ -31,7 +33,7 @@ interface OpenSnapshot extends AsyncDisposable {
 }
 
 /** Each shard's snapshot is kept in a temporary file in `options.dir` until the merged snapshot is disposed of. */
-export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot> {
+export async function snapshotOfShards(sources: SnapshotSources, options: BackupOptions): Promise<Snapshot> {
   const prefix = join(options.dir, randomUUID());
   const files = new Set<string>();
   const removeFiles = async (): Promise<void> => {
@@ -43,7 +45,7 @@ export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot
     return file;
   };
   try {
-    const { copies, ...rest } = await copyAll(options, fileOf);
+    const { copies, ...rest } = await copyAll(sources, options, fileOf);
     const { epoch, index } = (copies[0] as ShardCopy).header;
     return { ...rest, epoch, index, chunks: mergeCopies(copies), [Symbol.asyncDispose]: removeFiles };
   } catch (cause) {
@@ -54,7 +56,7 @@ export async function snapshotOfShards(options: BackupOptions): Promise<Snapshot
 }
 
 /** Copies every shard's snapshot to a file. Starts again while a slot is in two snapshots, or in none. */
-function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
+function copyAll(sources: SnapshotSources, options: BackupOptions, fileOf: (shard: number) => string) {
   const missingPerAttempt: string[] = [];
   const isAcceptable = (missing: SlotRanges): boolean => {
     missingPerAttempt.push(JSON.stringify(missing));
@@ -63,7 +65,9 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
     return missing.length === 0 || (isLasting && options.allowMissingSlots === true);
   };
   return withAllSlots(options.target, async (owners) => {
-    const outcomes = await Promise.allSettled(owners.map((shard) => openAt(options, shard, fileOf(shard.shard))));
+    const outcomes = await Promise.allSettled(
+      owners.map((shard) => openAt(sources, options, shard, fileOf(shard.shard))),
+    );
     const snapshots = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
     try {
       for (const outcome of outcomes)
@@ -86,19 +90,23 @@ function copyAll(options: BackupOptions, fileOf: (shard: number) => string) {
 
 const isUnreachable = (error: unknown): boolean => error instanceof KvStoreError && error.code === "connection";
 
-async function openAt({ target, fromReplica }: BackupOptions, shard: ShardLayout, file: string): Promise<OpenSnapshot> {
+async function openAt(
+  sources: SnapshotSources,
+  { target, fromReplica }: BackupOptions,
+  shard: ShardLayout,
+  file: string,
+): Promise<OpenSnapshot> {
   const members = shard.members.map((member) => targetAt(target, member));
   const member: Target = fromReplica
-    ? await replicaAmong(members, `of shard ${shard.shard}`)
+    ? await replicaAmong(members.filter(sources.isUsable), `of shard ${shard.shard}`)
     : primaryTarget(target, shard);
-  const client = await Client.open(member);
-  const content = keysIn(savedIn(file, chunksFrom(client)));
+  const snapshot = await sources.open(member);
+  const content = keysIn(savedIn(file, snapshot.chunks));
   const close = async (): Promise<void> => {
     await content.return(undefined);
-    await client[Symbol.asyncDispose]();
+    await snapshot[Symbol.asyncDispose]();
   };
   try {
-    await client.call("SNAPSHOT");
     const { header } = (await content.next()).value as { header: SnapshotHeader };
     return { host: member.host, file, header, content, [Symbol.asyncDispose]: close };
   } catch (error) {

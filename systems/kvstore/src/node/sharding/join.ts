@@ -1,13 +1,15 @@
-/** Finds this pod's shard from shard 0's Lease (`firstLease`), and prepares its disk. placement.ts has the rules. */
+/** Finds this pod's shard from shard 0's Lease, and prepares its disk. placement.ts has the rules. */
+
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { checkedJson, damageIn, parseCheckedJson } from "@coracle/base/integrity";
 import { dataIdIn, inSyncOf } from "@coracle/lease-log";
 import type { HealthServer, kubeLease, Logger } from "@coracle/pod";
 import { replaceFile } from "@coracle/wal";
-import { KvStoreError, systemCode } from "../../errors.ts";
+import { systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
-import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
+import { type Layout, layoutFrom, layoutIn, shardOf } from "./layout.ts";
 import { type FirstLease, type Membership, type Placement, type PlacementInputs, placeMember } from "./placement.ts";
 import { readShardSettings } from "./shard-settings.ts";
 
@@ -15,11 +17,13 @@ const MEMBERSHIP_FILE = "shard.json";
 const RETRY_MS = 500;
 const LEASE_TIMEOUT_MS = 2000;
 
+type LeaseReader = Pick<ReturnType<typeof kubeLease>, "read">;
+
 export interface JoinOptions {
   readonly set: string;
   readonly ordinal: number;
   readonly settings: Pick<ServerSettings, "dataDir" | "shardsFile" | "membersPerShardFile">;
-  readonly firstLease: Pick<ReturnType<typeof kubeLease>, "read">;
+  readonly leaseOfShard: (shard: number) => LeaseReader;
   readonly health: Pick<HealthServer, "hold">;
   readonly logger: Logger;
 }
@@ -36,11 +40,11 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
   let lastReason = "";
   let previousRenewal: string | undefined;
   for (;;) {
-    const lease = await readLease(options.firstLease);
+    const lease = await readLease(options.leaseOfShard(0));
     const isRenewed =
       previousRenewal !== undefined && lease?.renewedAt !== undefined && lease.renewedAt !== previousRenewal;
     previousRenewal = lease?.renewedAt;
-    const dataId = await dataIdIn(join(settings.dataDir, "log"));
+    const dataId = await readDataId(settings.dataDir);
     const placement = await placementOf(options, { lease, isRenewed, dataId });
     if (placement.kind === "start-empty") {
       if (dataId !== undefined)
@@ -56,21 +60,31 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
 }
 
 async function placementOf(
-  { set, ordinal, settings }: JoinOptions,
+  { set, ordinal, settings, leaseOfShard }: JoinOptions,
   observed: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {
+  const stored = await readMembership(settings.dataDir);
+  const membership = stored === "damaged" ? undefined : stored;
+  const layout = observed.lease?.layout;
+  const ownLease = layout && !membership ? await readLease(leaseOfShard(shardOf(ordinal, layout))) : undefined;
   return placeMember({
     set,
     ordinal,
     settings: readShardSettings(settings),
-    membership: await readMembership(settings.dataDir),
+    membership,
+    isMembershipDamaged: stored === "damaged",
+    shardDataId: ownLease?.data?.dataId,
     ...observed,
   });
 }
 
+/** A damaged log is repaired once the member has started. Here it must only not count as an empty disk. */
+const readDataId = (dataDir: string): Promise<string | undefined> =>
+  dataIdIn(join(dataDir, "log")).catch((error: unknown) => (damageIn(error) ? "unreadable" : Promise.reject(error)));
+
 type ReadLease = FirstLease & { readonly renewedAt: string | undefined };
 
-const readLease = (access: JoinOptions["firstLease"]): Promise<ReadLease | undefined> =>
+const readLease = (access: LeaseReader): Promise<ReadLease | undefined> =>
   access.read(AbortSignal.timeout(LEASE_TIMEOUT_MS)).then(
     (lease) => ({
       layout: layoutIn(lease?.metadata?.annotations),
@@ -87,20 +101,18 @@ async function startEmpty(dataDir: string, { shard, layout }: JoinedShard & { la
 }
 
 export const writeMembership = (dataDir: string, membership: Membership): Promise<unknown> =>
-  replaceFile(join(dataDir, MEMBERSHIP_FILE), [Buffer.from(`${JSON.stringify(membership)}\n`)]);
+  replaceFile(join(dataDir, MEMBERSHIP_FILE), [Buffer.from(`${checkedJson(membership)}\n`)]);
 
-async function readMembership(dataDir: string): Promise<Membership | undefined> {
+/** Every member of a shard writes the file again once it has started, which repairs it. */
+async function readMembership(dataDir: string): Promise<Membership | "damaged" | undefined> {
   const path = join(dataDir, MEMBERSHIP_FILE);
   try {
-    const { shard, membersPerShard, shards } = JSON.parse(await readFile(path, "utf8")) as Membership;
-    const layout = layoutFrom(membersPerShard, shards);
-    if (layout && Number.isInteger(shard)) return { shard, ...layout };
+    const { shard, membersPerShard, shards } = parseCheckedJson(await readFile(path, "utf8"), path);
+    const layout = layoutFrom(Number(membersPerShard), Number(shards));
+    return layout && Number.isInteger(shard) ? { shard: Number(shard), ...layout } : "damaged";
   } catch (error) {
     if (systemCode(error) === "ENOENT") return undefined;
-    if (!(error instanceof SyntaxError)) throw error;
+    if (damageIn(error)) return "damaged";
+    throw error;
   }
-  throw new KvStoreError(
-    "damaged",
-    `${path} is damaged. Nothing was changed; copy it from another member of this shard.`,
-  );
 }

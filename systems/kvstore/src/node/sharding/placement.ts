@@ -27,6 +27,10 @@ export interface PlacementInputs {
   readonly membership: Membership | undefined;
   /** The id of the data on this disk; undefined if it is empty. */
   readonly dataId: string | undefined;
+  /** Whether the disk has a record of its membership that can't be read. */
+  readonly isMembershipDamaged?: boolean;
+  /** The id of the data in the Lease of the shard that the layout gives this pod. */
+  readonly shardDataId?: string | undefined;
   /** Undefined if the Lease could not be read. */
   readonly lease: FirstLease | undefined;
   /** Whether the Lease was renewed since it was read before. */
@@ -45,6 +49,8 @@ const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start"
 export function placeMember(inputs: PlacementInputs): Placement {
   const { ordinal, membership, lease } = inputs;
   if (membership) return placeByMembership(ordinal, membership, lease?.layout);
+  if (!lease?.layout && inputs.isMembershipDamaged)
+    return wait("shard.json is damaged, and the Lease of shard 0 does not give the layout yet");
   if (!lease?.layout) return withoutLayout(inputs);
   return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(inputs, lease.layout);
 }
@@ -71,9 +77,14 @@ function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInput
   return inFirstShard(lease.data === undefined ? { membersPerShard, shards } : undefined);
 }
 
-function inLaterShard({ set, ordinal, dataId, lease, isRenewed }: PlacementInputs, layout: Layout): Placement {
+function inLaterShard(
+  { set, ordinal, dataId, shardDataId, lease, isRenewed }: PlacementInputs,
+  layout: Layout,
+): Placement {
   const shard = shardOf(ordinal, layout);
   if (dataId === undefined) return { kind: "start-empty", shard, layout };
+  // The disk has lost its record of the membership, but its data shows where it belongs.
+  if (dataId === shardDataId) return { kind: "start", shard, layout };
   if (dataId !== lease?.data?.dataId)
     return wait(
       `this pod belongs to shard ${shard}, but its disk has data of another store (${dataId}). If nobody needs that data, delete this pod's claim and the pod`,

@@ -1,4 +1,5 @@
 /** The sharding facade for kubernetes.ts: finds the pod's shard, and supplies its Lease name, labels and supervisor. */
+
 import { type KubeClient, resources } from "@coracle/kube";
 import {
   type Candidacy,
@@ -13,6 +14,7 @@ import {
   type RoleLabelOptions,
 } from "@coracle/pod";
 import { messageOf } from "../../errors.ts";
+import { exitingOnSigterm } from "../lifecycle.ts";
 import type { Replica } from "../running-replica.ts";
 import type { ServerSettings } from "../settings.ts";
 import { type JoinedShard, joinShard } from "./join.ts";
@@ -44,19 +46,14 @@ export class Sharding {
   static async join(options: ShardingOptions): Promise<Sharding> {
     const { kube, identity, settings, pods, health, logger } = options;
     const { set = identity.name, ordinal = 0, namespace } = identity;
-    const firstLease = kubeLease(kube, { name: settings.leaseName, namespace });
-    // A container's first process ignores a signal for which it has no listener.
-    const exit = (): never => process.exit(0);
-    process.on("SIGTERM", exit);
-    try {
-      const joined = await joinShard({ set, ordinal, settings, firstLease, health, logger });
+    const leaseOfShard = (shard: number) => kubeLease(kube, { name: leaseOf(settings.leaseName, shard), namespace });
+    return exitingOnSigterm(async () => {
+      const joined = await joinShard({ set, ordinal, settings, leaseOfShard, health, logger });
       health.hold("starting");
       // Wait for the first list of pods.
       if (joined.layout) await pods?.[Symbol.asyncIterator]().next();
       return new Sharding(options, set, joined);
-    } finally {
-      process.off("SIGTERM", exit);
-    }
+    });
   }
 
   private constructor(options: ShardingOptions, set: string, { shard, layout }: JoinedShard) {

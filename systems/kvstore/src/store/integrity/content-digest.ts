@@ -1,0 +1,41 @@
+/**
+ * Digests the store's content in parts, to compare members. The content is the rows of the table of keys and of the
+ * table of parts, which also has the other databases, users, functions, scripts and slots. All versions make the same
+ * rows from the same entries, since WATCH relies on that too. So it does not matter which pages hold a row, or whether
+ * it is still in memory. Expired rows count until an entry removes them, so no clock matters either.
+ */
+import { createHash } from "node:crypto";
+import type { PartDigest } from "@coracle/base/integrity";
+import type { Memtables } from "../lmdb-layers.ts";
+
+/** Increase it whenever the same entries may give another digest. Members of different versions are not compared. */
+export const DIGEST_VERSION = 1;
+
+/** A part ends with the row that reaches this size. A large collection has many rows, and so spans many parts. */
+const PART_BYTES = 512 * 1024;
+/** What a row costs beside its bytes. */
+const ROW_COST_BYTES = 256;
+
+/** `lastKey` is in base64. `rows` counts those of the parts before, for the progress. */
+type Cursor = readonly [table: number, rows: number, lastKey?: string];
+
+export function digestPart(tables: readonly Memtables[], cursor: string | undefined): PartDigest {
+  const [table, rowsBefore, lastKey]: Cursor = cursor === undefined ? [0, 0] : JSON.parse(cursor);
+  const from = lastKey !== undefined && { start: Buffer.from(lastKey, "base64"), afterStart: true };
+  const hash = createHash("sha256");
+  const lengths = Buffer.alloc(8);
+  let [rows, sizeBytes] = [rowsBefore, 0];
+  const partBefore = (next: Cursor | undefined): PartDigest => ({
+    digest: hash.digest("base64"),
+    next: next && JSON.stringify(next),
+    progress: Math.min(1, rows / tables.reduce((sum, { lmdb }) => sum + lmdb.size, 1)),
+  });
+  for (const { key, stored } of tables[table]?.top.rows({ ...from, reusesBuffers: true }) ?? []) {
+    lengths.writeUInt32BE(stored.length, lengths.writeUInt32BE(key.length));
+    hash.update(lengths).update(key).update(stored);
+    rows++;
+    sizeBytes += ROW_COST_BYTES + key.length + stored.length;
+    if (sizeBytes >= PART_BYTES) return partBefore([table, rows, key.toString("base64")]);
+  }
+  return partBefore(table + 1 < tables.length ? [table + 1, rows] : undefined);
+}

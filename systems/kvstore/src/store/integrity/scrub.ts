@@ -1,0 +1,78 @@
+/**
+ * Checks all of the data file: LMDB's pages and the rows' checksums, the store's metadata, and the expiry indexes.
+ * Whether collections agree with their parts is not checked. Only a command can break that, and then on all members.
+ */
+
+import { type Pace, partOf } from "@coracle/base/integrity";
+import { type CheckOptions, type CheckRow, scrubLmdbFile } from "@coracle/base/lmdb";
+import type { Position } from "@coracle/lease-log";
+import { KvStoreError } from "../../errors.ts";
+import type { ExpiringKey } from "../layer.ts";
+import { type LmdbFile, partsOf, TABLE_NAMES, type TableSet } from "../lmdb-file.ts";
+import { KEY_PREFIX } from "../lmdb-rows.ts";
+import { checkMetadata, readPosition, readRestoreState } from "../meta-table.ts";
+import { verifyChecksum } from "../row-checksum.ts";
+import { corrupt } from "./damage.ts";
+
+/** Each costs a lookup of a random row. */
+const EXPIRIES_PER_SLICE = 256;
+
+const checkRow: CheckRow = (table, key, row) => {
+  if (table === "" || key[0] !== KEY_PREFIX) return "a row has a malformed key";
+  const hasChecksum = TABLE_NAMES.data.some((name) => name === table);
+  return hasChecksum && !verifyChecksum(key.subarray(1), row) ? "a row has a wrong checksum" : undefined;
+};
+
+export const FILE_CHECKS: CheckOptions = { checkRow, tables: Object.values(TABLE_NAMES).flat() };
+
+/** Rejects with `damaged`, or with `closed` once the file is. Writes may go on meanwhile. */
+export async function scrubFile(lmdb: LmdbFile, dir: string, pace: Pace): Promise<void> {
+  const whileOpen: Pace = async (progress) => {
+    await pace(progress);
+    lmdb.assertOpen();
+  };
+  try {
+    lmdb.assertOpen();
+    // The pages come first, since the other checks read through LMDB's map, where a bad page may raise a signal.
+    await scrubLmdbFile(dir, lmdb.meta, partOf(whileOpen, 0, 0.9), FILE_CHECKS);
+    checkMetadata(lmdb.meta, dir);
+    await checkExpiries(lmdb, whileOpen);
+  } catch (error) {
+    throw lmdb.reported(error);
+  }
+}
+
+/** Only of the live tables: the others lose their rows and their index entries independently, after a restore. */
+export async function checkExpiries(lmdb: LmdbFile, pace: Pace): Promise<void> {
+  for (const tableOf of [(live: TableSet) => live, partsOf]) {
+    let after: ExpiringKey | undefined;
+    do {
+      const frozen = lmdb.freeze();
+      try {
+        after = endOfSlice(frozen.expiring(tableOf(readRestoreState(frozen.meta).live), after));
+      } finally {
+        frozen.release();
+      }
+      await pace();
+    } while (after);
+  }
+}
+
+/** Reading an entry checks it. Undefined at the end of the index. */
+function endOfSlice(entries: Iterable<ExpiringKey>): ExpiringKey | undefined {
+  let count = 0;
+  for (const entry of entries) if (++count === EXPIRIES_PER_SLICE) return entry;
+  return undefined;
+}
+
+/** Reports the damage that a write has met, or that keeps this thread from seeing it, as a lost lock file does. */
+export function checkWrite(lmdb: LmdbFile, dir: string, outcome: Position | KvStoreError): void {
+  try {
+    if (outcome instanceof KvStoreError) throw outcome;
+    checkMetadata(lmdb.meta, dir);
+    if (readPosition(lmdb.meta, dir).index !== outcome.index)
+      throw corrupt(dir, "a committed write can't be read back");
+  } catch (error) {
+    lmdb.reported(error);
+  }
+}

@@ -1,0 +1,181 @@
+/** Reads and writes the rows of one table of LMDB's file. What is read is checked, since LMDB itself checks nothing. */
+import type { Database, RangeOptions } from "lmdb";
+import { copyOf, EMPTY } from "../buffers.ts";
+import { uint32At } from "./bytes.ts";
+import { expiringKeyIn } from "./expiry-index.ts";
+import { corrupt } from "./integrity/damage.ts";
+import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
+import type { ExpiringKey } from "./layer.ts";
+import { ReusedBuffer } from "./reused-buffer.ts";
+import { CHECKSUM_BYTES, checksum, verifyChecksum, withChecksum } from "./row-checksum.ts";
+import { firstExpiryIn, isCollection, MAX_HEADER_BYTES } from "./value.ts";
+
+export type Table = Database<Buffer, Buffer>;
+type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
+export interface View {
+  readonly transaction: ReadTransaction;
+}
+/** The real signature of `getBinary`; lmdb's types omit the last parameter. */
+type Read = (this: Table, key: Uint8Array, view?: View) => Buffer | undefined;
+
+/** Every key is stored with this byte in front, because Redis allows empty keys and LMDB does not. */
+export const KEY_PREFIX = 1;
+
+/** `getHeader` truncates strings that are longer than this. */
+const LONG_BYTES = 1024;
+/** `getHeader` does not verify the checksum of a longer string, so that its cost is bounded. */
+const MAX_VERIFIED_BYTES = 64 * 1024;
+
+export const keyEncoder = {
+  writeKey(key: Uint8Array, target: Uint8Array, start: number): number {
+    target[start] = KEY_PREFIX;
+    target.set(key, start + 1);
+    return start + 1 + key.length;
+  },
+  readKey: (source: Uint8Array, start: number, end: number): Buffer => Buffer.from(source.subarray(start + 1, end)),
+};
+
+export interface RowTable {
+  /** The rows have checksums (row-checksum.ts): read them by `get` and `rows`, write them by `put`. */
+  readonly data: Table;
+  readonly expiries: Table;
+  /** The bytes belong to LMDB, and are valid until its next call. */
+  get(key: Uint8Array): Uint8Array | undefined;
+  /** A copy of the row, but only the tag and expiry of a long string. */
+  getHeader(key: Uint8Array): Buffer | undefined;
+  /** The length of what `get` would return. Does not verify the checksum. */
+  lengthOf(key: Uint8Array): number | undefined;
+  rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
+  /** Entries of the expiry index. They have no checksum, so each is compared with its row. */
+  expiring(query: RangeQuery, view?: View): Iterable<ExpiringKey>;
+  put(key: Uint8Array, stored: Uint8Array): void;
+}
+
+/** What the tables of one file share. */
+interface OpenFile {
+  readonly dir: string;
+  view(): View | undefined;
+  /** Takes every error of a read, and returns the one to throw. */
+  reported(error: unknown): unknown;
+}
+
+/** lmdb throws for a key that is too long for any row. Inside a log entry, that would crash every member. */
+export const read = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
+  key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinary as unknown as Read).call(table, key, view);
+
+/** Like `read`, without a copy: the bytes belong to LMDB, and are valid until its next call. */
+const borrow = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
+  key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinaryFast as unknown as Read).call(table, key, view);
+
+export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expiries: Table): RowTable {
+  const damaged = (key: Uint8Array): never => {
+    throw reported(corrupt(dir, `the row of a key of ${key.length} bytes has a wrong checksum`));
+  };
+  const verified = (key: Uint8Array, row: Buffer): Buffer => verifyChecksum(key, row) ?? damaged(key);
+  const find = (key: Uint8Array, from = view()): Buffer | undefined => {
+    try {
+      return borrow(data, key, from);
+    } catch (error) {
+      throw reported(error);
+    }
+  };
+  return {
+    data,
+    expiries,
+    get: (key) => {
+      const row = find(key);
+      return row && verified(key, row);
+    },
+    getHeader: (key) => {
+      const row = find(key);
+      if (!row) return undefined;
+      if (row.length <= LONG_BYTES || isCollection(row)) return copyOf(verified(key, row));
+      return copyOf((row.length > MAX_VERIFIED_BYTES ? row : verified(key, row)).subarray(0, MAX_HEADER_BYTES));
+    },
+    lengthOf: (key) => {
+      const bytes = find(key);
+      return bytes && bytes.length - CHECKSUM_BYTES;
+    },
+    *rows(query, transaction = view()?.transaction) {
+      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : data;
+      const options = optionsOf(query, transaction);
+      try {
+        if (query.keysOnly) for (const key of walked.getKeys(options)) yield { key, stored: EMPTY };
+        else
+          for (const { key, value } of walked.getRange(options))
+            yield { key, stored: query.reusesBuffers ? value : verified(key, value) };
+      } catch (error) {
+        throw reported(error);
+      }
+    },
+    *expiring(query, from = view()) {
+      try {
+        for (const key of expiries.getKeys(optionsOf(query, from?.transaction))) {
+          const entry = expiringKeyIn(key);
+          const row = entry && find(entry.key, from);
+          if (!row || firstExpiryIn(row) !== entry.expiresAt)
+            throw corrupt(dir, "its expiry index disagrees with a row");
+          yield entry;
+        }
+      } catch (error) {
+        throw reported(error);
+      }
+    },
+    put: (key, stored) => void data.putSync(key as Buffer, withChecksum(key, stored)),
+  };
+}
+
+export const countOf = (table: Table): number => (table.getStats() as { entryCount: number }).entryCount;
+
+/** A view of the table for one scan, which reuses one buffer for all keys and one for all verified values. */
+function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Table {
+  const [keys, values] = [new ReusedBuffer(), new ReusedBuffer()];
+  let key: Buffer = EMPTY;
+  const readKey: typeof keyEncoder.readKey = (source, start, end) => {
+    key = keys.copyOf(source, start + 1, end);
+    return key;
+  };
+  // lmdb reads a row's key first. With `decoderCopies`, it passes its own buffer, of which `length` bytes are the row.
+  const decode = (row: Uint8Array, length: number): Buffer => {
+    const end = length - CHECKSUM_BYTES;
+    const stored = end < 0 ? damaged(key) : values.copyOf(row, 0, end);
+    return uint32At(row, end) === checksum(key, stored) ? stored : damaged(key);
+  };
+  return Object.assign(Object.create(table) as Table, { readKey, decoder: { decode }, decoderCopies: true });
+}
+
+const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptions => ({
+  ...(query.isReverse ? downwards : upwards)(withShortBounds(query)),
+  ...(query.limit !== undefined && { limit: query.limit }),
+  ...(transaction && { transaction }),
+});
+
+/** lmdb also throws for a range bound that is longer than any key. A truncated bound selects the same rows. */
+function withShortBounds(query: RangeQuery): RangeQuery {
+  const { start = EMPTY, end = EMPTY } = query;
+  if (start.length <= MAX_ROW_KEY_BYTES && end.length <= MAX_ROW_KEY_BYTES) return query;
+  return {
+    ...query,
+    ...(start.length > MAX_ROW_KEY_BYTES && { start: start.subarray(0, MAX_ROW_KEY_BYTES), afterStart: true }),
+    ...(end.length > MAX_ROW_KEY_BYTES && { end: end.subarray(0, MAX_ROW_KEY_BYTES), includeEnd: true }),
+  };
+}
+
+const FIRST_KEY = EMPTY;
+/** Sorts after every key, even the longest. */
+const AFTER_ALL_KEYS = Buffer.alloc(MAX_KEY_BYTES + 1, 0xff);
+
+const upwards = ({ start, afterStart = false, end, includeEnd = true }: RangeQuery): RangeOptions => ({
+  start: start ?? FIRST_KEY,
+  exclusiveStart: afterStart,
+  ...(end && { end, inclusiveEnd: includeEnd }),
+});
+
+/** In a reverse walk, LMDB's `start` is the upper end. */
+const downwards = ({ start, afterStart = false, end, includeEnd = true }: RangeQuery): RangeOptions => ({
+  reverse: true,
+  start: end ?? AFTER_ALL_KEYS,
+  exclusiveStart: !includeEnd,
+  end: start ?? FIRST_KEY,
+  inclusiveEnd: !afterStart,
+});
