@@ -14,22 +14,12 @@ import { SizeCounter } from "../src/store/size-counter.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
 import { restoreOperation } from "../src/store/staged-restore.ts";
 import { storedValue } from "../src/store/value.ts";
-import { type Words, wordsOf } from "./support/conversation.ts";
 import { many } from "./support/every-type.ts";
 import { redisClient, soloPerTest } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 import { arm, disarm, NEIGHBOUR, OUT_OF_MEMORY, REFUSAL, stateOf } from "./support/step-faults.ts";
-import {
-  BLOCKING_WORKLOADS,
-  COMMAND_WORKLOADS,
-  expanded,
-  INTERNAL_WORKLOADS,
-  operationOf,
-  setupOf,
-} from "./support/workloads.ts";
+import { COMMAND_WORKLOADS, INTERNAL_WORKLOADS, NOW, operationOf, prepare, SEED } from "./support/workloads.ts";
 
-const SEED = Number(process.env.TEST_SEED ?? 1);
-const NOW = 1_700_000_000_000;
 const WORKLOADS = [...COMMAND_WORKLOADS, ...INTERNAL_WORKLOADS];
 const query = queriesWith(new ScanCursors(), NO_LIMITS);
 const onDamage = vi.fn();
@@ -40,17 +30,6 @@ const scratchOf = (space: LayeredKeyspace) => Object.assign(space.scratch(), { n
 const apply = (...operations: Operation[]) => solo.log.propose(encodeEntry(NOW, operations));
 const slots = (change: object, batch = Buffer.alloc(0)) => operation("slots", JSON.stringify(change), batch);
 const join = (shard: number) => slots({ type: "join", storeId: "store", shard, incarnation: `shard ${shard}` });
-
-/** Replaces the data by the workload's keys. By chance, some of their rows are in LMDB, and the rest in memory. */
-async function prepare(workload: Words, random: (below: number) => number, database = 0): Promise<void> {
-  const setup = setupOf(workload, random).map((words) => inDatabase(operationOf(words, NOW), database));
-  const garbage = ["sadd gone @1", "del gone"].map((line) => operationOf(wordsOf(line), NOW));
-  const written = random(3) === 0 ? 1 + random(setup.length) : 0;
-  await apply(operation("clear"), ...setup.slice(0, written));
-  if (written > 0) await solo.store.flush();
-  await apply(...setup.slice(written));
-  if (workload[0] === "!reap") await apply(...garbage, operation("put", "due", storedValue(Buffer.of(1), NOW)));
-}
 
 function outcomeOf(space: LayeredKeyspace, write: Operation): unknown {
   try {
@@ -104,7 +83,7 @@ describe("an operation that throws at any step changes nothing, and only a refus
   ])("%s", async (path, database, spaceOf, wrap) => {
     const random = seededRandom(SEED + path.length);
     for (const words of WORKLOADS) {
-      await prepare(words, random, database);
+      await prepare(solo, words, random, database);
       const reply = failAtEachStep(spaceOf(), wrap(operationOf(words, NOW)), words.join(" "));
       expect(
         [reply].flat(9).filter((one) => one instanceof ReplyError || one instanceof Error),
@@ -116,7 +95,7 @@ describe("an operation that throws at any step changes nothing, and only a refus
   it("in a frozen slot, whose move a write aborts, and after some slots have moved away", async () => {
     const random = seededRandom(SEED);
     for (const words of WORKLOADS) {
-      await prepare(words, random);
+      await prepare(solo, words, random);
       for (const hasMoved of [false, true]) {
         const space = scratchOf(live());
         const count = hasMoved ? SLOTS / 4 + random(SLOTS / 2) : SLOTS;
@@ -132,7 +111,7 @@ describe("an operation that throws at any step changes nothing, and only a refus
   });
 
   it("in each step of a shard that receives slots, which takes keys of those slots only", async () => {
-    await prepare(["K", "H", "L", "Z"], seededRandom(SEED));
+    await prepare(solo, ["K", "H", "L", "Z"], seededRandom(SEED));
     const all = [[0, SLOTS - 1]];
     const batch = new SlotCopy(scratchOf(live()).ownership, all, false).next(false);
     await apply(operation("clear"));
@@ -170,60 +149,6 @@ describe("an operation that throws at any step changes nothing, and only a refus
       }
     }
     expect(await apply(restoreOperation("finish", "id", ["4"]))).toEqual([2]);
-  });
-});
-
-describe("a client's command that is refused at any step changes nothing, and keeps the writes around it", () => {
-  const SCRIPT = "redis.call('incr', KEYS[1]) local r = redis.pcall(unpack(ARGV)) redis.call('incr', KEYS[1]) return r";
-  const around = async (batch, words: Words) =>
-    (
-      await batch
-        .incr(NEIGHBOUR)
-        .call(...words)
-        .incr(NEIGHBOUR)
-        .exec()
-    )[1][0];
-  const both = [...COMMAND_WORKLOADS, ...BLOCKING_WORKLOADS];
-
-  it.each([
-    ["in a pipeline", (client, words) => around(client.pipeline(), words)],
-    ["in MULTI", (client, words) => around(client.multi(), words)],
-    ["in a script", (client, words) => client.eval(SCRIPT, 1, NEIGHBOUR, ...words).catch((error) => error)],
-  ])("%s", async (path, run) => {
-    const [client, random] = [redisClient(solo.server.port), seededRandom(SEED + path.length)];
-    for (const words of both) {
-      await prepare(words, random);
-      await client.set(NEIGHBOUR, 0);
-      const before = stateOf(live());
-      for (let step = 0; ; step++) {
-        arm(step, REFUSAL);
-        const outcome = await run(client, expanded(words));
-        disarm();
-        if (step > 0 && !(outcome instanceof Error)) break;
-        const found = [outcome.message, String(live().get(Buffer.from(NEIGHBOUR))), stateOf(live())];
-        expect(found, `${words.join(" ")}, step ${step}`).toEqual([REFUSAL.message, `\0${2 * step + 2}`, before]);
-      }
-    }
-  });
-
-  it("when it was blocked, and another client's write wakes it", async () => {
-    const [waiter, writer, random] = [redisClient(solo.server.port), redisClient(solo.server.port), seededRandom(SEED)];
-    for (const words of BLOCKING_WORKLOADS) {
-      const key = words.includes("L") ? "L" : "Z";
-      await prepare(words, random);
-      const before = stateOf(live());
-      for (let step = 0; ; step++) {
-        await writer.rename(key, NEIGHBOUR);
-        const woken = waiter.call(...words).catch((error) => error);
-        while (!(await writer.info("clients")).includes("blocked_clients:1"));
-        arm(step, REFUSAL);
-        await writer.rename(NEIGHBOUR, key);
-        const outcome = await woken;
-        disarm();
-        if (step > 0 && !(outcome instanceof Error)) break;
-        expect([outcome.message, stateOf(live())], `${words[0]}, step ${step}`).toEqual([REFUSAL.message, before]);
-      }
-    }
   });
 });
 

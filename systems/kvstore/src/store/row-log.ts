@@ -82,7 +82,11 @@ export class RowLog {
   prepareChangeAt(position: number): boolean {
     const span = this.#needsRecord(position) ? this.spanAt(position) : undefined;
     if (!span) return true;
-    const record = recordCopy(span.bytes, position & (CHUNK_BYTES - 1), span.end, this.#newestRecord);
+    const at = position & (CHUNK_BYTES - 1);
+    const record = recordCopy(
+      (this.#views[position >>> CHUNK_BITS] as Views).of(at, span.end - at),
+      this.#newestRecord,
+    );
     if (record) this.#newestRecord = record;
     return record !== undefined;
   }

@@ -6,7 +6,6 @@
  * operation writes such rows anew. Rows that it has written itself need no record. So there is one record for each
  * changed key, plus a bounded number.
  */
-import { copyRange } from "../buffers.ts";
 
 export interface UndoRecord {
   /** A row in the format of row-format.ts begins at `at`. */
@@ -26,16 +25,11 @@ export function dropCopies(): void {
   copiedBytes = 0;
 }
 
-/** A record with a copy of the row from `from` to `to`; undefined if there is no room for it. */
-export function recordCopy(
-  bytes: Buffer,
-  from: number,
-  to: number,
-  earlier: UndoRecord | undefined,
-): UndoRecord | undefined {
+/** A record with a copy of the row; undefined if there is no room for it. */
+export function recordCopy(row: Buffer, earlier: UndoRecord | undefined): UndoRecord | undefined {
   const at = copiedBytes;
-  if (at + to - from > COPIES.length) return undefined;
-  copyRange(COPIES, at, bytes, from, to);
-  copiedBytes += to - from;
+  if (at + row.length > COPIES.length) return undefined;
+  COPIES.set(row, at);
+  copiedBytes += row.length;
   return { bytes: COPIES, at, isNew: false, earlier };
 }

@@ -1,12 +1,17 @@
 /** Writes that between them run every operation of the log, and the keys that they need. */
+
 import { findCommand } from "../../src/server/commands/commands.ts";
-import { decodeOperation, encodeOperation } from "../../src/store/entry.ts";
+import { decodeOperation, encodeEntry, encodeOperation, inDatabase, type Operation } from "../../src/store/entry.ts";
 import { type OperationName, operation } from "../../src/store/operations.ts";
+import { storedValue } from "../../src/store/value.ts";
 import { type Words, wordsOf } from "./conversation.ts";
 import { many } from "./every-type.ts";
+import type { SoloServer } from "./solo-server.ts";
 
 type Random = (below: number) => number;
 
+export const SEED = Number(process.env.TEST_SEED ?? 1);
+export const NOW = 1_700_000_000_000;
 const FAR = "4000000000000";
 const lines = (text: string) => text.split(/\s*[;\n]\s*/).map(wordsOf);
 /** Long enough that a dozen fill several nodes of a tree. */
@@ -55,7 +60,7 @@ const MAKERS: Record<string, (key: string, items: (make: (i: number) => string) 
 };
 
 /** The commands that make the keys which a workload names; without any, a few of all sorts. */
-export function setupOf(workload: Words, random: Random): Words[] {
+function setupOf(workload: Words, random: Random): Words[] {
   const named = workload.filter((word) => /^[A-Z]\d?$/.test(word));
   return [...new Set(named.length > 0 ? named : ["K", "H", "L"])].flatMap((key) => {
     const size = key.endsWith("0") ? 0 : 8 + random(6);
@@ -70,4 +75,16 @@ export function operationOf([name, ...words]: Words, now: number) {
     ? operation(name.slice(1) as OperationName, ...args)
     : findCommand(name).plan(args, now, { clearKeys: (scope) => operation("clear", ...scope) }, 0);
   return decodeOperation(encodeOperation(planned));
+}
+
+/** Replaces the data by the workload's keys. By chance, some of their rows are in LMDB, and the rest in memory. */
+export async function prepare(solo: SoloServer, workload: Words, random: Random, database = 0): Promise<void> {
+  const apply = (...operations: Operation[]) => solo.log.propose(encodeEntry(NOW, operations));
+  const setup = setupOf(workload, random).map((words) => inDatabase(operationOf(words, NOW), database));
+  const garbage = ["sadd gone @1", "del gone"].map((line) => operationOf(wordsOf(line), NOW));
+  const written = random(3) === 0 ? 1 + random(setup.length) : 0;
+  await apply(operation("clear"), ...setup.slice(0, written));
+  if (written > 0) await solo.store.flush();
+  await apply(...setup.slice(written));
+  if (workload[0] === "!reap") await apply(...garbage, operation("put", "due", storedValue(Buffer.of(1), NOW)));
 }
