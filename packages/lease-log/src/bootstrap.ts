@@ -1,5 +1,6 @@
 /** Creates a log for a state that was restored from a backup. */
 import { randomBytes } from "node:crypto";
+import type { Meta } from "./core/types.ts";
 import { Storage } from "./driver/storage.ts";
 import { LeaseLogError } from "./errors.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
@@ -22,10 +23,14 @@ export async function beginLog({ dir, id, at }: BeginLogOptions): Promise<void> 
   try {
     if (storage.durableIndex > 0) throw new LeaseLogError("invalid-options", `${dir} has a log already`);
     await storage.reset(at);
-    const dataId = randomBytes(16).toString("hex");
-    const inSync = { epoch: at.epoch, version: 0, members: [id] };
-    await storage.writeMeta({ dataId, freshDataId: dataId, epochSeen: at.epoch, isComplete: true, inSync });
+    await storage.writeMeta(metaOfNewGroup(id, at.epoch));
   } finally {
     await storage.close();
   }
+}
+
+export function metaOfNewGroup(id: string, epoch: number): Meta {
+  const dataId = randomBytes(16).toString("hex");
+  const inSync = { epoch, version: 0, members: [id] };
+  return { dataId, freshDataId: dataId, epochSeen: epoch, isComplete: true, inSync };
 }

@@ -1,3 +1,5 @@
+import { type Damage, DamageError } from "@coracle/base/integrity";
+
 /**
  * What can go wrong, and what to do.
  *
@@ -41,6 +43,13 @@ export class LeaseLogError extends Error {
     this.primary = options?.primary;
   }
 }
+
+export const corrupt = (damage: Damage): LeaseLogError =>
+  new LeaseLogError(
+    "corrupt",
+    `${damage.file} is damaged: ${damage.problem}. Nothing was deleted. If there is no intact member to copy from, restore a backup, or set IGNORE_DAMAGE=true to serve what is readable.`,
+    { cause: new DamageError(damage) },
+  );
 
 /** Throws if an invariant is broken. That is a defect in this package, never the user's mistake. */
 export function assert(condition: unknown, invariant: string): asserts condition {

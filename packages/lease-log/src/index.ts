@@ -14,6 +14,7 @@
 export { type BeginLogOptions, beginLog } from "./bootstrap.ts";
 export type { Arbiter, ArbiterRecord, EarlyRules } from "./deprecated.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
+export { guardData } from "./guard.ts";
 export type { DataGuard, DataGuardOptions, GuardedLogOptions, MemberLog, MemberOptions } from "./guard-types.ts";
 export { dataIdIn, inSyncOf } from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";

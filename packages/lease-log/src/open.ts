@@ -3,20 +3,27 @@ import { DiskFullTracker } from "./driver/disk-full.ts";
 import { LogDriver } from "./driver/replicated-log.ts";
 import { resolveSettings, type Settings } from "./driver/settings.ts";
 import { Storage } from "./driver/storage.ts";
+import type { MemberLog } from "./guard-types.ts";
 import type { ReplicatedLogOptions } from "./options.ts";
-import type { OpenReplicatedLog } from "./types.ts";
 
 /**
  * Opens the log in `options.dir`, checks it, and repairs what a crash left. Rejects with LeaseLogError `corrupt`,
  * `locked`, `failed` or `invalid-options`. Start the election after `start` of the returned log, and stop it after the
- * log's `stop`.
+ * log's `stop`. Damage halts such a log; use `guardData` to have it repaired.
  */
-export async function openReplicatedLog(options: ReplicatedLogOptions): Promise<OpenReplicatedLog> {
-  const settings = resolveSettings(options);
+export async function openReplicatedLog(options: ReplicatedLogOptions): Promise<MemberLog> {
+  return openDriver(resolveSettings(options));
+}
+
+export async function openDriver(settings: Settings): Promise<LogDriver> {
   const diskFull = new DiskFullTracker(settings.dir, settings.clock, settings.logger);
-  const storage = await Storage.open(settings.dir, settings.limits, diskFull.setWaiting);
+  const storage = await Storage.open(settings.dir, settings.limits, diskFull.setWaiting, {
+    onTornTail: (file, lastIndex) => settings.logger.warn({ file, lastIndex }, "cut a half-written entry off the log"),
+  });
   try {
-    const { restored, warning } = await storage.recover(settings.stateMachine.applied(), freshDataId(settings.random));
+    const { restored, warning } = await storage.recover(settings.stateMachine.applied(), freshDataId(settings.random), {
+      refusesLoss: settings.guard !== undefined,
+    });
     if (warning !== undefined) settings.logger.warn({}, warning);
     return new LogDriver(settings, storage, diskFull, createCore(settings, restored), restored.meta);
   } catch (error) {

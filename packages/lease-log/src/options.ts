@@ -62,6 +62,11 @@ export interface LogTiming {
   readonly maxBusyMs: number;
   /** How long a first boot waits for peers that do not answer before it starts an empty cluster; default 3 s. */
   readonly bootstrapWaitMs: number;
+  /**
+   * In `sync`, how long a member that has just started waits for all in-sync members to say what they hold. After that,
+   * a majority of them is enough for it to lead. Default 10 s; with Infinity it always waits for all.
+   */
+  readonly startWaitMs?: number;
   /** How long a switchover may pause writes; default 2 s. */
   readonly switchoverMs: number;
   /**
@@ -151,6 +156,8 @@ export interface ReplicatedLogOptions {
   /** Without this, every entry is applied as soon as it is committed. A primary always does that. */
   readonly longEntries?: LongEntryPreparer | undefined;
   readonly clock?: LogClock | undefined;
+  /** Whole milliseconds since 1970; default `Date.now`. Only `time()` depends on it. */
+  readonly wallClock?: (() => number) | undefined;
   /** Returns a random number x, 0 <= x < 1. */
   readonly random?: (() => number) | undefined;
   readonly logger?: LogSink | undefined;
@@ -160,7 +167,7 @@ export interface ReplicatedLogOptions {
   readonly wire?: Partial<WireLimits> | undefined;
 }
 
-export const DEFAULT_TIMING: LogTiming = {
+export const DEFAULT_TIMING: Required<LogTiming> = {
   tickMs: 50,
   heartbeatMs: 250,
   replicaTimeoutMs: 2000,
@@ -168,6 +175,7 @@ export const DEFAULT_TIMING: LogTiming = {
   slowReplicaMs: 5000,
   maxBusyMs: 10_000,
   bootstrapWaitMs: 3000,
+  startWaitMs: 10_000,
   switchoverMs: 2000,
   asyncSendMs: 10,
   compactMs: 20_000,

@@ -7,19 +7,18 @@
  */
 import type { Candidacy, ObservedLease } from "../types.ts";
 import { isHeldByBusyPrimary } from "./busy.ts";
-import { formatRecord, type InSyncRecord, isNewer, readRecord } from "./in-sync-record.ts";
+import { formatRecord, type InSyncRecord, isNewer, readRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
 import { isRolledBack, observeLease } from "./lease-rollback.ts";
-import { comparePositions } from "./log-index.ts";
+import { candidacyAfterLoss, candidacyAfterStart, type Evidence, writeOffCommand } from "./lost-entries.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
-import type { NodeState } from "./node.ts";
+import { isWhole, type NodeState } from "./node.ts";
 import { haveAllPromised, promiseLeftMs, recordWithoutHolder } from "./promises.ts";
+import { holdsData, isFresher, REPORT_RETRY_MS } from "./reports.ts";
 import type { StepTime } from "./types.ts";
 
 /** Peers' status reports expire after this long. Members without a primary request them several times within it. */
 const REPORT_TTL_MS = 2000;
 
-/** How soon the election should ask again if only a peer's report is missing. Live peers answer quickly. */
-const REPORT_RETRY_MS = 100;
 /** How soon the election should ask again while the primary is busy. */
 const BUSY_RETRY_MS = 500;
 
@@ -55,20 +54,28 @@ function answerFor(node: NodeState, observed: ObservedLease | undefined, now: nu
   const record = readRecord(observed, node.config.annotation);
   const missingRecord = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
   if (!record) return candidacyWithoutRecord(node, missingRecord, now);
-  const eligible = { epochAbove: node.meta.epochSeen };
-  if (isOwnBootstrap(node, record)) return eligible;
+  if (isOwnBootstrap(node, record)) return { epochAbove: node.meta.epochSeen };
   const diskProblem = whyDiskIneligible(node, record);
   if (diskProblem !== undefined) return { abstain: diskProblem };
   if (isLeaseRolledBack) return candidacyWithoutRecord(node, missingRecord, now);
+  const evidence = { observed, record, reports: recentReports(node, now) };
+  return candidacyAfterLoss(node, evidence) ?? candidacyByRecord(node, evidence, now);
+}
+
+function candidacyByRecord(node: NodeState, evidence: Evidence, now: number): Candidacy {
+  const { observed, record } = evidence;
   const memberProblem = whyMemberIneligible(node, record, now);
   if (memberProblem !== undefined) return { abstain: memberProblem };
   const unheard = node.config.mode === "sync" ? silentMembers(node, record.members, now) : [];
-  if (unheard.length === 0) return { ...eligible, ...takeoverCandidacy(node, observed, record) };
-  return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: REPORT_RETRY_MS };
+  if (unheard.length > 0)
+    return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: REPORT_RETRY_MS };
+  const afterStart = node.config.mode === "sync" ? candidacyAfterStart(node, evidence, now) : undefined;
+  return afterStart ?? { epochAbove: node.meta.epochSeen, ...takeoverCandidacy(node, observed, record) };
 }
 
 function takeoverCandidacy(node: NodeState, observed: ObservedLease | undefined, record: InSyncRecord): Candidacy {
-  const text = observed && recordWithoutHolder(node, observed, record);
+  // After a start, the holder is not known to be silent.
+  const text = observed && node.isVerified ? recordWithoutHolder(node, observed, record) : undefined;
   return text === undefined ? {} : { annotations: { [node.config.annotation]: text } };
 }
 
@@ -106,7 +113,8 @@ function whyDiskIneligible(node: NodeState, record: InSyncRecord): string | unde
 
 function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number): string | undefined {
   const { config } = node;
-  if (!record.members.includes(config.id)) return `not in sync (in sync: ${record.members.join(", ")})`;
+  if (!record.members.includes(config.id))
+    return `not in sync (in sync: ${record.members.join(", ")}). If their data is lost for good, give up what only they held: ${writeOffCommand(node, record.members)}`;
   return config.mode === "async" ? whyPeerIsFresher(node, record.members, now) : undefined;
 }
 
@@ -122,10 +130,6 @@ function whyPeerIsFresher(node: NodeState, members: readonly string[], now: numb
     if (members.includes(id) && isFresher(report, node)) return `${id} holds more`;
   }
   return undefined;
-}
-
-function isFresher(report: StatusReport, node: NodeState): boolean {
-  return holdsData(node, report) && comparePositions(report.last, node.log.lastPosition) > 0;
 }
 
 /**
@@ -162,8 +166,9 @@ function candidacyWithoutRecord(node: NodeState, missingRecord: MissingRecord, n
  * It can't have removed anyone since, because that takes a write of the Lease. So this disk holds everything
  * acknowledged, just as if a record named this node.
  */
-function inSyncSetSinceRecordLost({ following, recordLost, lease, meta, config }: NodeState): InSyncSet | undefined {
-  if (config.mode !== "sync" || !following || !recordLost || !meta.isComplete) return undefined;
+function inSyncSetSinceRecordLost(node: NodeState): InSyncSet | undefined {
+  const { following, recordLost, lease, config } = node;
+  if (config.mode !== "sync" || !following || !recordLost || !isWhole(node)) return undefined;
   return following.epoch >= lease.epoch && following.inSyncAt >= recordLost.since ? following.inSync : undefined;
 }
 
@@ -189,8 +194,8 @@ function recoveryCandidacy(
   reports: ReadonlyMap<string, StatusReport>,
 ): Candidacy {
   const { meta, config } = node;
-  const writtenOffKey = `${config.annotation}-without`;
-  const writtenOff = observed?.annotations[writtenOffKey]?.split(",") ?? [];
+  const writtenOffKey = writeOffKey(config.annotation);
+  const writtenOff = writtenOffIn(observed, config.annotation);
   if (!meta.isComplete || !meta.inSync) return { abstain: `${why}, and this disk does not hold all the data` };
   const newestSet = newestInSyncSet(node, reports);
   // The operator can write off a lost member by this annotation. It still counts if it returns with its data.
@@ -226,9 +231,6 @@ function recoveryCandidacy(
     },
   };
 }
-
-const holdsData = ({ meta }: NodeState, report: StatusReport | undefined): boolean =>
-  report?.isComplete === true && report.dataId === meta.dataId;
 
 /** The newest set known in this cluster. Equally new sets are united: one may be an unfinished change of the other. */
 function newestInSyncSet(node: NodeState, reports: ReadonlyMap<string, StatusReport>): InSyncSet {

@@ -8,21 +8,24 @@
  * Where to read on: `inputs.ts` says what each input does, `candidacy.ts` who may take the Lease, `in-sync.ts` how the
  * in-sync set changes, `leader.ts` when an entry is committed, `follower.ts` what a replica accepts, `replicas.ts` how
  * the primary brings a replica up to date, `promises.ts` how replicas promise not to take the Lease (for reads and fast
- * failover), and `busy.ts` how long a busy member is waited for.
+ * failover), and `busy.ts` how long a busy member is waited for. `lost-entries.ts`, `better-copy.ts`, `halted.ts` and
+ * `repairs.ts` deal with disks that have lost or damaged data.
  */
 import type { Candidacy, LogStatus, ObservedLease, Position } from "../types.ts";
 import { compensateForPause } from "./busy.ts";
 import { decideCandidacy } from "./candidacy.ts";
 import { tickDelayMs } from "./idle.ts";
+import type { CommitProof } from "./in-sync-record.ts";
 import { INPUTS } from "./inputs.ts";
-import { checkAuthority, hasAuthority, isSoleLeader } from "./leader.ts";
+import { checkAuthority, hasAuthority, isSoleLeader, seal } from "./leader.ts";
 import { leaseVersionOnDisk } from "./lease-rollback.ts";
 import { LogIndex } from "./log-index.ts";
-import { EffectCollector, type NodeState, type Step } from "./node.ts";
+import { EffectCollector, isSkipped, isWhole, type NodeState, positionAt, type Step, withSkipped } from "./node.ts";
 import { isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises.ts";
+import { needsScrub } from "./repairs.ts";
 import { isConnected, neededAfter } from "./replicas.ts";
 import { type RoleStatus, roleOf, statusOf } from "./status.ts";
-import type { CoreConfig, EffectBatch, Input, RecoveredState, StepTime } from "./types.ts";
+import type { CoreConfig, EffectBatch, Input, Meta, RecoveredState, StepTime } from "./types.ts";
 
 /** Shared by queries, which have no effects. Each read makes a query, so this saves an allocation per read. */
 const NO_EFFECTS = new EffectCollector();
@@ -51,6 +54,8 @@ export class Core {
       abstention: undefined,
       recordLost: undefined,
       lease: leaseVersionOnDisk(restored.meta),
+      isVerified: false,
+      scrubbedAt: -Infinity,
       isInstalling: false,
       isLeaving: false,
       isFull: false,
@@ -154,6 +159,42 @@ export class Core {
    */
   beginLeaseRelease(): void {
     if (this.#node.leading) this.#node.leading.isReleasingLease = true;
+  }
+
+  /**
+   * If this primary is the only member in sync, ends its commits at once, and returns where they ended. With that in
+   * the record, another member can prove that it has everything, should this disk be lost.
+   */
+  seal(): CommitProof | undefined {
+    return seal(this.#node);
+  }
+
+  /** Returns the meta to write. Not an input, because it must also work once the log has halted. */
+  skip(entry: Position): Meta {
+    const node = this.#node;
+    node.meta = { ...node.meta, ...withSkipped(node.meta, [entry]) };
+    return node.meta;
+  }
+
+  isSkipped(entry: Position): boolean {
+    return isSkipped(this.#node.meta, entry);
+  }
+
+  /** Whether a replica's repair waits for the input `scrubbed`. */
+  get needsScrub(): boolean {
+    return needsScrub(this.#node);
+  }
+
+  get isWhole(): boolean {
+    return isWhole(this.#node);
+  }
+
+  get isFull(): boolean {
+    return this.#node.isFull;
+  }
+
+  get committed(): Position {
+    return positionAt(this.#node, this.#node.commit);
   }
 
   /** Whether no primary counts on this node any more, so that it can leave. */

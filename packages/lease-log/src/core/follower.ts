@@ -9,7 +9,16 @@ import { recordFormerPrimary, recordSilence } from "./failover-timeout.ts";
 import { isNewer, newerVersion } from "./in-sync-record.ts";
 import { resign } from "./leader.ts";
 import type { Append, EpochCount, Heartbeat, Probe } from "./messages.ts";
-import { applyCommitted, type FollowerState, type NodeState, type Step, setMeta, setMetaInBackground } from "./node.ts";
+import {
+  applyCommitted,
+  type FollowerState,
+  isWhole,
+  type NodeState,
+  type Step,
+  setMeta,
+  setMetaInBackground,
+  withSkipped,
+} from "./node.ts";
 import { grantPromise } from "./promises.ts";
 
 /** Refuses an epoch older than one already seen, and a primary of another cluster (README, guarantees 2 and 6). */
@@ -40,6 +49,9 @@ export function onProbe(step: Step, from: string, probe: Probe): void {
   if (probe.session < node.following.session) return;
   node.following.session = probe.session;
   node.following.matched = 0;
+  if (probe.skipped) setMeta(step, withSkipped(node.meta, probe.skipped));
+  // Remembered here, because a primary can no longer tell once its log is compacted. This disk may be emptied by now.
+  if (probe.isAhead && node.applied > 0) setMeta(step, { isAhead: true });
   if (!node.isInstalling) sendState(step, node.following);
 }
 
@@ -120,6 +132,7 @@ export function onAppend(step: Step, from: string, append: Append): void {
     return;
   }
   if (overlap.truncateAfter !== undefined) truncate(step, overlap.truncateAfter);
+  if (node.meta.isAhead && append.prev.index >= node.applied) setMeta(step, { isAhead: undefined });
   const count = countOf(append.entries);
   appendNewEntries(step, append, overlap.skip, count);
   following.matched = Math.max(following.matched, append.prev.index + count);
@@ -162,6 +175,7 @@ function findMatch(
 
 function truncate({ node, out }: Step, after: number): void {
   assert(after >= node.applied, "what is applied is never truncated");
+  assert(after >= (node.following?.matched ?? 0), "what was acknowledged to this primary is never truncated");
   node.log.truncateAfter(after);
   node.durable = Math.min(node.durable, after);
   out.truncateAfter = after;
@@ -207,8 +221,10 @@ function learnInSync(step: Step, following: FollowerState, { inSync, commit, ope
 
 function markCompleteIfCaughtUp(step: Step, following: FollowerState): void {
   const { node } = step;
-  if (node.meta.isComplete || following.completeAt === undefined || node.isInstalling) return;
-  if (Math.min(following.matched, node.durable) >= following.completeAt) setMeta(step, { isComplete: true });
+  if (isWhole(node) || following.completeAt === undefined || node.isInstalling) return;
+  if (Math.min(following.matched, node.durable) < following.completeAt) return;
+  node.isVerified = true;
+  setMeta(step, { isComplete: true });
 }
 
 /** Whether the timestamp that the primary echoed is this process's. Each process starts its clock at a random time. */
@@ -243,7 +259,7 @@ export function acknowledge({ node, out, at }: Step, promisedUntil: number): voi
   if (!following) return;
   const { epoch, session } = following;
   const { isLeaving, isFull } = node;
-  const { isComplete } = node.meta;
+  const isComplete = isWhole(node);
   const matched = Math.min(following.matched, node.durable);
   out.send(following.leader, {
     type: "ack",
@@ -264,7 +280,7 @@ export function onSnapshotOffered(step: Step, from: string, epoch: number): void
   const { following } = node;
   if (following?.leader !== from || following.epoch !== epoch || node.isInstalling) return;
   // Ignore a late snapshot: the primary has since resumed sending entries, and may rely on this disk's data.
-  if (following.matched > 0) return;
+  if (following.matched > 0 || node.meta.isAhead) return;
   setMeta(step, { isComplete: false });
   following.matched = 0;
   following.completeAt = undefined; // This disk no longer holds what was committed.

@@ -1,14 +1,24 @@
 /** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
-import type { ObservedLease, ReplicationMode } from "../types.ts";
+import type { ObservedLease, Position, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
 
-export interface InSyncRecord extends InSyncSet {
+/** What the record says about commits, in `sync` mode, so that a loss of entries shows. Earlier versions drop it. */
+export interface CommitProof {
+  /** This entry was committed when the record was written. */
+  readonly committed?: Position | undefined;
+  /** No commit of this or a later epoch was given up, by `async` mode or by an operator. */
+  readonly losslessSince?: number | undefined;
+  /** No write after `committed` was acknowledged up to the end of this epoch. */
+  readonly finalEpoch?: number | undefined;
+}
+
+export interface InSyncRecord extends InSyncSet, CommitProof {
   /** The cluster's id. Chosen once, when a cluster first starts. */
   readonly dataId: string;
 }
 
-export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncSet): string {
-  const { epoch, version, members, isPromised } = set;
+export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncSet & CommitProof): string {
+  const { epoch, version, members, isPromised, committed, losslessSince, finalEpoch } = set;
   return JSON.stringify({
     dataId,
     mode,
@@ -16,8 +26,17 @@ export function formatRecord(dataId: string, mode: ReplicationMode, set: InSyncS
     version,
     members: [...members].sort(),
     ...(isPromised && { isPromised }),
+    committed,
+    losslessSince,
+    finalEpoch,
   });
 }
+
+/** The annotation by which an operator gives up ("writes off") what only certain members may hold. */
+export const writeOffKey = (annotation: string): string => `${annotation}-without`;
+
+export const writtenOffIn = (observed: ObservedLease | undefined, annotation: string): readonly string[] =>
+  observed?.annotations[writeOffKey(annotation)]?.split(",") ?? [];
 
 /** Caches the last parsed record: it is read many times a second, and hardly ever changes. */
 let cached: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };
@@ -32,15 +51,18 @@ export function readRecord(record: ObservedLease | undefined, annotation: string
 
 function parseRecord(text: string): InSyncRecord | undefined {
   try {
-    const { dataId, epoch, version, members, isPromised } = JSON.parse(text) as Record<string, unknown>;
+    const { dataId, epoch, version, members, isPromised, ...rest } = JSON.parse(text) as Record<string, unknown>;
     if (typeof dataId !== "string" || !Number.isInteger(epoch) || !Number.isInteger(version)) return undefined;
     if (!Array.isArray(members) || !members.every((member) => typeof member === "string")) return undefined;
     const set = { epoch: epoch as number, version: version as number, members };
-    return { dataId, ...set, ...(isPromised === true && { isPromised }) };
+    return { dataId, ...set, ...(isPromised === true && { isPromised }), ...parseProof(rest) };
   } catch {
     return undefined;
   }
 }
+
+const parseProof = ({ committed, losslessSince, finalEpoch }: CommitProof): CommitProof =>
+  [committed?.epoch, committed?.index].every(Number.isInteger) ? { committed, losslessSince, finalEpoch } : {};
 
 /** Identifies a write of the Lease, ordered by (epoch, renewal). It only grows, unless the Lease is rolled back. */
 export interface LeaseVersion {

@@ -9,9 +9,9 @@
  */
 import { lastAliveAt } from "./busy.ts";
 import { RECENT_HEARTBEATS } from "./failover-timeout.ts";
-import { readRecord } from "./in-sync-record.ts";
+import { type CommitProof, readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
-import { type LeaderState, type ReplicaProgress, type Step, setMetaInBackground } from "./node.ts";
+import { type LeaderState, positionAt, type ReplicaProgress, type Step, setMetaInBackground } from "./node.ts";
 import { lapsesOften } from "./promise-lapses.ts";
 import { mayRecordPromises, needsPromises } from "./promises.ts";
 
@@ -47,7 +47,7 @@ export function reviewInSync(step: Step, leading: LeaderState): void {
   const { node, at } = step;
   leading.blocked = blockedReason(step, leading);
   // Nobody can join before a new cluster's first entry is on this disk.
-  if (leading.pending || node.meta.dataId === undefined) return;
+  if (leading.pending || leading.isSealed || node.meta.dataId === undefined) return;
   if (at.termLeftMs <= 0) {
     stopJoining(step, leading);
     return;
@@ -73,7 +73,8 @@ export function detectOverwrittenRecord({ node }: Step, leading: LeaderState): v
   const record = readRecord(observed, config.annotation);
   // A record of an earlier epoch is the one that was inherited, which is version 0.
   const version = record && record.epoch < leading.epoch ? 0 : record?.version;
-  leading.isOverwritten = version === undefined || version < leading.recorded.version;
+  const hasStaleProof = config.mode === "async" && record?.committed !== undefined;
+  leading.isOverwritten = hasStaleProof || version === undefined || version < leading.recorded.version;
 }
 
 function writeRecord(step: Step, leading: LeaderState, members: readonly string[], isPromised: boolean): void {
@@ -85,7 +86,16 @@ function writeRecord(step: Step, leading: LeaderState, members: readonly string[
   // Persist the set before the record can hold it: if the record is lost, elections rely on the persisted sets.
   const union = [...new Set([...leading.recorded.members, ...leading.uncertain, ...members])];
   setMetaInBackground(step, { inSync: { epoch: leading.epoch, version, members: union } });
-  step.out.record = leading.pending;
+  step.out.record = { ...leading.pending, ...commitProof(step, leading) };
+}
+
+/** After a start, the commit index lags behind what the inherited record knows. */
+function commitProof({ node }: Step, { losslessSince }: LeaderState): CommitProof {
+  if (losslessSince === undefined) return {};
+  const inherited = readRecord(node.observed, node.config.annotation)?.committed;
+  const isInherited =
+    inherited && inherited.index > node.commit && node.log.epochAt(inherited.index) === inherited.epoch;
+  return { committed: isInherited ? inherited : positionAt(node, node.commit), losslessSince };
 }
 
 export function onRecorded(step: Step, leading: LeaderState, version: number, isWritten: boolean): void {
@@ -107,7 +117,7 @@ export function onRecorded(step: Step, leading: LeaderState, version: number, is
 function mayStay(step: Step, leading: LeaderState, member: string): boolean {
   const { node, at } = step;
   const replica = leading.replicas.get(member);
-  if (!replica || replica.isForeign) return false;
+  if (!replica || replica.isForeign || replica.halt || replica.isAhead) return false;
   const { timing } = node.config;
   if (node.config.mode === "async")
     return !isLagKnown(replica, at.now, timing.replicaTimeoutMs) || isWithinLag(step, replica);
@@ -229,7 +239,10 @@ function blockedReason({ node, at }: Step, leading: LeaderState): string | undef
   if (mode === "async") return undefined;
   const responding = leading.recorded.members.filter((member) => {
     const replica = leading.replicas.get(member);
-    return member === id || (replica !== undefined && at.now - lastAliveAt(replica) < timing.replicaTimeoutMs);
+    return (
+      member === id ||
+      (replica !== undefined && !replica.halt && at.now - lastAliveAt(replica) < timing.replicaTimeoutMs)
+    );
   });
   if (responding.length >= minInSync) return undefined;
   return `${responding.length} of ${minInSync} in-sync replicas respond (${describeSet(leading.recorded)})`;

@@ -4,6 +4,7 @@
  * the in-sync set as stored in the Lease's annotation, and a "promise" a leader lease that a replica grants.
  */
 import type { ObservedLease, Position } from "../types.ts";
+import { yieldToBetterCopy } from "./better-copy.ts";
 import { onBusy } from "./busy.ts";
 import { isOwnBootstrap, storeReport } from "./candidacy.ts";
 import { acknowledge, advance, onAppend, onHeartbeat, onProbe, onSnapshotOffered } from "./follower.ts";
@@ -23,8 +24,9 @@ import {
   tickLeader,
 } from "./leader.ts";
 import { learnFromReport, observeLease, persistLeaseVersion } from "./lease-rollback.ts";
-import type { Ack, Message, Refusal } from "./messages.ts";
-import type { LeaderState, Step } from "./node.ts";
+import { LogIndex } from "./log-index.ts";
+import type { Ack, Message, Refusal, StateMessage } from "./messages.ts";
+import type { LeaderState, ReplicaProgress, Step } from "./node.ts";
 import { isBoundByPromise } from "./promises.ts";
 import { feed, onAck, onEntriesSent, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
 import { announceStepDown, reportOf, requestReports } from "./reports.ts";
@@ -59,6 +61,9 @@ export const INPUTS: Handlers<Input, []> = {
   installed: (step, { at }) => onInstalled(step, at),
   compacted: (step, { base }) => step.node.log.compactTo(base),
   handover: (step, { to }) => beginHandover(step, to),
+  scrubbed: ({ node }, { startedAt }) => {
+    node.scrubbedAt = startedAt;
+  },
   disk: (step, { isFull }) => {
     if (isFull !== step.node.isFull) step.node.progressAt = step.at.now;
     step.node.isFull = isFull;
@@ -93,7 +98,7 @@ const MESSAGES: Handlers<Message, [from: string]> = {
   state: (step, state, from) => {
     const { leading } = step.node;
     const replica = leading?.replicas.get(from);
-    if (replica && leading?.epoch === state.epoch) onState(step, leading, replica, state);
+    if (replica && leading?.epoch === state.epoch) handleState(step, leading, replica, state);
   },
 };
 
@@ -117,7 +122,7 @@ function onDurable(step: Step, index: number): void {
   }
 }
 
-function onRefuse(step: Step, from: string, { reason, epoch }: Refusal): void {
+function onRefuse(step: Step, from: string, { reason, epoch, committed, repairId }: Refusal): void {
   const { leading } = step.node;
   const replica = leading?.replicas.get(from);
   if (!leading || !replica) return;
@@ -129,6 +134,15 @@ function onRefuse(step: Step, from: string, { reason, epoch }: Refusal): void {
     step.out.warnings.push(`${from} holds another cluster's data and is left out`);
   replica.isForeign = reason === "foreign";
   if (replica.state === "streaming") replica.state = "probing";
+  if (reason !== "halted") return;
+  replica.halt = { repairId, heardAt: step.at.now };
+  replica.isComplete = false;
+  yieldToBetterCopy(step, leading, replica, committed);
+}
+
+function handleState(step: Step, leading: LeaderState, replica: ReplicaProgress, state: StateMessage): void {
+  const applied = { epoch: new LogIndex(state.shape).epochAt(state.applied) ?? 0, index: state.applied };
+  if (!yieldToBetterCopy(step, leading, replica, applied)) onState(step, leading, replica, state);
 }
 
 function handleAck(step: Step, leading: LeaderState, from: string, ack: Ack): void {

@@ -5,10 +5,11 @@
  */
 import { isOwnBootstrap } from "./candidacy.ts";
 import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
-import { readRecord } from "./in-sync-record.ts";
+import { type CommitProof, readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
-import { applyCommitted, type LeaderState, type Step, setMeta } from "./node.ts";
+import { applyCommitted, type LeaderState, type NodeState, positionAt, type Step, setMeta } from "./node.ts";
 import { haveAllPromised, needsPromises } from "./promises.ts";
+import { reviewRepairs } from "./repairs.ts";
 import { feed, newReplica, probe, tickReplicas } from "./replicas.ts";
 
 /** Starts a won term with the epoch's opening entry (a no-op, as in Raft), and the record's in-sync set. */
@@ -28,9 +29,12 @@ export function becomeLeader(step: Step, epoch: number): void {
     step,
     isOwnBootstrap(node, record) ? { epochSeen: epoch } : { epochSeen: epoch, isComplete: true, inSync: recorded },
   );
+  setMeta(step, { isAhead: undefined });
+  node.isVerified = true;
   node.progressAt = at.now;
   node.log.append(epoch, 1);
   out.append = { epoch, opens: true, skip: 0, count: 1 };
+  const isSync = node.config.mode !== "async";
   const leading: LeaderState = {
     epoch,
     openIndex: node.log.last,
@@ -39,7 +43,8 @@ export function becomeLeader(step: Step, epoch: number): void {
     replicas: new Map(),
     recorded,
     pending: undefined,
-    isOverwritten: false,
+    // `async` may lose commits, so the record must no longer say otherwise.
+    isOverwritten: !isSync && record.committed !== undefined,
     uncertain: [],
     mayHaveRecordedPromises: false,
     joining: undefined,
@@ -49,6 +54,9 @@ export function becomeLeader(step: Step, epoch: number): void {
     handover: undefined,
     termMs: at.termLeftMs,
     isReleasingLease: false,
+    isSealed: false,
+    losslessSince: isSync ? (record.losslessSince ?? epoch) : undefined,
+    repair: undefined,
   };
   node.leading = leading;
   recomputeAwaited(step, leading);
@@ -160,10 +168,21 @@ export function advanceCommit(step: Step, leading: LeaderState): void {
     if (leading.recorded.members.length < node.config.minInSync) return;
     for (const id of leading.awaited) lowest = Math.min(lowest, leading.replicas.get(id)?.match ?? 0);
   }
-  if (lowest < leading.openIndex || lowest <= node.commit) return;
+  if (lowest < leading.openIndex || lowest <= node.commit || leading.isSealed) return;
   leading.isEpochCommitted = true;
   applyCommitted(step, lowest);
   completeHandover(step, leading);
+}
+
+/** See `Core.seal`. */
+export function seal(node: NodeState): CommitProof | undefined {
+  const { leading, commit, log } = node;
+  if (leading?.losslessSince === undefined || leading.recorded.members.length > 1) return undefined;
+  leading.isSealed = true;
+  const { openIndex, losslessSince, epoch } = leading;
+  // The opening entry is no write, and the others may have left before it.
+  const lastWrite = commit > openIndex ? commit : Math.max(openIndex - 1, log.base.index);
+  return { committed: positionAt(node, lastWrite), losslessSince, finalEpoch: epoch };
 }
 
 export function propose(step: Step, count: number): void {
@@ -220,6 +239,7 @@ export function tickLeader(step: Step, leading: LeaderState): void {
   leading.termMs = Math.max(leading.termMs, at.termLeftMs);
   tickReplicas(step, leading);
   reviewInSync(step, leading);
+  reviewRepairs(step, leading);
   advanceCommit(step, leading);
   if (node.leading === leading && leading.handover && at.now > leading.handover.deadline) {
     out.handoverFailed = `${leading.handover.to} did not catch up in time`;

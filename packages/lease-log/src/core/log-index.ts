@@ -45,6 +45,7 @@ export class LogIndex {
 
   truncateAfter(index: number): void {
     assert(index >= this.base.index, "what is before the base is part of the state");
+    assert(index <= this.last, "a truncation makes the log no longer");
     while ((this.#runs.at(-1)?.first ?? 0) > index) this.#runs.pop();
     this.last = index;
   }

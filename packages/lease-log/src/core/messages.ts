@@ -34,6 +34,12 @@ export interface Probe {
   readonly epoch: number;
   readonly session: number;
   readonly dataId: string;
+  /** Grants the repair that the replica asked for. Earlier versions ignore this field and the next two. */
+  readonly repairId?: number | undefined;
+  /** The replica's last answer showed committed entries that the primary lacks. */
+  readonly isAhead?: boolean | undefined;
+  /** See `Meta.skipped`. */
+  readonly skipped?: readonly Position[] | undefined;
 }
 
 /** Replica to primary, answering a probe or an append that did not fit. */
@@ -56,8 +62,11 @@ export interface StateMessage {
 export interface Refusal {
   readonly type: "refuse";
   /** `epoch`: a newer one was seen; `foreign`: the data is another cluster's; `unprobed`: probe first. */
-  readonly reason: "epoch" | "foreign" | "unprobed";
+  readonly reason: "epoch" | "foreign" | "unprobed" | "halted";
   readonly epoch: number;
+  /** With `halted`, which earlier versions take for `unprobed`: see `HaltedMember`. */
+  readonly committed?: Position | undefined;
+  readonly repairId?: number | undefined;
 }
 
 /** Primary to replica: entries after `prev`. */
@@ -82,7 +91,7 @@ export interface Ack {
   readonly isLeaving: boolean;
   /** The replica's disk is full, so it could not take writes as a primary. */
   readonly isFull: boolean;
-  /** See `Meta.isComplete`. */
+  /** See `isWhole`. A replica joins the in-sync set only then, so that it can take over without asking anybody. */
   readonly isComplete: boolean;
   /** Grants the promise not to take the Lease, by echoing the heartbeat's `confirm.until`; 0 grants none. */
   readonly confirms: number;
@@ -126,6 +135,8 @@ export interface StatusReport {
   readonly heardMs?: number | undefined;
   /** The newest state of the Lease that the member knows. Earlier versions leave this out. */
   readonly lease?: LeaseVersion | undefined;
+  /** The last entry that the member knows to be committed. Earlier versions leave this out. */
+  readonly committed?: Position | undefined;
   /** See `NodeState.endedEpoch`. Earlier versions leave this out. */
   readonly endedEpoch?: number | undefined;
 }

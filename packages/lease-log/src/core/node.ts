@@ -3,6 +3,7 @@
  * follows one. The modules beside this one hold the rules. The "record" is the in-sync set as stored in the Lease's
  * annotation. Times are milliseconds on this process's monotonic clock.
  */
+import { assert } from "../errors.ts";
 import type { LeaderElection, Position } from "../types.ts";
 import type { LeaseVersion } from "./in-sync-record.ts";
 import type { LogIndex } from "./log-index.ts";
@@ -40,6 +41,10 @@ export interface ReplicaProgress {
   isFull: boolean;
   isForeign: boolean;
   isComplete: boolean;
+  /** See `better-copy.ts`. */
+  isAhead: boolean;
+  /** Set while its answer to probes is that it has halted. */
+  halt: { readonly repairId: number | undefined; readonly heardAt: number } | undefined;
   /** No snapshot is sent before `at`. Exponential backoff for snapshots that the replica did not install. */
   snapshotBackoff: { readonly ms: number; readonly at: number };
   /** After a snapshot: entries after `after` are kept while the replica lacks at most `maxLag`. See `neededAfter`. */
@@ -88,6 +93,12 @@ export interface LeaderState {
   termMs: number;
   /** Whether the Lease is being released. Authority then ends with the term, despite the replicas' promises. */
   isReleasingLease: boolean;
+  /** Whether commits have ended for good: see `Core.seal`. */
+  isSealed: boolean;
+  /** See `CommitProof`. Undefined in `async`. */
+  readonly losslessSince: number | undefined;
+  /** The repair that is under way: see `repairs.ts`. */
+  repair: { readonly member: string; readonly repairId: number; readonly since: number } | undefined;
 }
 
 /** The primary that this node follows. */
@@ -143,6 +154,10 @@ export interface NodeState {
   recordLost: { readonly since: number; readonly state: string | undefined } | undefined;
   /** The newest state of the Lease that this node, or any member that it heard, has seen. */
   lease: LeaseVersion;
+  /** Whether this process has led, or caught up with a primary. Until then, its volume may be an old one. */
+  isVerified: boolean;
+  /** When the last scrub for a repair began that found nothing. */
+  scrubbedAt: number;
   isInstalling: boolean;
   isLeaving: boolean;
   /** Whether this disk is full. The primary is told, and does not hand over to such a replica. */
@@ -182,7 +197,7 @@ export class EffectCollector implements EffectBatch {
   readonly sends: { to: string; message: Message }[] = [];
   readonly feeds: FeedRequest[] = [];
   applyTo: number | undefined;
-  record: InSyncSet | undefined;
+  record: EffectBatch["record"];
   readonly snapshots: { to: string; session: number; epoch: number }[] = [];
   install = false;
   stepDown: EffectBatch["stepDown"];
@@ -228,6 +243,7 @@ function changeMeta({ node }: Step, change: Partial<Meta>): boolean {
 /** Raises `applied` to `commit`, and asks the driver to apply the entries. */
 export function applyCommitted({ node, out }: Step, commit: number): void {
   if (commit <= node.commit) return;
+  assert(commit <= node.durable && node.durable <= node.log.last, "only durable entries are committed");
   node.commit = commit;
   node.applied = commit;
   out.applyTo = commit;
@@ -236,3 +252,16 @@ export function applyCommitted({ node, out }: Step, commit: number): void {
 export function positionAt(node: NodeState, index: number): Position {
   return { epoch: node.log.epochAt(index) ?? 0, index };
 }
+
+/** Whether this disk is known to hold all that this member has ever acknowledged. */
+export const isWhole = ({ meta, isVerified }: NodeState): boolean => meta.isComplete && isVerified;
+
+/** Older skips have long left every log. */
+const MAX_SKIPPED = 100;
+
+export const isSkipped = ({ skipped }: Meta, entry: Position): boolean =>
+  skipped?.some(({ epoch, index }) => index === entry.index && epoch === entry.epoch) ?? false;
+
+export const withSkipped = (meta: Meta, entries: readonly Position[]): Pick<Meta, "skipped"> => ({
+  skipped: [...(meta.skipped ?? []), ...entries.filter((entry) => !isSkipped(meta, entry))].slice(-MAX_SKIPPED),
+});

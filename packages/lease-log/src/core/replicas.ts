@@ -9,6 +9,7 @@ import type { Ack, StateMessage } from "./messages.ts";
 import { type LeaderState, type NodeState, positionAt, type ReplicaProgress, type Step } from "./node.ts";
 import { countLapse, NO_LAPSES } from "./promise-lapses.ts";
 import { promiseRequest } from "./promises.ts";
+import { grantedRepair } from "./repairs.ts";
 
 /** Maximum number of concurrent snapshot transfers: each copies the whole state through this process. */
 const MAX_SNAPSHOTS = 2;
@@ -43,6 +44,8 @@ export function newReplica(id: string, now: number): ReplicaProgress {
     isFull: false,
     isForeign: false,
     isComplete: false,
+    isAhead: false,
+    halt: undefined,
     snapshotBackoff: NO_BACKOFF,
     catchUp: undefined,
     commandsVersion: 0,
@@ -64,7 +67,8 @@ function nextSnapshotBackoff(lastMs: number, isInstalled: boolean, now: number):
 }
 
 /** Begins a new session. What was sent or acknowledged in an older one no longer counts. */
-export function probe({ out, at }: Step, leading: LeaderState, replica: ReplicaProgress): void {
+export function probe(step: Step, leading: LeaderState, replica: ReplicaProgress): void {
+  const { node, out, at } = step;
   const { epoch, dataId } = leading;
   replica.state = "probing";
   replica.session++;
@@ -74,7 +78,15 @@ export function probe({ out, at }: Step, leading: LeaderState, replica: ReplicaP
   replica.isFeeding = false;
   replica.inFlight = [];
   replica.inFlightBytes = 0;
-  out.send(replica.id, { type: "probe", epoch, session: replica.session, dataId });
+  out.send(replica.id, {
+    type: "probe",
+    epoch,
+    session: replica.session,
+    dataId,
+    repairId: grantedRepair(step, leading, replica),
+    isAhead: replica.isAhead || undefined,
+    skipped: node.meta.skipped,
+  });
 }
 
 /**
@@ -88,6 +100,7 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
   replica.keepsPromises = state.keepsPromises ?? false;
   replica.isForeign = false; // It accepts this data: either its disk was emptied since, or it holds the same data.
   if (state.session !== replica.session || replica.state === "snapshot") return;
+  replica.halt = undefined;
   const prefix = node.log.commonPrefix(state.shape);
   // Commits may count on what an in-sync or joining replica holds, so it must keep its data.
   const isDiscardingData = state.wantsSnapshot === true && !leading.awaited.includes(replica.id);

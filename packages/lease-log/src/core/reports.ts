@@ -1,7 +1,18 @@
 /** Status reports that members exchange for elections: each one's log position, and when it last heard the primary. */
 import { lastAliveAt } from "./busy.ts";
-import type { Message } from "./messages.ts";
-import type { Step } from "./node.ts";
+import { comparePositions } from "./log-index.ts";
+import type { Message, StatusReport } from "./messages.ts";
+import { type NodeState, positionAt, type Step } from "./node.ts";
+
+/** How soon the election should ask again if only a peer's report is missing. Live peers answer quickly. */
+export const REPORT_RETRY_MS = 100;
+
+export const holdsData = ({ meta }: NodeState, report: StatusReport | undefined): boolean =>
+  report?.isComplete === true && report.dataId === meta.dataId;
+
+export function isFresher(report: StatusReport, node: NodeState): boolean {
+  return holdsData(node, report) && comparePositions(report.last, node.log.lastPosition) > 0;
+}
 
 export function announceStepDown(step: Step, epoch: number): void {
   const { node, out } = step;
@@ -20,6 +31,7 @@ export function reportOf({ node, at }: Step): Message {
     isComplete,
     inSync,
     last: node.log.lastPosition,
+    committed: positionAt(node, node.commit),
     isLeading: node.leading !== undefined || node.isWaitingToLead,
     ...(following?.epoch === epochSeen && { heardMs: at.now - lastAliveAt(following) }),
     lease,

@@ -1,6 +1,6 @@
 /** The inputs, effects and configuration of the protocol's state machine (core.ts). */
 import type { LeaderElection, Position, ReplicationMode } from "../types.ts";
-import type { LeaseVersion } from "./in-sync-record.ts";
+import type { CommitProof, LeaseVersion } from "./in-sync-record.ts";
 import type { InSyncSet, Message } from "./messages.ts";
 
 /** What a replica keeps durable beside its log. */
@@ -26,6 +26,10 @@ export interface Meta {
    * a copy. Earlier versions don't keep this.
    */
   readonly lease?: LeaseVersion | undefined;
+  /** This disk holds acknowledged writes that a primary has lost, so no snapshot may replace it: see `better-copy.ts`. */
+  readonly isAhead?: true | undefined;
+  /** The entries that an operator has skipped. They are applied as empty ones. */
+  readonly skipped?: readonly Position[] | undefined;
 }
 
 export interface CoreTiming {
@@ -35,6 +39,7 @@ export interface CoreTiming {
   readonly slowReplicaMs: number;
   readonly maxBusyMs: number;
   readonly bootstrapWaitMs: number;
+  readonly startWaitMs: number;
   readonly switchoverMs: number;
 }
 
@@ -99,6 +104,8 @@ export type Input =
   /** The log's entries before `base` were dropped. */
   | { readonly type: "compacted"; readonly base: Position }
   | { readonly type: "handover"; readonly to: string }
+  /** A scrub of all files, begun at that time, has found nothing. */
+  | { readonly type: "scrubbed"; readonly startedAt: number }
   /** Whether this disk has room. */
   | { readonly type: "disk"; readonly isFull: boolean }
   /** This node is about to stop: the others should go on without it. */
@@ -141,7 +148,7 @@ export interface EffectBatch {
   /** Apply entries up to this index, which are durable here, and answer their proposals. */
   readonly applyTo: number | undefined;
   /** Write this set to the Lease, once every `backgroundMeta` so far is durable. Answer with `recorded`. */
-  readonly record: InSyncSet | undefined;
+  readonly record: (InSyncSet & CommitProof) | undefined;
   /** Send a snapshot. Answer with `snapshot-sent`. */
   readonly snapshots: readonly { readonly to: string; readonly session: number; readonly epoch: number }[];
   /** Install the snapshot that is offered. Answer with `installed`. */

@@ -11,7 +11,7 @@
 import type { Core } from "../core/core.ts";
 import type { Message } from "../core/messages.ts";
 import type { EffectBatch } from "../core/types.ts";
-import type { Entry, LogStatus, LongEntryPreparer } from "../types.ts";
+import type { Entry, LogStatus, LongEntryPreparer, StateMachine } from "../types.ts";
 import type { Proposals } from "./proposals.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
@@ -26,23 +26,29 @@ interface PendingApply {
   readonly currentAt: number;
 }
 
+type ApplierSettings = Omit<Settings, "stateMachine"> & {
+  readonly stateMachine: Pick<StateMachine, "applied" | "apply">;
+};
+
 export class Applier {
   readonly #core: Pick<Core, "isLeading" | "currentAt">;
   readonly #storage: Pick<Storage, "cache" | "bytesAfter">;
   readonly #proposals: Pick<Proposals, "answer">;
-  readonly #settings: Settings;
+  readonly #settings: ApplierSettings;
   readonly #wake: () => void;
   #queue: PendingApply[] = [];
   #currentAt = -Infinity;
   #preparingIndex: number | undefined;
   #lastPreparedIndex = 0;
+  /** The last entry that the core has asked to apply. */
+  #target = 0;
 
   /** `wake` must lead to a call of `advance`, unless the log has stopped. */
   constructor(
     core: Pick<Core, "isLeading" | "currentAt">,
     storage: Pick<Storage, "cache" | "bytesAfter">,
     proposals: Pick<Proposals, "answer">,
-    settings: Settings,
+    settings: ApplierSettings,
     wake: () => void,
   ) {
     this.#core = core;
@@ -55,6 +61,7 @@ export class Applier {
   /** Call this for every batch. */
   advance({ applyTo, install }: Pick<EffectBatch, "applyTo" | "install">): void {
     const { longEntries } = this.#settings;
+    this.#target = install ? 0 : (applyTo ?? this.#target);
     if (!longEntries || this.#core.isLeading || install) {
       const to = applyTo ?? this.#queue.at(-1)?.to;
       if (this.#queue.length > 0) this.#queue = [];
@@ -64,6 +71,12 @@ export class Applier {
       if (this.#queue.length > 0) this.#applyQueued(longEntries);
     }
     if (this.#queue.length === 0) this.#currentAt = this.#core.currentAt;
+  }
+
+  /** Passes on the entries that the state machine has left for later. */
+  resume(): void {
+    if (this.#queue.length === 0 && this.#applied < this.#target)
+      this.advance({ applyTo: this.#target, install: false });
   }
 
   /** Overrides for the core's status while entries are queued; the core counts those as applied. */
@@ -102,7 +115,7 @@ export class Applier {
     this.#apply(longEntry ? entries.slice(0, entries.indexOf(longEntry)) : entries);
     const done = this.#queue.findLastIndex(({ to }) => to <= this.#applied);
     this.#currentAt = this.#queue.splice(0, done + 1).at(-1)?.currentAt ?? this.#currentAt;
-    if (!longEntry || this.#preparingIndex !== undefined) return;
+    if (longEntry?.index !== this.#applied + 1 || this.#preparingIndex !== undefined) return;
     this.#preparingIndex = longEntry.index;
     const resume = (): void => {
       [this.#preparingIndex, this.#lastPreparedIndex] = [undefined, longEntry.index];

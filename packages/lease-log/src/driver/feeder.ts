@@ -24,6 +24,7 @@ export class Feeder {
   /** How long feeds are batched; 0 sends each at once. */
   readonly #batchMs: number;
   readonly #done: (result: FeedResult) => void;
+  readonly #onReadError: (error: unknown) => void;
   /** The batched feeds. At most one per replica, because the core waits for each feed's result. */
   #pending: FeedRequest[] = [];
   #nextSendAt = -Infinity;
@@ -36,7 +37,9 @@ export class Feeder {
     endpoint: Pick<WireEndpoint, "send">,
     { clock, limits, timing, mode }: Pick<Settings, "clock" | "limits" | "timing" | "mode">,
     done: (result: FeedResult) => void,
+    onReadError: (error: unknown) => void = () => {},
   ) {
+    this.#onReadError = onReadError;
     this.#core = core;
     this.#storage = storage;
     this.#endpoint = endpoint;
@@ -81,8 +84,11 @@ export class Feeder {
     }
     this.#storage.read(from, this.#batchBytes).then(
       (block) => this.#done(this.#send(feed, [block])),
-      // The entries were dropped from the log meanwhile. The replica's next session notices that, and sends a snapshot.
-      () => this.#done(notSent(feed)),
+      // Unless it is damage, the entries were dropped meanwhile. The replica's next session then gets a snapshot.
+      (error: unknown) => {
+        this.#onReadError(error);
+        this.#done(notSent(feed));
+      },
     );
   }
 

@@ -6,10 +6,11 @@
  * installs a snapshot. So the file is written in a way that needs no extra space.
  */
 import { mkdir, readFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { checkedJson, type DamageError, damageIn, parseCheckedJson } from "@coracle/base/integrity";
 import { replaceFile } from "@coracle/wal";
 import type { Meta } from "../core/types.ts";
-import { LeaseLogError } from "../errors.ts";
+import { corrupt, LeaseLogError } from "../errors.ts";
 
 const VERSION = 1;
 
@@ -26,22 +27,29 @@ export async function readMeta(path: string): Promise<Meta | undefined> {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw new LeaseLogError("failed", `${path} can't be read`, { cause: error });
   }
-  const meta = parse(text);
-  if (!meta) throw new LeaseLogError("corrupt", `${path} is corrupt: empty the folder to copy from the primary`);
-  return meta;
+  const { version, ...meta } = parseCheckedMeta(text, path) as Record<string, unknown> & Meta;
+  if (typeof version === "number" && version > VERSION)
+    throw new LeaseLogError("corrupt", `${path} is of a newer version: run that version, or empty the folder`);
+  if (version !== VERSION || !Number.isInteger(meta.epochSeen) || typeof meta.freshDataId !== "string")
+    throw corrupt({ file: path, problem: "it lacks a field" });
+  return { ...meta, dataId: meta.dataId, inSync: meta.inSync };
 }
 
-function parse(text: string): Meta | undefined {
+export const metaIfReadable = (dir: string): Promise<Meta | undefined> =>
+  readMeta(join(dir, "meta.json")).catch((error: unknown) => (damageIn(error) ? undefined : Promise.reject(error)));
+
+/** After a downgrade, an earlier version copies the checksum along while it changes the rest. Only those indent. */
+const STALE_CHECKSUM = /,\n {2}"checksum": "\w+"/;
+
+function parseCheckedMeta(text: string, path: string): Record<string, unknown> {
   try {
-    const { version, ...meta } = JSON.parse(text) as Record<string, unknown> & Meta;
-    const isMeta = version === VERSION && Number.isInteger(meta.epochSeen) && typeof meta.freshDataId === "string";
-    return isMeta ? { ...meta, dataId: meta.dataId, inSync: meta.inSync } : undefined;
-  } catch {
-    return undefined;
+    return parseCheckedJson(text.replace(STALE_CHECKSUM, ""), path);
+  } catch (error) {
+    throw corrupt((error as DamageError).damage);
   }
 }
 
 export async function writeMeta(path: string, meta: Meta): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  await replaceFile(path, [Buffer.from(`${JSON.stringify({ version: VERSION, ...meta }, undefined, 2)}\n`)]);
+  await replaceFile(path, [Buffer.from(`${checkedJson({ version: VERSION, ...meta })}\n`)]);
 }

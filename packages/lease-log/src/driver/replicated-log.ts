@@ -1,28 +1,26 @@
 /** Implements `ReplicatedLog`: connects the pure protocol (../core) to disk, network, Lease and state machine. */
+import { damageIn } from "@coracle/base/integrity";
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { EffectBatch, Input, Meta, StepTime } from "../core/types.ts";
-import { LeaseLogError } from "../errors.ts";
-import type {
-  Candidacy,
-  LeaderElection,
-  LogStatus,
-  ObservedLease,
-  OpenReplicatedLog,
-  ProposeOptions,
-} from "../types.ts";
+import { corrupt, LeaseLogError } from "../errors.ts";
+import type { MemberLog } from "../guard-types.ts";
+import { answerCall } from "../integrity/peer-calls.ts";
+import type { Candidacy, ClusterTime, LeaderElection, LogStatus, ObservedLease, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
 import { Compaction } from "./compaction.ts";
 import { type DiskFullTracker, isNoSpace } from "./disk-full.ts";
 import { Feeder } from "./feeder.ts";
 import { Handover } from "./handover.ts";
+import { Integrity } from "./integrity.ts";
 import { LeaseWatch } from "./lease-watch.ts";
 import { MetaWriter } from "./meta-writer.ts";
 import { persistTo } from "./persist.ts";
 import { Proposals } from "./proposals.ts";
-import { writeRecord } from "./record-writer.ts";
+import { sealRecord, writeRecord } from "./record-writer.ts";
 import { releaseLease } from "./release-lease.ts";
+import { Requests } from "./requests.ts";
 import { type RoleState, Roles } from "./roles.ts";
 import type { Settings } from "./settings.ts";
 import { leaveGroup, successors } from "./shutdown.ts";
@@ -32,8 +30,12 @@ import type { Storage } from "./storage.ts";
 import { Ticker } from "./ticker.ts";
 import { createTransport, sendMessage } from "./transport.ts";
 
+const HALTED = { role: "replica", primary: undefined, inSync: [], replicas: [], staleMs: Infinity } as const;
+
 /** Submits every event to `Stepper` as an input. `#perform` hands each step's effects to the parts that run them. */
-export class LogDriver implements OpenReplicatedLog {
+export class LogDriver implements MemberLog {
+  readonly integrity: Integrity;
+  readonly #requests: Requests;
   readonly #settings: Settings;
   readonly #storage: Storage;
   readonly #diskFull: DiskFullTracker;
@@ -51,10 +53,7 @@ export class LogDriver implements OpenReplicatedLog {
   readonly #cleanups: (() => void)[] = [];
   readonly #meta: MetaWriter;
   #termEpoch: number | undefined;
-  #failure: LeaseLogError | undefined;
-  #barriers: { readonly resolve: () => void; readonly reject: (error: LeaseLogError) => void }[] = [];
   #handover: Handover | undefined;
-  #isSubmitScheduled = false;
   #started: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
 
@@ -70,7 +69,10 @@ export class LogDriver implements OpenReplicatedLog {
     );
     this.#proposals = new Proposals(settings.limits);
     const submit = (input: Input, payload?: InputPayload) => this.#stepper.submit(input, payload);
-    const fail = (error: LeaseLogError) => this.#fail(error);
+    const fail = (error: LeaseLogError) => void (this.#stopped || this.#fail(error));
+    const onReadError = (error: unknown) => this.integrity.inspect(error);
+    const stepTime = () => this.#stepTime();
+    this.#requests = new Requests(settings, core, this.#proposals, diskFull, { stepTime, submit });
     this.#compaction = new Compaction(core, storage, settings, diskFull, (empty) => this.propose(empty));
     this.#snapshots = new SnapshotExchange(settings, storage, {
       pin: () => this.#compaction.pin(),
@@ -78,14 +80,21 @@ export class LogDriver implements OpenReplicatedLog {
         new Promise((resolve) =>
           submit({ type: "snapshot-offered", from, epoch }, { done: (batch) => resolve(batch.install) }),
         ),
-      withoutFlushes: (install) => this.#compaction.withoutFlushes(install),
+      withoutFlushes: (install) => this.#compaction.withoutFlushes(() => this.integrity.withoutReaders(install)),
+      onReadError,
       installed: (at) => submit({ type: "installed", at }),
       fail,
     });
-    this.#endpoint = createTransport(settings, submit, (...stream) => this.#snapshots.receive(...stream));
+    this.#endpoint = createTransport(settings, (input, payload) => this.#receive(input, payload), {
+      stream: (from, header, chunks) => this.#snapshots.receive(from, header, chunks),
+      request: (from, method, payload) => answerCall(this.integrity.calls, from, method, payload),
+    });
+    const parts = { core, storage, meta: this.#meta, endpoint: this.#endpoint, status: () => this.status() };
+    this.integrity = new Integrity(settings, { ...parts, submit, fail: (error) => this.#fail(error) });
+    const watched = { ...settings, stateMachine: this.integrity.watched };
     this.#appender = new Appender(core, storage, this.#proposals, { durable: submit, fail });
-    this.#applier = new Applier(core, storage, this.#proposals, settings, () => submit({ type: "tick" }));
-    this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit);
+    this.#applier = new Applier(core, storage, this.#proposals, watched, () => this.resumeApply());
+    this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit, onReadError);
     const lease = new LeaseWatch(settings.election, settings.clock, submit, core);
     this.#ticker = new Ticker(settings, {
       tick: () => this.#onTick(lease),
@@ -93,10 +102,10 @@ export class LogDriver implements OpenReplicatedLog {
       scheduled: (ms) => this.#endpoint.expectTurn(ms),
     });
     this.#stepper = new Stepper(core, {
-      stepTime: () => this.#stepTime(),
+      stepTime,
       persist: persistTo(this.#meta, storage, settings.logger, fail),
       perform: (input, batch, payload) => this.#perform(input, batch, payload),
-      drop: (payload) => this.#refuseAll(payload),
+      drop: (payload) => this.#requests.refuseAll(payload),
       fail,
     });
   }
@@ -116,7 +125,7 @@ export class LogDriver implements OpenReplicatedLog {
 
   async #start(): Promise<void> {
     const { election, peers, clock, timing } = this.#settings;
-    await this.#endpoint.start();
+    await Promise.all([this.integrity.start(), this.#endpoint.start()]);
     if (this.#stopped) return;
     const connect = () => {
       this.#endpoint.setPeers(peers.peers());
@@ -142,9 +151,9 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   async #stop(): Promise<void> {
-    if (this.#started && !this.#failure) await this.#leave();
+    if (this.#started && !this.#requests.failure) await this.#leave();
     await this.#close();
-    if (this.#failure?.code === "closed")
+    if (this.#requests.failure?.code === "closed" && !this.integrity.watched.failure)
       await this.#compaction.withoutFlushes(() => this.#settings.stateMachine.flush());
   }
 
@@ -153,9 +162,9 @@ export class LogDriver implements OpenReplicatedLog {
     this.#diskFull.stop();
     this.#storage.stopRetrying();
     this.#feeder.stop();
-    await this.#stepper.halt();
+    await Promise.all([this.#stepper.halt(), this.integrity.stop()]);
     await this.#meta.done().catch(() => undefined);
-    this.#failure ??= new LeaseLogError("closed", "the log was stopped");
+    this.#requests.failure ??= new LeaseLogError("closed", "the log was stopped");
     this.#rejectPending("the log was stopped");
     await this.#snapshots.stop(() => this.#endpoint.stop());
     await this.#storage.close();
@@ -169,71 +178,38 @@ export class LogDriver implements OpenReplicatedLog {
       isConnected: (peer: string) => this.#endpoint.isConnected(peer),
       handOver: (to: string, withinMs: number) => this.#handOver(to, withinMs),
       announce: () => this.#stepper.submit({ type: "leave" }),
-      stepDown: () => this.#stepDown("stopping"),
+      stepDown: () => this.#stepDownForGood("stopping"),
     };
     const problem = await leaveGroup(node, this.#settings.clock, this.#settings.timing.tickMs);
     if (problem !== undefined) this.#settings.logger.warn({ error: problem }, "stopping without a hand-over");
   }
 
-  async propose(command: Uint8Array, { isGathered = false }: ProposeOptions = {}): Promise<unknown> {
-    const results = this.proposeAll([command]);
-    if (isGathered) this.#submitStaged();
-    return (await results)[0];
+  propose(command: Uint8Array, options?: ProposeOptions): Promise<unknown> {
+    return this.#requests.propose(command, options);
   }
 
   proposeAll(commands: readonly Uint8Array[]): Promise<readonly unknown[]> {
-    const refusal = this.refusal();
-    if (refusal) return Promise.reject(refusal);
-    try {
-      const results = this.#proposals.stage(commands, this.#settings.clock.now());
-      this.#scheduleSubmit();
-      return results;
-    } catch (error) {
-      return Promise.reject(error);
-    }
+    return this.#requests.proposeAll(commands);
   }
 
   refusal(): LeaseLogError | undefined {
-    if (this.#failure) return this.#failure;
-    if (!this.#core.isLeading) return this.#notPrimary();
-    const { blocked } = this.#core;
-    if (this.#diskFull.refusal) return this.#diskFull.refusal;
-    return blocked === undefined ? undefined : new LeaseLogError("blocked", `writes are blocked: ${blocked}`);
-  }
-
-  #notPrimary(): LeaseLogError {
-    const { primary } = this.#core.status(this.#settings.clock.now());
-    const message = primary ? `${primary} is the primary` : "there is no primary now";
-    return new LeaseLogError("not-primary", message, { primary });
-  }
-
-  /** Batches all proposals of one event loop turn into one append. They are "staged" (queued) until then. */
-  #scheduleSubmit(): void {
-    if (this.#isSubmitScheduled || this.#core.isPaused) return;
-    this.#isSubmitScheduled = true;
-    setImmediate(() => {
-      this.#isSubmitScheduled = false;
-      this.#submitStaged();
-    });
-  }
-
-  #submitStaged(): void {
-    if (this.#core.isPaused) return;
-    const proposals = this.#proposals.takeStaged();
-    const count = proposals.reduce((sum, { commands }) => sum + commands.length, 0);
-    if (count > 0) this.#stepper.submit({ type: "propose", count }, { proposals });
+    return this.#requests.refusal();
   }
 
   readBarrier(): Promise<void> {
-    if (this.#failure) return Promise.reject(this.#failure);
-    if (this.canRead()) return Promise.resolve();
-    if (!this.#core.hasAuthority(this.#stepTime())) return Promise.reject(this.#notPrimary());
-    return new Promise((resolve, reject) => this.#barriers.push({ resolve, reject }));
+    return this.#requests.readBarrier();
   }
 
   canRead(): boolean {
-    if (this.#failure) return false;
-    return this.#core.canRead(this.#stepTime(), this.#settings.stateMachine.applied().index);
+    return this.#requests.canRead();
+  }
+
+  time(): ClusterTime {
+    return this.integrity.clock.time();
+  }
+
+  resumeApply(): void {
+    this.#stepper.submit({ type: "tick" });
   }
 
   commandsVersion(): number {
@@ -241,19 +217,19 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   candidacy(record: ObservedLease | undefined): Candidacy {
-    if (this.#failure) return { abstain: this.#failure.message };
+    if (this.#requests.failure) return { abstain: this.#requests.failure.message };
     // Otherwise a stopping node could take back the Lease that it has just released for a slow successor.
     if (this.#stopped) return { abstain: "this node is stopping" };
     return this.#core.candidacy(record, this.#settings.clock.now());
   }
 
   async switchover(to: string): Promise<void> {
-    if (this.#failure) throw this.#failure;
+    if (this.#requests.failure) throw this.#requests.failure;
     await this.#handOver(to, this.#settings.timing.switchoverMs * 3);
   }
 
   async #handOver(to: string, withinMs: number): Promise<void> {
-    this.#submitStaged();
+    this.#requests.submitStaged();
     const handover = new Handover(to, this.#roles, this.#settings.clock, withinMs);
     this.#stepper.submit({ type: "handover", to }, { done: (batch) => this.#onHandoverBegun(handover, batch) });
     await handover.result;
@@ -270,7 +246,9 @@ export class LogDriver implements OpenReplicatedLog {
       ...replica,
       lagBytes: replica.lagEntries === 0 ? 0 : this.#storage.bytesAfter(replica.durableIndex),
     }));
-    const blocked = this.#failure?.message ?? this.#diskFull.problem ?? status.blocked;
+    const blocked = this.#requests.failure?.message ?? this.#diskFull.problem ?? status.blocked;
+    if (this.#requests.failure && this.#requests.failure.code !== "closed")
+      return { ...status, ...HALTED, applied: this.#settings.stateMachine.applied(), blocked };
     return { ...status, ...this.#applier.lag, replicas, blocked };
   }
 
@@ -293,7 +271,15 @@ export class LogDriver implements OpenReplicatedLog {
     this.#stepper.submit({ type: "election", observed, termEpoch });
   }
 
+  #receive(input: Input, payload?: InputPayload): void {
+    if (input.type === "peer-up") void this.integrity.clock.read(input.id);
+    if (!this.#requests.failure) this.#stepper.submit(input, payload);
+    else if (input.type === "message" && !this.#stopped) this.integrity.receiveWhileHalted(input.from, input.message);
+  }
+
   #onTick(lease: LeaseWatch): void {
+    this.integrity.tick();
+    if (this.#requests.failure) return;
     lease.check();
     this.#stepper.submit({ type: "tick" });
     this.#storage.cache.trim(this.#settings.stateMachine.applied().index, this.#core.replicated);
@@ -314,16 +300,25 @@ export class LogDriver implements OpenReplicatedLog {
     return releaseLease(this.#settings, this.#core, (input) => this.#stepper.submit(input), reason, to);
   }
 
+  async #stepDownForGood(reason: string, to?: string): Promise<void> {
+    const proof = this.#settings.listen ? this.#core.seal() : undefined;
+    if (proof) await sealRecord(this.#settings, proof);
+    await this.#stepDown(reason, to);
+  }
+
   #perform(input: Input, batch: EffectBatch, payload: InputPayload): void {
+    if (this.#requests.failure) return;
     this.#ticker.onInput(input);
     if (batch.append) this.#appender.append(batch.append, payload);
-    else if (payload.proposals) this.#refuseAll(payload);
+    else if (payload.proposals) this.#requests.refuseAll(payload);
     for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, this.#applier.limit(message));
     this.#feeder.feed(batch.feeds);
     this.#applier.advance(batch);
+    if (input.type === "tick") this.#applier.resume();
+    if (this.#requests.failure) return;
     if (batch.lost !== undefined) this.#rejectPending(batch.lost);
     if (isOffFastPath(input, batch)) this.#performSlowPath(input, batch);
-    if (this.#barriers.length > 0 && this.canRead()) for (const barrier of this.#barriers.splice(0)) barrier.resolve();
+    this.#requests.releaseReads();
   }
 
   #performSlowPath(input: Input, batch: EffectBatch): void {
@@ -333,14 +328,10 @@ export class LogDriver implements OpenReplicatedLog {
     if (batch.stepDown) void this.#stepDown(batch.stepDown.reason, batch.stepDown.to);
     if (batch.handoverFailed !== undefined) {
       if (input.type !== "handover") this.#handover?.giveUp(batch.handoverFailed);
-      if (this.#proposals.hasStaged) this.#scheduleSubmit();
+      if (this.#proposals.hasStaged) this.#requests.scheduleSubmit();
     }
     for (const warning of batch.warnings) logger.warn({}, warning);
     this.#publishRole(input);
-  }
-
-  #refuseAll({ proposals = [] }: InputPayload): void {
-    for (const proposal of proposals) this.#proposals.refuse(proposal, this.#notPrimary());
   }
 
   async #sendSnapshot(to: string, session: number, epoch: number): Promise<void> {
@@ -349,6 +340,7 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   #compact(): void {
+    if (this.#requests.failure) return;
     this.#compaction.run().then(
       (index) => {
         this.#diskFull.recordFlush();
@@ -358,7 +350,8 @@ export class LogDriver implements OpenReplicatedLog {
       },
       (error: unknown) => {
         if (isNoSpace(error)) this.#diskFull.recordFlush(error);
-        else this.#fail(new LeaseLogError("failed", `the state can't be flushed: ${String(error)}`, { cause: error }));
+        else if (!this.#stopped)
+          this.#fail(new LeaseLogError("failed", `the state can't be flushed: ${String(error)}`, { cause: error }));
       },
     );
   }
@@ -374,26 +367,27 @@ export class LogDriver implements OpenReplicatedLog {
   }
 
   #rejectPending(reason: string): void {
-    const { primary } = this.#core.role;
-    const other = primary === this.#settings.id ? undefined : primary;
-    this.#proposals.rejectAll(reason, other);
-    for (const barrier of this.#barriers.splice(0))
-      barrier.reject(new LeaseLogError("not-primary", reason, { primary: other }));
+    this.#requests.rejectAll(reason);
     if (this.#roles.role !== "primary") return;
     this.#settings.metrics.lostPrimary?.(this.#roles.epoch, reason);
     this.#settings.logger.warn({ reason, epoch: this.#roles.epoch }, "is no longer the primary");
   }
 
-  /** After a failed write, this node acknowledges nothing more. It releases the Lease, for a node whose disk works. */
+  /** After damage or a failed write, this node serves and acknowledges nothing more, and releases the Lease. */
   #fail(error: LeaseLogError): void {
-    if (this.#failure || this.#stopped) return;
-    this.#failure = error;
-    const { logger } = this.#settings;
-    const cause = String(error.cause ?? "");
-    logger.error({ error: error.message, cause }, "the log has failed, so this member no longer takes part");
+    if (this.#requests.failure) return;
+    const [successor] = successors(this.status());
+    const damage = damageIn(error);
+    this.#requests.failure = damage ? corrupt(damage) : error;
+    const fields = { error: error.message, cause: String(error.cause ?? "") };
+    this.#settings.logger.error(fields, "the log has failed, so this member no longer takes part");
     void this.#stepper.halt();
+    this.#feeder.stop();
+    this.#snapshots.halt();
+    this.integrity.inspect(error);
+    void this.integrity.onHalted();
     this.#rejectPending(error.message);
     this.#roles.update({ role: "replica", primary: undefined, epoch: this.#roles.epoch });
-    void this.#stepDown(error.message);
+    void this.#stepDownForGood(error.message, successor?.id);
   }
 }

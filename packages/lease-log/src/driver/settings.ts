@@ -1,4 +1,5 @@
 /** Validates the options of `openReplicatedLog`, and fills in their defaults. */
+import type { Damage } from "@coracle/base/integrity";
 import type { WireLimits, WireProof, WireTls } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import {
@@ -17,6 +18,18 @@ import type { LeaderElection, LongEntryPreparer, PeerDirectory, ReplicationMode,
 import { silentLogger, systemClock } from "./clock.ts";
 
 export const DEFAULT_ANNOTATION = "coracle.dev/in-sync";
+export const DEFAULT_CLUSTER = "default";
+
+/** What a log needs of the `DataGuard` that opened it. */
+export interface GuardHooks {
+  readonly dir: string;
+  readonly skipEntry: string | undefined;
+  onDamage(damage: Damage): void;
+  onRepairGranted(): void;
+  onTick(disk: { readonly isWhole: boolean; readonly isFull: boolean }): void;
+  makeRoom(): void;
+  restart(reason: string): void;
+}
 
 /** The options with every default filled in. */
 export interface Settings {
@@ -42,10 +55,12 @@ export interface Settings {
   readonly annotation: string;
   readonly commandsVersion: number;
   readonly clock: LogClock;
+  readonly wallClock: () => number;
+  readonly guard?: GuardHooks;
   readonly random: () => number;
   readonly logger: LogSink;
   readonly metrics: LogMetrics;
-  readonly timing: LogTiming;
+  readonly timing: Required<LogTiming>;
   readonly limits: LogLimits;
   readonly wire: Partial<WireLimits>;
 }
@@ -73,7 +88,7 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     listen: options.listen ?? true,
     host: options.host,
     port: options.port,
-    cluster: options.cluster ?? "default",
+    cluster: options.cluster ?? DEFAULT_CLUSTER,
     tls: options.tls,
     proof: options.proof,
     failsafe: options.failsafe ?? true,
@@ -84,10 +99,11 @@ export function resolveSettings(options: ReplicatedLogOptions): Settings {
     annotation: options.annotation ?? DEFAULT_ANNOTATION,
     commandsVersion: options.commandsVersion ?? 0,
     clock: withRandomOffset(options.clock ?? clockOf(options.arbiter), options.random ?? Math.random),
+    wallClock: options.wallClock ?? (() => Date.now()),
     random: options.random ?? Math.random,
     logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? {},
-    timing: resolveNumbers(defaults, options.timing, "timing"),
+    timing: resolveNumbers<Required<LogTiming>>(defaults, options.timing, "timing"),
     limits: resolveNumbers(DEFAULT_LIMITS, options.limits, "limits"),
     wire: options.wire ?? {},
   };

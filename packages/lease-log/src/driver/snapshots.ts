@@ -6,6 +6,7 @@
 import type { WireEndpoint } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import type { Position } from "../types.ts";
+import { isNoSpace } from "./disk-full.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
@@ -27,6 +28,8 @@ export interface SnapshotHooks {
   /** Runs `install`, which replaces the state, while no flush is under way. */
   withoutFlushes(install: () => Promise<void>): Promise<void>;
   installed(at: Position): void;
+  /** Gets the errors of reading this member's state, which may be damage. */
+  onReadError(error: unknown): void;
   /** Reports a permanent failure of the disk. */
   fail(error: LeaseLogError): void;
 }
@@ -53,12 +56,12 @@ export class SnapshotExchange {
     const startedAt = clock.now();
     const unpin = this.#hooks.pin();
     try {
-      const { at, chunks, sizeBytes } = await stateMachine.snapshot();
+      const { at, chunks, sizeBytes } = await stateMachine.snapshot().catch(this.#reportAndThrow);
       const counter = { bytes: 0 };
       await endpoint.stream(
         to,
         Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
-        countingBytes(chunks, counter),
+        countingBytes(this.#reportingErrors(chunks), counter),
         this.#abort.signal,
       );
       metrics.snapshotSent?.(to, at, counter.bytes, clock.now() - startedAt);
@@ -78,11 +81,28 @@ export class SnapshotExchange {
     }
   }
 
+  async *#reportingErrors(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    try {
+      yield* chunks;
+    } catch (error) {
+      this.#reportAndThrow(error);
+    }
+  }
+
+  readonly #reportAndThrow = (error: unknown): never => {
+    this.#hooks.onReadError(error);
+    throw error;
+  };
+
   /** Receives and installs a peer's snapshot. Throws if it is not wanted or fails, and the peer is told. */
   async receive(from: string, header: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const offer = readOffer(header);
     this.#checkRoom(offer);
-    if (this.#abort.signal.aborted || !(await this.#hooks.prepareToInstall(from, offer.epoch))) {
+    if (
+      this.#abort.signal.aborted ||
+      !(await this.#hooks.prepareToInstall(from, offer.epoch)) ||
+      this.#abort.signal.aborted
+    ) {
       throw new LeaseLogError("failed", "not wanted now");
     }
     const installing = this.#hooks.withoutFlushes(() => this.#install(from, offer, chunks));
@@ -96,6 +116,7 @@ export class SnapshotExchange {
     const wasTooLarge = this.#isTooLarge;
     this.#isTooLarge = !hasRoomFor(sizeBytes);
     if (!this.#isTooLarge) return;
+    this.#settings.guard?.makeRoom();
     const message = `the disk that holds ${dir} is too small for the primary's data`;
     if (!wasTooLarge)
       logger.error({ sizeBytes }, `${message}: enlarge it, or remove data; this replica copies it once it fits`);
@@ -110,6 +131,9 @@ export class SnapshotExchange {
     try {
       await this.#resetLog(EMPTY_LOG_POSITION);
       await stateMachine.restore(at, countingBytes(chunks, counter));
+    } catch (error) {
+      if (isNoSpace(error)) this.#settings.guard?.makeRoom();
+      throw error;
     } finally {
       const applied = stateMachine.applied();
       await this.#resetLog(applied);
@@ -128,9 +152,14 @@ export class SnapshotExchange {
     }
   }
 
+  /** Aborts outgoing snapshots, and accepts no more. */
+  halt(): void {
+    this.#abort.abort(new LeaseLogError("closed", "the log was stopped"));
+  }
+
   /** Aborts outgoing snapshots, and waits for the incoming one, whose stream `closeStreams` must close. */
   async stop(closeStreams: () => Promise<void>): Promise<void> {
-    this.#abort.abort(new LeaseLogError("closed", "the log was stopped"));
+    this.halt();
     await closeStreams();
     await this.#installing;
   }

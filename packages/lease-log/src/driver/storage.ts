@@ -3,10 +3,12 @@
  * the log with the state machine at start. The log's "base" is the position just before its first entry. A disk is
  * "incomplete" if it may lack acknowledged writes; such a member never leads.
  */
-import { join } from "node:path";
-import { type AppendOptions, openWal, type Wal, WalError } from "@coracle/wal";
+import { dirname, join } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
+import type { Pace } from "@coracle/base/integrity";
+import { type AppendOptions, type OpenWal, openWal, WalError, type WalOptions } from "@coracle/wal";
 import type { Meta, RecoveredState } from "../core/types.ts";
-import { LeaseLogError } from "../errors.ts";
+import { corrupt, LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";
 import type { Position } from "../types.ts";
 import { EntryCache } from "./cache.ts";
@@ -21,21 +23,28 @@ type StorageLimits = Pick<LogLimits, "maxCommandBytes" | "cacheBytes">;
 
 export class Storage {
   readonly cache: EntryCache;
-  readonly #wal: Wal;
+  readonly #wal: OpenWal;
+  /** A write reuses the file that it replaced before, so a scrub must not read meanwhile. */
+  readonly #withMetaFile = createSerialQueue();
   readonly #metaPath: string;
   #sparseIndex: { readonly index: number; readonly bytes: number }[] = [];
   #totalBytes = 0;
 
-  private constructor(wal: Wal, metaPath: string, limits: StorageLimits) {
+  private constructor(wal: OpenWal, metaPath: string, limits: StorageLimits) {
     this.#wal = wal;
     this.#metaPath = metaPath;
     this.cache = new EntryCache(limits.cacheBytes);
   }
 
   /** `onFull` is called when writes begin to wait because the disk is full, and again when they go on. */
-  static async open(dir: string, limits: StorageLimits, onFull: (isFull: boolean) => void): Promise<Storage> {
+  static async open(
+    dir: string,
+    limits: StorageLimits,
+    onFull: (isFull: boolean) => void,
+    tail: Pick<WalOptions, "onLostTail" | "onTornTail"> = {},
+  ): Promise<Storage> {
     const maxRecordBytes = limits.maxCommandBytes + 1024;
-    const options = { dir: join(dir, "log"), segmentBytes: 32 << 20, maxRecordBytes, onFull };
+    const options = { dir: join(dir, "log"), segmentBytes: 32 << 20, maxRecordBytes, onFull, ...tail };
     const wal = await openWal(options).catch((error: unknown) => {
       throw walFailure(error);
     });
@@ -57,25 +66,25 @@ export class Storage {
   /**
    * Makes log and state consistent after a start. If the state is not within the log (after an interrupted snapshot, or
    * if files were lost), the log starts again at the state, and the disk counts as incomplete until a primary says
-   * otherwise. On an empty disk, `freshDataId` is saved.
+   * otherwise. On an empty disk, `freshDataId` is saved. With `refusesLoss`, lost files are damage, and nothing changes.
    */
   async recover(
     applied: Position,
     freshDataId: string,
+    { refusesLoss = false } = {},
   ): Promise<{ readonly restored: RecoveredState; readonly warning: string | undefined }> {
     const storedMeta = await readMeta(this.#metaPath);
     const meta = storedMeta ?? emptyMeta(freshDataId);
     const log = await this.#scan(applied, meta.isComplete);
-    if (!storedMeta && (log.last > 0 || applied.index > 0)) {
-      throw new LeaseLogError(
-        "corrupt",
-        `${this.#metaPath} is missing while there is data beside it: empty the folder to copy from the primary`,
-      );
-    }
+    if (!storedMeta && (log.last > 0 || applied.index > 0)) throw this.#missingMeta();
     if (!storedMeta) await this.writeMeta(meta);
     const isStateInLog = applied.index >= log.base.index && log.epochAt(applied.index) === applied.epoch;
     const isLogLost = meta.isComplete && log.last === 0;
     if (isStateInLog && !isLogLost) return { restored: { ...log, meta, applied: applied.index }, warning: undefined };
+    if (refusesLoss && meta.isComplete) {
+      const problem = `the state is at entry ${applied.index}, which is not in the log (${log.base.index} to ${log.last}): files of either are lost`;
+      throw corrupt({ file: dirname(this.#metaPath), problem });
+    }
     // Mark the disk first: after the reset, nothing else shows that entries were lost.
     const incomplete = { ...meta, isComplete: false };
     await this.writeMeta(incomplete);
@@ -179,7 +188,17 @@ export class Storage {
   }
 
   writeMeta(meta: Meta): Promise<void> {
-    return writeMeta(this.#metaPath, meta);
+    return this.#withMetaFile(() => writeMeta(this.#metaPath, meta));
+  }
+
+  /** Rejects with the damage that it finds. */
+  async scrub(pace: Pace): Promise<void> {
+    if (!(await this.#withMetaFile(() => readMeta(this.#metaPath)))) throw this.#missingMeta();
+    await this.#wal.scrub(pace);
+  }
+
+  #missingMeta(): LeaseLogError {
+    return corrupt({ file: this.#metaPath, problem: "it is missing while there is data beside it" });
   }
 
   /** Makes writes that wait for room fail. Unlike `close`, this keeps the folder locked. */
@@ -192,7 +211,7 @@ export class Storage {
   }
 }
 
-function walFailure(error: unknown): LeaseLogError {
+export function walFailure(error: unknown): LeaseLogError {
   const code =
     error instanceof WalError && (error.code === "corrupt" || error.code === "locked") ? error.code : "failed";
   return new LeaseLogError(code, error instanceof Error ? error.message : String(error), { cause: error });

@@ -1,5 +1,5 @@
 /** Sends and receives the core's messages over `@coracle/wire`. */
-import { createEndpoint, type WireEndpoint } from "@coracle/wire";
+import { createEndpoint, type WireEndpoint, type WireOptions } from "@coracle/wire";
 import type { Message } from "../core/messages.ts";
 import type { Input } from "../core/types.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
@@ -8,12 +8,14 @@ import type { Settings } from "./settings.ts";
 import type { InputPayload } from "./stepper.ts";
 
 type Submit = (input: Input, payload?: InputPayload) => void;
-type StreamHandler = (from: string, header: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>;
+type Handlers = Required<Pick<WireOptions["handlers"], "stream" | "request">>;
 
-export function createTransport(settings: Settings, submit: Submit, stream: StreamHandler): WireEndpoint {
+export const PROTOCOL = "lease-log/1";
+
+export function createTransport(settings: Settings, submit: Submit, handlers: Handlers): WireEndpoint {
   const { id, cluster, listen, host, port, tls, proof, random, limits, wire, timing, logger } = settings;
   return createEndpoint({
-    protocol: "lease-log/1",
+    protocol: PROTOCOL,
     cluster,
     id,
     listen,
@@ -25,7 +27,7 @@ export function createTransport(settings: Settings, submit: Submit, stream: Stre
     busy: { everyMs: timing.heartbeatMs, maxMs: timing.maxBusyMs },
     limits: { ...wire, maxFrameBytes: wire.maxFrameBytes ?? limits.maxCommandBytes + limits.batchBytes + 4096 },
     handlers: {
-      stream,
+      ...handlers,
       message: (from, payload) => receive(from, payload, submit),
       up: (peer) => submit({ type: "peer-up", id: peer }),
       down: (peer, reason) => {

@@ -375,6 +375,7 @@ class Run implements World, Group {
         slowReplicaMs: 2500,
         maxBusyMs: 10_000,
         bootstrapWaitMs: this.#pace.bootstrapWaitMs,
+        startWaitMs: 4000,
         switchoverMs: 1500,
       },
       replicaWindowBytes: 32,

@@ -1,0 +1,38 @@
+/**
+ * What a primary does about a replica that has applied an entry which the primary lacks. In `sync` mode that proves a
+ * loss, which the election (lost-entries.ts) had no way to see. The replica's data is never overwritten.
+ */
+import type { Position } from "../types.ts";
+import { resign } from "./leader.ts";
+import { comparePositions } from "./log-index.ts";
+import { type LeaderState, positionAt, type ReplicaProgress, type Step, setMeta } from "./node.ts";
+
+/**
+ * Returns whether the replica is ahead. The primary then steps down and counts as incomplete, unless it may hold
+ * acknowledged writes that the replica lacks. There are two histories then, and only the operator can choose.
+ */
+export function yieldToBetterCopy(
+  step: Step,
+  leading: LeaderState,
+  replica: ReplicaProgress,
+  committed: Position | undefined,
+): boolean {
+  const { node, out } = step;
+  const wasAhead = replica.isAhead;
+  replica.isAhead = committed !== undefined && hasLost(step, leading, committed);
+  if (!committed || !replica.isAhead) return false;
+  const reason = `${replica.id} has applied entry ${committed.epoch}:${committed.index}, which this disk has lost`;
+  if (!wasAhead) out.warnings.push(`${reason}; its data is left as it is`);
+  const isStillInSync = !leading.isEpochCommitted && leading.recorded.members.includes(replica.id);
+  const { openIndex } = leading;
+  const hasNoWrites = node.commit <= openIndex && openIndex > node.log.base.index;
+  if (isStillInSync || (hasNoWrites && comparePositions(committed, positionAt(node, openIndex - 1)) > 0)) {
+    setMeta(step, { isComplete: false });
+    resign(step, reason, replica.id);
+  }
+  return true;
+}
+
+function hasLost({ node: { log } }: Step, { losslessSince = Infinity }: LeaderState, entry: Position): boolean {
+  return entry.epoch >= losslessSince && entry.index >= log.base.index && log.epochAt(entry.index) !== entry.epoch;
+}

@@ -1,0 +1,93 @@
+/**
+ * Keeps a member that has lost acknowledged entries from taking the Lease, in `sync` mode.
+ *
+ * The record (the in-sync set in the Lease) names members, not disks, and an old volume looks whole to itself. So a
+ * process does not trust its disk until it has caught up with a primary (`isVerified`). Until then it compares its log
+ * with the commit position in the record, and with the logs of the others. Members that kept running skip all this.
+ */
+import type { Candidacy, ObservedLease, Position } from "../types.ts";
+import { formatRecord, type InSyncRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
+import { comparePositions } from "./log-index.ts";
+import type { StatusReport } from "./messages.ts";
+import type { NodeState } from "./node.ts";
+import { holdsData, isFresher, REPORT_RETRY_MS } from "./reports.ts";
+
+export interface Evidence {
+  readonly observed: ObservedLease | undefined;
+  readonly record: InSyncRecord;
+  readonly reports: ReadonlyMap<string, StatusReport>;
+}
+
+const reaches = (last: Position, committed: Position | undefined): boolean =>
+  committed === undefined || comparePositions(last, committed) >= 0;
+
+export const writeOffCommand = ({ config }: NodeState, members: readonly string[]): string =>
+  `kubectl annotate --overwrite lease NAME ${writeOffKey(config.annotation)}=${[...new Set(members)].join()}`;
+
+/** For a member that the record names. Undefined if nothing speaks against its disk. */
+export function candidacyAfterStart(node: NodeState, evidence: Evidence, now: number): Candidacy | undefined {
+  if (node.isVerified) return undefined;
+  const { observed, record, reports } = evidence;
+  const { id, annotation, timing } = node.config;
+  const others = record.members.filter((member) => member !== id);
+  const fresher = [...reports].find(([member, report]) => others.includes(member) && isFresher(report, node));
+  if (fresher) return { abstain: `${fresher[0]} holds more`, retryMs: REPORT_RETRY_MS };
+  const witness = witnessOfLoss(node, evidence);
+  if (witness !== undefined)
+    return {
+      abstain: `this disk lacks acknowledged entries, as ${witness} shows. If no in-sync member has them, give them up: ${writeOffCommand(node, record.members)}`,
+    };
+  const silent = others.filter((member) => !reports.has(member));
+  if (silent.length === 0) return undefined;
+  const writtenOff = writtenOffIn(observed, annotation);
+  const heard = record.members.filter((member) => !silent.includes(member));
+  if (silent.every((member) => writtenOff.includes(member))) return acceptLoss(node, record, heard);
+  // One dead node must not keep the group down after a power cut. This is wrong only if most volumes are old.
+  const holders = 1 + others.filter((member) => holdsData(node, reports.get(member))).length;
+  if (2 * holders > record.members.length && now - node.startedAt >= timing.startWaitMs) return undefined;
+  return waitFor(node, silent, writtenOff);
+}
+
+/** Who knows of a committed entry that this log lacks. */
+function witnessOfLoss({ log, meta }: NodeState, { record, reports }: Evidence): string | undefined {
+  if (!reaches(log.lastPosition, record.committed)) return "the Lease";
+  const { losslessSince = Infinity } = record;
+  for (const [id, { dataId, committed }] of reports) {
+    const isBinding = dataId === meta.dataId && committed !== undefined && committed.epoch >= losslessSince;
+    if (isBinding && !reaches(log.lastPosition, committed)) return id;
+  }
+  return undefined;
+}
+
+/**
+ * Lets the member with the most entries lead if the whole in-sync set is lost. That takes the operator's word, unless
+ * the last primary has recorded where its commits ended, and this log reaches that far. Undefined if it does not apply.
+ */
+export function candidacyAfterLoss(node: NodeState, { observed, record, reports }: Evidence): Candidacy | undefined {
+  const { id, annotation } = node.config;
+  const writtenOff = writtenOffIn(observed, annotation);
+  const hasEverything = record.finalEpoch === observed?.epoch && reaches(node.log.lastPosition, record.committed);
+  const hasLostData = (report: StatusReport | undefined) =>
+    report !== undefined && !(holdsData(node, report) && reaches(report.last, record.committed));
+  const isLost = (member: string) => writtenOff.includes(member) || (hasEverything && hasLostData(reports.get(member)));
+  if (!record.members.every(isLost)) return undefined;
+  const silent = node.peers.filter((peer) => peer !== id && !reports.has(peer) && !writtenOff.includes(peer));
+  if (silent.length > 0 && !hasEverything) return waitFor(node, silent, writtenOff);
+  const better = [...reports].find(([, report]) => report.isLeading || isFresher(report, node));
+  return better ? { abstain: `${better[0]} holds more` } : acceptLoss(node, record, [id]);
+}
+
+const waitFor = (node: NodeState, silent: readonly string[], writtenOff: readonly string[]): Candidacy => ({
+  abstain: `waiting for ${silent.join(", ")}, which may hold entries that this disk lacks. To give those up for good: ${writeOffCommand(node, [...writtenOff, ...silent])}`,
+  retryMs: REPORT_RETRY_MS,
+});
+
+/** The new record says nothing of earlier commits, so members that return with more are overwritten. */
+function acceptLoss({ config, meta }: NodeState, record: InSyncRecord, members: readonly string[]): Candidacy {
+  const { dataId, epoch, version } = record;
+  const text = formatRecord(dataId, config.mode, { epoch, version, members });
+  return {
+    epochAbove: meta.epochSeen,
+    annotations: { [config.annotation]: text, [writeOffKey(config.annotation)]: null },
+  };
+}
