@@ -117,7 +117,7 @@ describe("damage", () => {
 
   it.each([
     ["a bad page", clearLeafFlag],
-    ["a lost lock file", (path: string) => rmSync(join(path, "../lock.mdb"))],
+    ["a deleted file", (path: string) => rmSync(path)],
   ])("is reported when only the writing thread meets it: %s", async (_, damage) => {
     const { store, path, reported } = await filled();
     apply(store, put("key150", "new"));

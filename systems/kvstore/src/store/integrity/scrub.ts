@@ -65,7 +65,7 @@ function endOfSlice(entries: Iterable<ExpiringKey>): ExpiringKey | undefined {
   return undefined;
 }
 
-/** Reports the damage that a write has met, or that keeps this thread from seeing it, as a lost lock file does. */
+/** Reports the damage that a write has met, or that keeps this thread from seeing it, as after the file was deleted. */
 export function checkWrite(lmdb: LmdbFile, dir: string, outcome: Position | KvStoreError): void {
   try {
     if (outcome instanceof KvStoreError) throw outcome;
