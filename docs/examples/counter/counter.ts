@@ -1,6 +1,7 @@
 /** The state that the log keeps the same on every replica: a number, and which entry it includes. */
-import { mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { checkedJson, type PartDigest, parseCheckedJson } from "@coracle/base/integrity";
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 
 interface State {
@@ -8,6 +9,7 @@ interface State {
   readonly value: number;
 }
 
+export const STATE_FILE = "counter.json";
 const EMPTY: State = { at: { epoch: 0, index: 0 }, value: 0 };
 
 export class Counter implements StateMachine {
@@ -21,13 +23,8 @@ export class Counter implements StateMachine {
 
   /** After a crash this is what was flushed last; the log applies the rest again. */
   static async open(dir: string): Promise<Counter> {
-    await mkdir(dir, { recursive: true });
-    const path = join(dir, "counter.json");
-    const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return undefined;
-      throw error;
-    });
-    return new Counter(path, text === undefined ? EMPTY : (JSON.parse(text) as State));
+    const path = join(dir, STATE_FILE);
+    return new Counter(path, await readState(path));
   }
 
   get value(): number {
@@ -68,11 +65,29 @@ export class Counter implements StateMachine {
 
   /** Whole or not at all, and on the disk when it resolves, its new name too: the log drops what the file includes. */
   async flush(): Promise<void> {
-    await writeFile(`${this.#path}.new`, JSON.stringify(this.#state));
+    await writeFile(`${this.#path}.new`, checkedJson(this.#state));
     await sync(`${this.#path}.new`);
     await rename(`${this.#path}.new`, this.#path);
     await sync(dirname(this.#path));
   }
+
+  async scrub(): Promise<void> {
+    await readState(this.#path);
+  }
+
+  /** A larger state would hash one part of itself, and return the cursor of the next. */
+  digest(): PartDigest {
+    return { digest: String(this.value) };
+  }
+}
+
+/** Rejects with a DamageError if the checksum is wrong. */
+async function readState(path: string): Promise<State> {
+  const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return undefined;
+    throw error;
+  });
+  return text === undefined ? EMPTY : (parseCheckedJson(text, path) as unknown as State);
 }
 
 async function sync(path: string): Promise<void> {

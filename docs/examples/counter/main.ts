@@ -1,7 +1,7 @@
 /** A replicated counter: POST adds one, GET reads. Whoever holds the Lease answers; what it has answered is on the disk of every in-sync replica. */
 import { createServer } from "node:http";
 import { connectKube } from "@coracle/kube";
-import { LeaseLogError, openReplicatedLog } from "@coracle/lease-log";
+import { type Candidacy, guardData, LeaseLogError } from "@coracle/lease-log";
 import {
   createElection,
   createLogger,
@@ -9,11 +9,13 @@ import {
   electionTimingFromEnv,
   keepRoleLabel,
   kubeLease,
+  logSink,
+  monitorIntegrity,
   podIdentity,
   runPod,
   serveHealth,
 } from "@coracle/pod";
-import { Counter } from "./counter.ts";
+import { Counter, STATE_FILE } from "./counter.ts";
 
 const ADD_ONE = Buffer.from("+1");
 const dir = process.env.DATA_DIR ?? "data";
@@ -23,23 +25,38 @@ const logger = createLogger({ fields: { pod: identity.name } });
 const kube = await connectKube();
 const health = await serveHealth({ port: 8080 });
 const peers = discover({ kube, logger, port: 7000 });
-const counter = await Counter.open(dir);
 const election = createElection({
   access: kubeLease(kube, { name: "counter-leader", namespace: identity.namespace }),
   identity,
   timing: electionTimingFromEnv(),
-  candidacy: (record) => log.candidacy(record),
+  candidacy: (record): Candidacy => log.candidacy(record),
   logger,
 });
-const log = await openReplicatedLog({
+const guard = await guardData({
   id: identity.name,
-  dir: `${dir}/log`,
-  arbiter: election,
+  dir,
+  stateFiles: [STATE_FILE],
   peers,
-  stateMachine: counter,
-  mode: "sync",
   host: "0.0.0.0",
   port: 7000,
+  logger: logSink(logger),
+  ignoreDamage: process.env.IGNORE_DAMAGE === "true",
+  restart: () => process.kill(process.pid, "SIGTERM"), // The kubelet starts it again.
+});
+const { quarantine } = guard;
+const monitor = monitorIntegrity({
+  source: guard,
+  quarantine,
+  health,
+  logger,
+  member: identity.name,
+  prefix: "counter",
+});
+monitor.start();
+// If the data is damaged, this waits until there is an intact primary to copy from.
+const { counter, log } = await guard.open(async () => {
+  const counter = await Counter.open(dir);
+  return { counter, log: await guard.openLog({ arbiter: election, stateMachine: counter, mode: "sync" }) };
 });
 const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader", logger });
 
@@ -64,11 +81,13 @@ await runPod({
   phases: [
     { name: "health", stop: () => health.stop() },
     { name: "peers", stop: () => peers.stop() },
+    { name: "guard", stop: () => guard.stop() },
     { name: "label", stop: () => label.stop() },
     { name: "log", start: () => log.start() },
     { name: "election", start: () => election.start(), stop: () => election.stop() },
     // Stopped before the election: a primary that leaves hands the Lease over to a replica that has everything.
     { name: "replica", stop: () => log.stop() },
+    { name: "scrubber", stop: () => monitor.stop() },
     { name: "http", start: () => void server.listen(8000), stop: () => void server.close() },
   ],
 });

@@ -56,6 +56,8 @@ function ask(
   return core.candidacy(observed, now);
 }
 
+const B_ANSWERS = { b: report({}) };
+
 const abstains = (why: RegExp) => ({ abstain: expect.stringMatching(why) });
 
 it("the status reports of members that have left are discarded", () => {
@@ -68,7 +70,7 @@ it("the status reports of members that have left are discarded", () => {
 
 describe("with an in-sync set in the Lease", () => {
   it("a member with all entries may become candidate, with an epoch above all that it has seen", () => {
-    expect(ask(record(["a", "b"]))).toEqual({ epochAbove: 4 });
+    expect(ask(record(["a", "b"]), { reports: B_ANSWERS })).toEqual({ epochAbove: 4 });
   });
 
   it.each<[string, ObservedLease, Case, RegExp]>([
@@ -177,17 +179,19 @@ describe("a Lease that was rolled back to an older state", () => {
   ])("is not trusted when %s", (_, meta, reports) => {
     const given = { meta: { ...META, ...meta }, reports };
     expect(ask(leaseAt(6), given)).toMatchObject(abstains(/put back to an older state, and b, .* does not answer/));
-    expect(ask(leaseAt(0, ["a", "b"], 6), given)).toEqual({ epochAbove: META.epochSeen + (meta.epochSeen ? 1 : 0) });
+    expect(ask(leaseAt(0, ["a", "b"], 6), { ...given, reports: { ...reports, ...B_ANSWERS } })).toEqual({
+      epochAbove: META.epochSeen + (meta.epochSeen ? 1 : 0),
+    });
   });
 
   it("is trusted if it is as new as the last one seen, or newer", () => {
     for (const renewal of [7, 8])
-      expect(ask(leaseAt(renewal), { meta: { ...META, ...seen } })).toEqual({ epochAbove: 4 });
+      expect(ask(leaseAt(renewal), { reports: B_ANSWERS, meta: { ...META, ...seen } })).toEqual({ epochAbove: 4 });
   });
 
   it("is not compared with what a member of another cluster has seen", () => {
     const foreign = report({ ...seen, dataId: "E", epochSeen: 9 });
-    expect(ask(leaseAt(6), { reports: { c: foreign } })).toEqual({ epochAbove: 4 });
+    expect(ask(leaseAt(6), { reports: { ...B_ANSWERS, c: foreign } })).toEqual({ epochAbove: 4 });
   });
 
   /**
@@ -249,13 +253,31 @@ describe("a member that has just started", () => {
     const soon = { now: 100 };
     expect(ask(observed, soon)).toMatchObject(abstains(/asking b/));
     expect(ask(observed, { ...soon, reports: { b: report({}) } })).toEqual({ epochAbove: 4 });
-    expect(ask(observed, { now: 1000 })).toEqual({ epochAbove: 4 });
+    expect(ask(record(["a"]), { now: 1000 })).toEqual({ epochAbove: 4 });
+  });
+
+  it("waits for all in-sync members, or after startWaitMs for a majority with data", () => {
+    const [three, now] = [record(["a", "b", "c"]), DEFAULT_TIMING.startWaitMs];
+    expect(ask(three, { reports: B_ANSWERS })).toMatchObject(abstains(/waiting for c/));
+    expect(ask(three, { reports: B_ANSWERS, now })).toEqual({ epochAbove: 4 });
+    expect(ask(three, { reports: { b: report({ isComplete: false }) }, now })).toMatchObject(abstains(/waiting for c/));
+    expect(ask(record(["a", "b"]), { now })).toMatchObject(abstains(/waiting for b.*-without=b/));
+  });
+
+  it("leads without a member that was written off, unless that one answers with more", () => {
+    const lease = record(["a", "b"]);
+    const without = { ...lease, annotations: { ...lease.annotations, "in-sync-without": "b" } };
+    const annotations = { "in-sync": expect.stringContaining('"members":["a"]'), "in-sync-without": null };
+    expect(ask(without)).toEqual({ epochAbove: 4, annotations });
+    const reports = { b: report({ last: { epoch: 4, index: 11 } }) };
+    expect(ask(without, { reports })).toMatchObject(abstains(/b holds more/));
   });
 
   it("asks its peers before it campaigns after a process pause, but not after its primary times out", () => {
     const node = new Stepper();
     const candidacy = () => node.core.candidacy(record(["a", "b"]), node.now);
     node.probe("b", 4);
+    node.heartbeat("b", 4);
     for (let tick = 0; tick < 100; tick++) {
       expect(candidacy()).toEqual({ epochAbove: 4 });
       node.now += 50;

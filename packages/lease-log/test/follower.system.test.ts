@@ -233,6 +233,7 @@ describe("failsafe mode", () => {
     const node = new Stepper();
     stayAwake(node, 2000);
     node.probe("b", 6);
+    node.heartbeat("b", 6);
     expect(node.core.candidacy(heldBy("b"), node.now)).toEqual({ epochAbove: 6 });
     expect(acks(node.heartbeat("b", 6, { until: 77 }))).toMatchObject([{ confirms: 0 }]);
     node.now += 61_000;

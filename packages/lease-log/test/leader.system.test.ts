@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { Core } from "../src/core/core.ts";
 import type { Meta } from "../src/core/types.ts";
 import { DEFAULT_TIMING } from "../src/options.ts";
-import { CONFIG, recordOf, Stepper } from "./support/core.ts";
+import { CONFIG, proofAt, recordOf, Stepper } from "./support/core.ts";
 
 /** `a` leads epoch 5 of a, b and c. Its opening entry, 11, is durable here and has been sent to the others. */
 function leading(members: readonly string[] = ["a", "b", "c"], given: ConstructorParameters<typeof Stepper>[0] = {}) {
@@ -388,9 +388,14 @@ describe("the in-sync set", () => {
     expect(see(present)).toBeUndefined();
     node.step({ type: "recorded", version, isWritten: true });
     expect(see(present)).toBeUndefined();
-    expect(see(recordOf(4, ["a", "b", "c"]).annotations)).toEqual({ epoch: 5, version: version + 1, members });
+    expect(see(recordOf(4, ["a", "b", "c"]).annotations)).toEqual({
+      ...proofAt(12),
+      epoch: 5,
+      version: version + 1,
+      members,
+    });
     node.step({ type: "recorded", version: version + 1, isWritten: true });
-    expect(see({})).toEqual({ epoch: 5, version: version + 2, members });
+    expect(see({})).toEqual({ ...proofAt(12), epoch: 5, version: version + 2, members });
   });
 
   it("adds a member that has every commit, and waits for it even before the Lease is updated", () => {

@@ -1,5 +1,5 @@
 /** A meta file is only believed if it is complete. */
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -25,6 +25,15 @@ describe("a meta file", () => {
       await writeMeta(path, each);
       expect(await readMeta(path)).toStrictEqual(each);
     }
+  });
+
+  it("is refused if a value has changed, but not if an earlier version has rewritten it", async () => {
+    await writeMeta(path, emptyMeta("fresh"));
+    const changed = { ...JSON.parse(await readFile(path, "utf8")), epochSeen: 1 };
+    await writeFile(path, JSON.stringify(changed));
+    await expect(readMeta(path)).rejects.toThrow(/checksum/);
+    await writeFile(path, JSON.stringify(changed, undefined, 2));
+    expect(await readMeta(path)).toStrictEqual({ ...emptyMeta("fresh"), epochSeen: 1 });
   });
 
   const whole = { version: 1, freshDataId: "fresh", epochSeen: 3, isComplete: true };

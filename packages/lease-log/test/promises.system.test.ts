@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import type { ObservedLease } from "../src/index.ts";
-import { META, recordOf, Stepper, setOf } from "./support/core.ts";
+import { META, proofAt, recordOf, Stepper, setOf } from "./support/core.ts";
 
 const FAST = { fastFailover: true, timing: { ...timingOf(), heartbeatMs: 100 } };
 const PROMISE_MS = 1000;
@@ -217,7 +217,7 @@ describe("a primary with fast failover", () => {
   it("pauses reads but keeps leading when a replica's recorded promise not to take the Lease expires", () => {
     const node = primary(true);
     const { record } = node.step({ type: "tick" });
-    expect(record).toEqual({ ...setOf(5, ["a", "b"], 1), isPromised: true });
+    expect(record).toEqual({ ...proofAt(11), ...setOf(5, ["a", "b"], 1), isPromised: true });
     node.step({ type: "recorded", version: 1, isWritten: true });
     expect(canRead(node)).toBe(true);
     node.now += 800;
@@ -237,12 +237,12 @@ describe("a primary with fast failover", () => {
       node.now += 100;
       records.push(node.step({ type: "busy", id: "b" }).record, node.step({ type: "tick" }).record);
     }
-    expect(records.filter(Boolean)).toEqual([setOf(5, ["a", "b"], 2)]);
+    expect(records.filter(Boolean)).toEqual([{ ...proofAt(11), ...setOf(5, ["a", "b"], 2) }]);
     expect(canRead(node)).toBe(false);
     node.step({ type: "recorded", version: 2, isWritten: true });
     expect(canRead(node)).toBe(true);
     const record = node.ack("b", 5, 11, { confirms: node.now + 800 }).record ?? node.step({ type: "tick" }).record;
-    expect(record).toEqual({ ...setOf(5, ["a", "b"], 3), isPromised: true });
+    expect(record).toEqual({ ...proofAt(11), ...setOf(5, ["a", "b"], 3), isPromised: true });
   });
 
   it("bases reads on its Lease term while the replicas' promises keep lapsing, until they hold again", () => {
@@ -256,7 +256,7 @@ describe("a primary with fast failover", () => {
     for (let i = 0; i < 8; i++) lapse();
     expect(node.step({ type: "tick" }).record).toBeUndefined();
     lapse();
-    expect(node.step({ type: "tick" }).record).toEqual(setOf(5, ["a", "b"], 2));
+    expect(node.step({ type: "tick" }).record).toEqual({ ...proofAt(11), ...setOf(5, ["a", "b"], 2) });
     pass(node, 850);
     expect(canRead(node)).toBe(false);
     node.step({ type: "recorded", version: 2, isWritten: true });

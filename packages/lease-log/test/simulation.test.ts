@@ -7,6 +7,7 @@ import { loadBroken, type Mutation } from "@coracle/testing/broken";
 import { describe, expect, it } from "vitest";
 
 import {
+  BAD_DISKS,
   DISPUTED,
   FAST,
   KINDS,
@@ -14,6 +15,7 @@ import {
   LONG_WORK,
   LOST_MEMBER,
   MIXED,
+  OLD_MAJORITY,
   problemsOf,
   STUTTERING,
 } from "./sim/kinds.ts";
@@ -145,6 +147,30 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
   const inApplier = (from: string, to: string): Mutation => ({ file: "src/driver/applier.ts", from, to });
 
   it.each<[string, Omit<RunOptions, "seed">, Mutation, RegExp]>([
+    [
+      "trusts its disk after a start",
+      BAD_DISKS,
+      change("lost-entries.ts", "if (node.isVerified)", "if (true)"),
+      /applied .* had/,
+    ],
+    [
+      "overwrites a replica that has applied more",
+      OLD_MAJORITY,
+      change("better-copy.ts", "entry.epoch >= losslessSince", "false"),
+      /gave up the only copy/,
+    ],
+    [
+      "never repairs a damaged member",
+      BAD_DISKS,
+      change("repairs.ts", "return isGranted ?", "return false ?"),
+      /ends at/,
+    ],
+    [
+      "grants a repair without checking its own disk",
+      BAD_DISKS,
+      change("repairs.ts", "scrubbedAt < leading.repair.since", "false"),
+      /gives up its files/,
+    ],
     [
       "leads after a member was written off, before all others have answered",
       LOST_MEMBER,

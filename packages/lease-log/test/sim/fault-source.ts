@@ -1,7 +1,7 @@
 /** What all kinds of faults share: the group that they strike, a log, and timers that end with the healing. */
 import type { ApiFaults, Network, NetworkFaults, Random, Scheduler, VersionedObject } from "@coracle/sim";
 import type { LeaseValue } from "./elector.ts";
-import type { SimNode } from "./node.ts";
+import type { NodeDisk, SimNode } from "./node.ts";
 
 export const ORDINARY_NETWORK: NetworkFaults = { loss: 0.02, duplicate: 0.02, minDelayMs: 0.2, maxDelayMs: 15 };
 export const ORDINARY_API: ApiFaults = { lostRequest: 0.02, lostAnswer: 0.03, minDelayMs: 1, maxDelayMs: 40 };
@@ -16,6 +16,7 @@ export interface Group {
   readonly ids: readonly string[];
   readonly canDeleteLease: boolean;
   node(id: string): SimNode | undefined;
+  disk(id: string): NodeDisk;
   crash(id: string): void;
   /** Does nothing if the node is running. */
   boot(id: string): void;
@@ -38,6 +39,8 @@ export abstract class FaultSource {
   readonly problems: string[] = [];
   /** Whether a disk was emptied. If it was the last one that the record trusts, the group rightly stops. */
   hasWiped = false;
+  /** Whether the faults exceed what the guarantees cover. Only `problems` and assertions count then. */
+  readonly losesWrites: boolean = false;
   protected readonly group: Group;
   protected readonly random: Random;
   #isHealed = false;

@@ -1,6 +1,7 @@
 /** The kinds of runs: what happens in each, and how much a run does at least. */
 
 import { ApiOutage } from "./api-outage.ts";
+import { BadDisks, OldMajority } from "./bad-disks.ts";
 import { CpuStarvation } from "./cpu-starvation.ts";
 import { Failovers } from "./failovers.ts";
 import { BusyMembers, FullDisks } from "./faults.ts";
@@ -58,6 +59,12 @@ export const LOST_MEMBER: RunKind["options"] = {
   faults: LostMembers,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 500 },
 };
+export const BAD_DISKS: RunKind["options"] = {
+  fastFailover: "some",
+  faults: BadDisks,
+  pace: { ...SHORT, faultyMs: 20_000, healedMs: 5000, pauseMs: 400 },
+};
+export const OLD_MAJORITY: RunKind["options"] = { faults: OldMajority, pace: { ...SHORT, faultyMs: 14_000 } };
 
 export const KINDS: readonly RunKind[] = [
   {
@@ -140,6 +147,13 @@ export const KINDS: readonly RunKind[] = [
     oneIn: 40,
     options: LOST_MEMBER,
     does: { acknowledged: 20, reads: 10, epochs: 2, crashes: 3 },
+  },
+  { name: "bad disks", oneIn: 20, options: BAD_DISKS, does: { acknowledged: 15, reads: 10, epochs: 2, crashes: 3 } },
+  {
+    name: "old volumes on most members",
+    oneIn: 80,
+    options: OLD_MAJORITY,
+    does: { acknowledged: 15, reads: 10, epochs: 1, crashes: 2 },
   },
   {
     name: "API outage with fast failover",

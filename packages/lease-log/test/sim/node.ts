@@ -14,6 +14,7 @@ import {
   type WriteOutcome,
 } from "@coracle/sim";
 import { Core } from "../../src/core/core.ts";
+import { answerWhileHalted, grantsRepair, type HaltedMember } from "../../src/core/halted.ts";
 import { formatRecord } from "../../src/core/in-sync-record.ts";
 import type { Message } from "../../src/core/messages.ts";
 import type { CoreConfig, EffectBatch, Input, Meta, RecoveredState, StepTime } from "../../src/core/types.ts";
@@ -45,9 +46,34 @@ export class NodeDisk {
   readonly log = new LogDisk<LogRecord>();
   readonly meta: CellDisk<Meta>;
   state: State = EMPTY_STATE;
+  /** A scrub finds it. */
+  hasFlippedBit = false;
+  /** Whether a fault has taken entries from it, which its node has not got back yet. */
+  hasLostEntries = false;
 
   constructor(freshDataId: string) {
     this.meta = new CellDisk(emptyMeta(freshDataId));
+  }
+
+  /** The worst case: the mark of the durable end is lost too, so nothing on this disk shows it. */
+  loseTail(entries: number): void {
+    this.log.truncateAfter(Math.max(this.log.firstIndex, this.log.lastIndex - entries));
+    this.hasLostEntries = true;
+  }
+
+  /** Takes a volume snapshot, and returns the function that restores it. */
+  copy(): () => void {
+    const { log, meta, state } = this;
+    const [first, records, { value }] = [log.firstIndex, log.slice(log.firstIndex, log.durableIndex), meta];
+    return () => {
+      log.reset(first);
+      log.append(records);
+      log.synced(log.lastIndex);
+      meta.write(value);
+      meta.synced();
+      this.state = state;
+      this.hasLostEntries = true;
+    };
   }
 }
 
@@ -72,6 +98,7 @@ export interface World {
   onApplied(node: SimNode, at: Position, command: RegisterWrite | undefined): void;
   onAcknowledged(node: SimNode, at: Position): void;
   onBroken(node: SimNode, what: string): void;
+  wipe(id: string): void;
 }
 
 type Answer = (outcome: WriteOutcome) => void;
@@ -104,6 +131,7 @@ export class SimNode {
     readonly done?: ((batch: EffectBatch) => void) | undefined;
   }[] = [];
   #isBusy = false;
+  #halted: HaltedMember | undefined;
   #cuts = 0;
   #isInstalling = false;
   #isDead = false;
@@ -129,7 +157,7 @@ export class SimNode {
       : undefined;
     this.#elector = new Elector(id, world.lease, this.clock, world.random, {
       candidacy: (record, now) => {
-        const answer = this.core.candidacy(record, now);
+        const answer = this.#halted ? { abstain: "damaged" } : this.core.candidacy(record, now);
         this.abstains = "abstain" in answer ? answer.abstain : undefined;
         return answer;
       },
@@ -154,7 +182,7 @@ export class SimNode {
   }
 
   get canRead(): boolean {
-    return !this.#isAsleep && this.core.canRead(this.#instant(), this.#applied.index);
+    return !this.#isAsleep && !this.#halted && this.core.canRead(this.#instant(), this.#applied.index);
   }
 
   /** Ends this incarnation of the node. The disk keeps what a real one would. */
@@ -205,12 +233,41 @@ export class SimNode {
   }
 
   receive(from: string, { message, records }: Envelope): void {
-    this.#awake(() => this.submit({ type: "message", from, message }, records));
+    if (this.#halted) this.#receiveWhileHalted(this.#halted, from, message);
+    else this.#awake(() => this.submit({ type: "message", from, message }, records));
+  }
+
+  #receiveWhileHalted(member: HaltedMember, from: string, message: Message): void {
+    const answer = answerWhileHalted(member, message);
+    if (answer) this.#send(from, { message: answer, records: [] });
+    if (!grantsRepair(member, message)) return;
+    if (this.#world.node(from)?.disk.hasFlippedBit)
+      this.#world.onBroken(this, `gives up its files for ${from}'s damaged ones`);
+    this.#world.wipe(this.id);
+  }
+
+  /** Halts the node if its disk is damaged. */
+  scrub(): void {
+    if (this.#isDead || this.#halted) return;
+    if (!this.disk.hasFlippedBit) return void this.submit({ type: "scrubbed", startedAt: this.clock.now() });
+    this.#halted = {
+      meta: this.disk.meta.value,
+      committed: this.core.committed,
+      repairId: this.#world.random.int(1e9),
+    };
+    this.#queue = [];
+    this.#lose();
+    this.#elector.stepDown(undefined);
+  }
+
+  get isPrimary(): boolean {
+    return !this.#halted && this.core.isEpochCommitted;
   }
 
   propose(command: RegisterWrite, answer: Answer): void {
     this.#awake(() => {
-      if (!this.core.isLeading || this.core.isPaused || this.core.blocked !== undefined) return answer("refused");
+      if (this.#halted || !this.core.isLeading || this.core.isPaused || this.core.blocked !== undefined)
+        return answer("refused");
       this.submit({ type: "propose", count: 1 }, [{ epoch: 0, command, isBase: false }], (batch) => {
         if (!batch.append) return answer("refused");
         this.#waiting.set(this.core.last, { epoch: batch.append.epoch, answer });
@@ -262,6 +319,7 @@ export class SimNode {
   }
 
   submit(input: Input, records: readonly LogRecord[] = [], done?: (batch: EffectBatch) => void): void {
+    if (this.#halted) return;
     this.#queue.push({ input, records, done });
     if (!this.#isBusy) this.#drain();
   }
@@ -464,6 +522,8 @@ export class SimNode {
   }
 
   #tick(): void {
+    if (this.core.needsScrub) this.scrub();
+    if (this.core.isWhole) this.disk.hasLostEntries = false;
     this.#elector.tick();
     this.#primary.check();
     this.submit({ type: "tick" });

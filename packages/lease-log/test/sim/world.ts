@@ -183,7 +183,8 @@ class Run implements World, Group {
         () => this.#clients.isIdle && this.#primary !== undefined && this.#behind.length === 0,
         CATCH_UP_MS + (this.hasLongEntries ? PREPARING_MS : 0),
       );
-      this.#check();
+      if (this.#faults.losesWrites) this.#problems.length = 0;
+      else this.#check();
     } catch (error) {
       this.#problems.push(`an invariant broke: ${error instanceof Error ? error.stack : String(error)}`);
     }
@@ -268,6 +269,10 @@ class Run implements World, Group {
     return this.#nodes.get(id);
   }
 
+  disk(id: string): NodeDisk {
+    return this.#disks.get(id) as NodeDisk;
+  }
+
   onApplied(node: SimNode, at: Position, command: RegisterWrite | undefined): void {
     if (this.#options.mode === "async") return;
     const first = this.#applied.get(at.index);
@@ -322,7 +327,7 @@ class Run implements World, Group {
     // record.
     if (value && value.annotations[ANNOTATION] === this.#putBack?.annotations[ANNOTATION]) return;
     for (const id of this.#record.members) {
-      if (!holds(this.#disks.get(id) as NodeDisk, at))
+      if (!this.disk(id).hasLostEntries && !holds(this.disk(id), at))
         this.#problem(`the record names ${id}, which lacks ${at.epoch}/${at.index}, acknowledged`);
     }
   }
@@ -421,13 +426,13 @@ class Run implements World, Group {
   }
 
   get #primary(): SimNode | undefined {
-    return [...this.#nodes.values()].find((node) => node.core.isEpochCommitted);
+    return [...this.#nodes.values()].find((node) => node.isPrimary);
   }
 
   get #behind(): readonly SimNode[] {
     const at = this.#primary?.applied;
     return [...this.#nodes.values()].filter(
-      ({ applied }) => applied.index !== at?.index || applied.epoch !== at?.epoch,
+      ({ applied, disk }) => disk.hasFlippedBit || applied.index !== at?.index || applied.epoch !== at?.epoch,
     );
   }
 

@@ -129,3 +129,6 @@ export class Stepper {
     return this.receive(from, { type: "ack", epoch, session, matched, sentAt: 1, confirms, ...flags });
   }
 }
+
+/** What the primary of epoch 5 adds to the record once it has committed this entry. */
+export const proofAt = (index: number) => ({ committed: { epoch: 5, index }, losslessSince: 5 });

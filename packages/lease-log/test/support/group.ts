@@ -18,7 +18,7 @@ export interface Member {
   readonly machine: ListMachine;
 }
 
-class Directory implements PeerDirectory {
+export class Directory implements PeerDirectory {
   #peers: readonly { id: string; host: string; port: number }[] = [];
   readonly #listeners = new Set<() => void>();
 
@@ -38,7 +38,7 @@ class Directory implements PeerDirectory {
   }
 }
 
-const FAST = {
+export const FAST = {
   tickMs: 10,
   heartbeatMs: 30,
   replicaTimeoutMs: 1500,
