@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFile, readdir, readFile, writeFile } from "node:fs/promises";
+import { appendFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -113,6 +113,21 @@ describe("a registry on disk", () => {
     await registry.close();
     await appendFile(join(dir, "log", await lastSegment()), "torn");
     expect(contents(await open())).toEqual(before);
+  });
+
+  it("refuses a log that has lost acknowledged changes, until the file that its message names is deleted", async () => {
+    const registry = await open();
+    for (const name of ["kept", "vanished"]) await registry.create("configmaps", configMap(name));
+    await registry.close();
+    const path = join(dir, "log", await lastSegment());
+    const whole = await readFile(path);
+    const cut = whole.subarray(0, whole.indexOf("vanished"));
+    await writeFile(path, cut);
+    const error = await open().catch((thrown) => thrown);
+    expect(error).toMatchObject({ code: "unreadable-state", message: expect.stringContaining(path) });
+    expect(await readFile(path)).toEqual(cut);
+    await rm(error.message.split("delete ")[1]);
+    expect((await open()).list("configmaps").map(({ metadata }) => metadata.name)).toEqual(["kept"]);
   });
 
   async function lastSegment(): Promise<string> {

@@ -9,7 +9,8 @@
 
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Compactor, openWal, reserveRoomFor, type Wal } from "@coracle/wal";
+import { type Compactor, type LostTail, openWal, reserveRoomFor, type Wal } from "@coracle/wal";
+import { ClusterError } from "../../errors.ts";
 import { inBackground } from "../background.ts";
 import { StatusError } from "../errors.ts";
 import type { StoredObject } from "../types.ts";
@@ -86,7 +87,8 @@ export class DiskJournal implements Journal {
     const dir = join(options.dir, "log");
     // Retry several times before `MAX_POLLS` is over; otherwise changes could be refused although there is room.
     const retryMs = options.pollMs / 2;
-    const wal = await openWal({ dir, segmentBytes: SEGMENT_BYTES, reserveBytes: LOG_RESERVE_BYTES, onFull, retryMs });
+    const sizes = { segmentBytes: SEGMENT_BYTES, reserveBytes: LOG_RESERVE_BYTES };
+    const wal = await openWal({ dir, ...sizes, onFull, retryMs, onLostTail: (loss) => refuseLostTail(dir, loss) });
     return new DiskJournal(wal, space, options);
   }
 
@@ -264,6 +266,14 @@ export class DiskJournal implements Journal {
     await this.#snapshotTask;
     await this.#wal.close();
   }
+}
+
+/** There is no other copy. Going on silently could set a Lease back, and with it the record of who has the newest data. */
+function refuseLostTail(dir: string, { file, lastIndex, durableIndex }: LostTail): never {
+  throw new ClusterError(
+    "unreadable-state",
+    `The cluster's state has lost ${durableIndex - lastIndex} of its latest changes, at the end of ${file}. Nothing was changed. Put the state folder back from a copy. To go on without those changes, delete ${join(dir, "durable-end")}`,
+  );
 }
 
 /** 0 if the file does not exist. */
