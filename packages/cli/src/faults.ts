@@ -41,21 +41,22 @@ export async function inject(kube: KubeClient, id: string, spec: object): Promis
     metadata: { name: id },
     spec: spec as FaultSpec,
   });
-  const report = await waitUntilSettled(kube, id);
+  const report = await waitUntilSettled(kube, id, SETTLE_MS + ("afterMs" in spec ? Number(spec.afterMs) : 0));
   if (report.status?.phase !== "Failed") return report;
   await removeFault(kube, id);
   throw new CliError(`The fault was not injected: ${report.status.message}`);
 }
 
-async function waitUntilSettled(kube: KubeClient, id: string): Promise<FaultReport> {
-  const signal = AbortSignal.timeout(SETTLE_MS);
+async function waitUntilSettled(kube: KubeClient, id: string, timeoutMs: number): Promise<FaultReport> {
+  const signal = AbortSignal.timeout(timeoutMs);
   const watch = kube.watch(faults, { fieldSelector: `metadata.name=${id}`, signal });
   for await (const event of watch) {
     const [fault] = event.type === "replaced" ? event.objects : [event.object];
-    if (fault?.status?.phase !== undefined) return reportOf(fault);
+    if (event.type === "deleted") throw new CliError(`The fault ${id} was cleared before it took effect.`);
+    if (fault?.status?.phase !== undefined && fault.status.phase !== "Armed") return reportOf(fault);
   }
   throw new CliError(
-    `The fault ${id} has had no effect after ${SETTLE_MS / 1000} s. Clear it: coracle fault clear ${id}`,
+    `The fault ${id} has had no effect after ${timeoutMs / 1000} s. Clear it: coracle fault clear ${id}`,
   );
 }
 

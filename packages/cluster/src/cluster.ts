@@ -134,7 +134,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   const core = await openCore(options, undo);
   const { dir, clock, plan, pki, registry } = core;
   const tokens = openTokens({ pki, registry, clock });
-  const injection = openFaultInjection({ registry, clock, plan, dir: join(dir, "live/faults") });
+  const injection = openFaultInjection({ registry, clock, plan, dir });
   const images = { system: workspacePrograms(options.workspace), extra: options.images };
   const apiServer = { host: plan.apiServer, port: API_PORT };
   // A copy that the kubelet keeps. Its port changes below, if the API server can also listen on 443.
@@ -230,6 +230,7 @@ function openKubelet(
     recordEvent,
     preload: {
       liveDir,
+      journalDir: injection.journalDir,
       environment: (podIp, pod) =>
         preloadEnvironment({
           plan,

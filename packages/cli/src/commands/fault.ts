@@ -1,5 +1,5 @@
 /** `coracle fault`: adds, lists and clears injected faults in the embedded cluster. */
-import { faultKinds, findFaultRow } from "@coracle/cluster/faults";
+import { type FaultStatus, faultKinds, findFaultRow } from "@coracle/cluster/faults";
 import { connectEmbedded } from "../connect.ts";
 import { CliError, usageError } from "../errors.ts";
 import { kindOf } from "../fault-names.ts";
@@ -35,10 +35,21 @@ function durationOf(seconds: string | boolean | undefined): { readonly durationM
 function addedText({ id, spec, status }: FaultReport): string {
   const affectedText = status?.affected?.length ? `: ${status.affected.join(", ")}` : "";
   const caveat = status?.message === undefined ? "" : `\nIt was forced: ${status.message}`;
-  if (status?.phase === "Over") return `${spec.kind} is done${affectedText}.${caveat}`;
+  const done = `${spec.kind} is done${affectedText}.${caveat}${status?.damage ? `\n${damageText(status.damage)}` : ""}`;
+  if (status?.phase === "Over") return done;
+  if (status?.damage)
+    return `${done}\nThe damaged pod no longer counts as an intact copy. Once it is repaired: coracle fault clear ${id}`;
   const end = spec.durationMs === undefined ? "" : ` for ${spec.durationMs / 1000} s`;
   return `${id} is in force${end}${affectedText}.${caveat}\nEnd it: coracle fault clear ${id}`;
 }
+
+const damageText = (damage: NonNullable<FaultStatus["damage"]>): string =>
+  damage.length === 0
+    ? "No write was there to take back. Only those made while the fault is armed (afterMs) can be."
+    : table([
+        ["POD", "FILE", "OFFSET", "CHANGE"],
+        ...damage.map(({ pod, file, offset, change }) => [pod, file, String(offset ?? "-"), change]),
+      ]);
 
 export async function list({ home, output }: CommandContext): Promise<void> {
   using kube = await connectEmbedded(home);

@@ -19,7 +19,8 @@ export interface ListedFault {
 
 export interface Faults {
   /**
-   * Injects a fault. Resolves when it is active or, for a kill, when it is done.
+   * Injects a fault. Resolves when it is active or, for a kill, when it is done. `old-volume` and `power-loss`
+   * resolve after they have struck, or were cleared.
    * @throws FaultError `refused` if the kind does not accept the parameters, `no-target` if there is nothing to affect,
    * or if the pods have programs that the fault can't affect
    */
@@ -62,7 +63,7 @@ export function openFaults(registry: Registry, injector: InjectorProgress): Faul
           throw new FaultError("refused", cause.message, { cause });
         });
       await injector.settled(created.metadata.uid);
-      const listed = listedFault(registry.get(FAULT_RESOURCE, "", name) ?? created);
+      const listed = listedFault(registry.get(FAULT_RESOURCE, "", name) ?? { ...created, status: { phase: "Over" } });
       if (listed.status.phase !== "Failed") return listed;
       await clear(created);
       throw new FaultError("no-target", listed.status.message ?? "The fault could not be injected.");

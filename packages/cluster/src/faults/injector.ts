@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from "@coracle/base";
-import { FAULT_RESOURCE, type FaultStatus } from "../machinery/fault-spec/api.ts";
+import { FAULT_RESOURCE, type FaultStatus, STRIKE_ANNOTATION } from "../machinery/fault-spec/api.ts";
 import type { FaultSpec } from "../machinery/fault-spec/table.ts";
 import { Retries } from "../machinery/retries.ts";
 import { timestamp } from "../machinery/time.ts";
@@ -12,17 +12,21 @@ import type { Change, Fault, Stored } from "../machinery/types.ts";
 import { FaultError } from "./errors.ts";
 import { findFaultRow } from "./kinds.ts";
 import { whyIneffective } from "./preflight.ts";
-import type { ActiveFault, FaultEnvironment } from "./types.ts";
+import { type PodTarget, podsOf, refOf } from "./targets.ts";
+import type { ActiveFault, FaultEnvironment, FaultRef } from "./types.ts";
 
 /** How long a fault stays listed after its end. */
 const RETENTION_MS = 60_000;
 const MAX_AFFECTED_IN_STATUS = 100;
+const POLL_MS = 50;
 
 export class FaultInjector {
   readonly #environment: FaultEnvironment;
   readonly #reportError: (error: unknown) => void;
   /** A queue of work for each fault, by uid, so that a fault can't be undone before it is injected. */
   readonly #workByFault = new Map<string, Promise<void>>();
+  /** Ends the wait of a fault that has not struck yet, by uid. */
+  readonly #abortByFault = new Map<string, AbortController>();
   readonly #active = new Map<string, ActiveFault>();
   readonly #cancelTimerByFault = new Map<string, () => void>();
   /** Status updates whose write failed and will be retried, by uid. */
@@ -41,6 +45,9 @@ export class FaultInjector {
     const { registry } = this.#environment;
     for (const fault of registry.list(FAULT_RESOURCE)) {
       if (fault.spec?.kind === "pause") this.#resumePausedPods(fault);
+      // Its pod is paused while the snapshot is taken.
+      if (fault.spec?.kind === "old-volume")
+        for (const pod of podsOf(registry, fault.spec as PodTarget)) this.#environment.processes.thawPod(refOf(pod));
       await registry.delete(FAULT_RESOURCE, "", fault.metadata.name);
     }
     this.#unsubscribe = registry.subscribe(FAULT_RESOURCE, (change) => this.#onChange(change));
@@ -76,8 +83,14 @@ export class FaultInjector {
 
   #onChange({ type, object }: Change<Fault>): void {
     const { uid } = object.metadata;
-    if (type === "ADDED") this.#queue(uid, () => this.#inject(object));
-    if (type === "DELETED") this.#queue(uid, () => this.#undo(uid));
+    if (type === "ADDED") {
+      const abort = new AbortController();
+      this.#abortByFault.set(uid, abort);
+      this.#queue(uid, () => this.#inject(object, abort.signal).finally(() => this.#abortByFault.delete(uid)));
+    } else if (type === "DELETED") {
+      this.#abortByFault.get(uid)?.abort(new FaultError("no-target", "It was cleared before it struck."));
+      this.#queue(uid, () => this.#undo(uid));
+    }
   }
 
   #queue(uid: string, work: () => Promise<void>): void {
@@ -89,19 +102,25 @@ export class FaultInjector {
     });
   }
 
-  async #inject(fault: Stored<Fault>): Promise<void> {
-    const { uid, name } = fault.metadata;
+  async #inject(fault: Stored<Fault>, signal: AbortSignal): Promise<void> {
     const spec = fault.spec as FaultSpec;
     const { kind, durationMs, force, ...values } = spec;
     const startTime = timestamp(this.#environment.clock.now());
     try {
       const message = whyIneffective(spec, this.#environment);
       if (message !== undefined && !force) throw new FaultError("no-target", message);
-      const injected = await findFaultRow(kind)?.inject(values, this.#environment, { name, uid });
+      const injected = await findFaultRow(kind)?.inject(values, this.#environment, this.#refOf(fault, signal));
+      const damage = injected?.damage?.slice(0, MAX_AFFECTED_IN_STATUS);
       const affected = (injected?.affected ?? []).slice(0, MAX_AFFECTED_IN_STATUS);
       // A fault without `undo`, such as a kill, is over at once.
       const phase = injected?.undo ? "Active" : "Over";
-      await this.#writeStatus(fault, { phase, affected, startTime, ...(message && { message }) });
+      await this.#writeStatus(fault, {
+        phase,
+        affected,
+        startTime,
+        ...(message && { message }),
+        ...(damage && { damage }),
+      });
       if (injected?.undo) this.#keepActive(fault, injected, durationMs);
       else this.#deleteLater(fault);
     } catch (error) {
@@ -109,6 +128,23 @@ export class FaultInjector {
       await this.#writeStatus(fault, { phase: "Failed", message: messageOf(error), startTime });
       this.#deleteLater(fault);
     }
+  }
+
+  #refOf(fault: Stored<Fault>, signal: AbortSignal): FaultRef {
+    const { registry, clock } = this.#environment;
+    const { name, uid } = fault.metadata;
+    const wait: FaultRef["wait"] = async (timeoutMs, isDue) => {
+      for (let leftMs = timeoutMs; leftMs > 0 && !signal.aborted && !isDue?.(); leftMs -= POLL_MS)
+        await new Promise<void>((resolve) => clock.after(Math.min(leftMs, POLL_MS), resolve));
+      signal.throwIfAborted();
+    };
+    const isAskedToStrike = () =>
+      STRIKE_ANNOTATION in (registry.get(FAULT_RESOURCE, "", name)?.metadata.annotations ?? {});
+    const arm: FaultRef["arm"] = async (timeoutMs, isDue = () => false) => {
+      await this.#writeStatus(fault, { phase: "Armed" });
+      await wait(timeoutMs, () => isDue() || isAskedToStrike());
+    };
+    return { name, uid, signal, wait, arm };
   }
 
   #keepActive(fault: Stored<Fault>, injected: ActiveFault, durationMs: number | undefined): void {

@@ -2,10 +2,13 @@
 import type { Parameters, ValuesOf } from "../machinery/fault-spec/parameter.ts";
 import { type FaultDescription, type FaultKind, faultDescriptions, faultKinds } from "../machinery/fault-spec/table.ts";
 import * as api from "./effects/api.ts";
+import { corruptFile, restoreOldVolume } from "./effects/damage.ts";
 import * as dns from "./effects/dns.ts";
 import * as inProcess from "./effects/in-process.ts";
 import { partition } from "./effects/partition.ts";
+import { cutPower } from "./effects/power-loss.ts";
 import { kill, pause, stopNode } from "./effects/processes.ts";
+import { cutTail, flipBit } from "./storage/corrupt.ts";
 import type { ActiveFault, FaultEnvironment, FaultRef } from "./types.ts";
 
 export interface FaultRow<P extends Parameters> extends FaultDescription<P> {
@@ -37,6 +40,10 @@ const effects: { readonly [K in FaultKind]: FaultTable[K]["inject"] } = {
   "volume-full": inProcess.fillVolume,
   "fsync-delay": inProcess.slowSync,
   "fsync-error": inProcess.failSync,
+  "bit-flip": corruptFile(flipBit),
+  "lost-tail": corruptFile(cutTail),
+  "old-volume": restoreOldVolume,
+  "power-loss": cutPower,
   "node-stop": stopNode,
 };
 

@@ -4,7 +4,7 @@ import type { Faults } from "./faults.ts";
 export interface Nodes {
   readonly names: readonly string[];
   /**
-   * Stops a node like a power failure. The processes of its pods are killed, and its heartbeats stop. After the grace
+   * Stops a node without warning. The processes of its pods are killed, and its heartbeats stop. After the grace
    * period it becomes NotReady, and its pods are evicted when their tolerations expire. With `outOfService`, the node
    * also gets that taint. Then all its pods move as soon as it is NotReady, even those of StatefulSets. Resolves when
    * the processes have ended. The node stays stopped until it is started again.

@@ -120,7 +120,7 @@ const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
   const more = others.length > 0 ? ` (and ${others.length} more of the pods run others)` : "";
   return [
     `${settings.kind} only affects Node.js programs that keep the pod's NODE_OPTIONS, but ${first}${more}.`,
-    "kill, pause, node-stop and the faults of the API affect every program.",
+    "kill, pause, node-stop, bit-flip, lost-tail, old-volume and the faults of the API affect every program.",
   ];
 };
 

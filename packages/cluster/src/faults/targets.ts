@@ -2,6 +2,7 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { matchesSelector, parseSelector } from "../machinery/selectors.ts";
 import type { Registry, Stored } from "../machinery/types.ts";
+import { FaultError } from "./errors.ts";
 
 export interface PodTarget {
   readonly namespace?: string | undefined;
@@ -29,6 +30,15 @@ export const podsOf = (registry: Pick<Registry, "list">, target: PodTarget): Sto
 export const refOf = ({ metadata }: Stored<Pod>) => ({ namespace: metadata.namespace ?? "", name: metadata.name });
 
 export const qualifiedNameOf = ({ metadata }: Stored<Pod>): string => `${metadata.namespace}/${metadata.name}`;
+
+/** Throws FaultError if one of the pods was deleted or replaced. */
+export function requireSamePods(registry: Pick<Registry, "get">, pods: readonly Stored<Pod>[]): void {
+  for (const pod of pods) {
+    const { namespace, name } = refOf(pod);
+    if (registry.get("pods", namespace, name)?.metadata.uid !== pod.metadata.uid)
+      throw new FaultError("no-target", `${qualifiedNameOf(pod)} was deleted meanwhile, so nothing was done.`);
+  }
+}
 
 /** Says that none of the pods runs, and where they are if another namespace has them. */
 export function noRunningPodMessage(target: PodTarget, registry: Pick<Registry, "list">, which = "these pods"): string {

@@ -32,6 +32,7 @@ import { freeze, thaw } from "./process/freeze.ts";
 import { bareID, hasProc } from "./process/proc.ts";
 import type { ExecOptions, ExecSession, Kubelet, LogOptions, PodRef, ProcessControl, RunningProgram } from "./types.ts";
 import { UsageMeter } from "./usage.ts";
+import type { MountedVolume } from "./volumes/types.ts";
 
 /** The kubelet, plus its isolation (for `coracle cluster status`) and the methods that faults need. */
 export interface LocalKubelet extends Kubelet, ProcessControl {
@@ -56,6 +57,8 @@ class PodRunner implements LocalKubelet {
   readonly #saved = new Map<string, SavedPod>();
   /** The pods that were running on a node when it was stopped, by node. */
   readonly #podsOfStoppedNodes = new Map<string, ReadonlySet<string>>();
+  /** The pods that must not start, because a fault is changing their volumes. */
+  #heldPods: readonly PodRef[] = [];
   #host: KubeletHost | undefined;
   #nodes: RegisteredNodes | undefined;
   #starting: Promise<void> | undefined;
@@ -132,6 +135,7 @@ class PodRunner implements LocalKubelet {
     const { uid } = object.metadata;
     const nodeName = object.spec?.nodeName ?? "";
     if (!this.#options.nodes.includes(nodeName) || this.#podsOfStoppedNodes.has(nodeName)) return;
+    if (isAmong(this.#heldPods, object)) return;
     const worker = this.#workers.get(uid);
     if (type === "DELETED") worker?.objectRemoved();
     else if (worker !== undefined) worker.update(object);
@@ -203,14 +207,37 @@ class PodRunner implements LocalKubelet {
   /** As after a power failure: the node's pods that still exist start again, and the others are removed. */
   async startNode(name: string): Promise<void> {
     const stoppedPodUids = this.#podsOfStoppedNodes.get(name);
-    const host = this.#host;
-    if (stoppedPodUids === undefined || host === undefined) return;
-    const { saved } = readSavedPods(host.podsFolder);
-    for (const each of saved.filter(({ pod }) => stoppedPodUids.has(pod.uid))) await this.#keepOrEndSaved(each, host);
+    if (stoppedPodUids === undefined || this.#host === undefined) return;
+    await this.#reloadSaved(stoppedPodUids);
     this.#podsOfStoppedNodes.delete(name);
     for (const object of this.#options.registry.list("pods"))
       if (object.spec?.nodeName === name) this.#podChanged({ type: "ADDED", object });
     await this.#nodes?.resumeHeartbeat(name);
+  }
+
+  async #reloadSaved(uids: ReadonlySet<string>): Promise<void> {
+    const host = this.#requireHost();
+    const { saved } = readSavedPods(host.podsFolder);
+    for (const each of saved.filter(({ pod }) => uids.has(pod.uid))) await this.#keepOrEndSaved(each, host);
+  }
+
+  async whileStopped<T>(pods: readonly PodRef[], work: () => Promise<T>): Promise<T> {
+    const workers = new Map([...this.#workers].filter(([, { pod }]) => isAmong(pods, pod)));
+    this.#heldPods = pods;
+    try {
+      await Promise.all([...workers.values()].map((worker) => worker.killAll()));
+      return await work();
+    } finally {
+      for (const uid of workers.keys()) this.#workers.delete(uid);
+      await this.#reloadSaved(new Set(workers.keys()));
+      this.#heldPods = [];
+      for (const object of this.#options.registry.list("pods"))
+        if (isAmong(pods, object)) this.#podChanged({ type: "ADDED", object });
+    }
+  }
+
+  volumesOf(pod: PodRef): readonly MountedVolume[] {
+    return this.#find(pod)?.runtime.volumes ?? [];
   }
 
   killPod(pod: PodRef, container?: string): boolean {
@@ -312,6 +339,9 @@ class PodRunner implements LocalKubelet {
     return running;
   }
 }
+
+const isAmong = (pods: readonly PodRef[], { metadata }: Pod): boolean =>
+  pods.some(({ namespace, name }) => namespace === metadata?.namespace && name === metadata.name);
 
 /** The requested container, or the first one. Throws BadRequest if the pod has no container of that name. */
 function containerNameOf(pod: Pod, wanted: string | undefined): string {

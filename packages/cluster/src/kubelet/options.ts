@@ -28,6 +28,8 @@ export interface KubeletOptions {
     environment(podIp: string, pod: Pod): Record<string, string>;
     /** A host folder that every container sees at its own path, including later changes. */
     readonly liveDir?: string;
+    /** Like `liveDir`, but containers can write to its files. */
+    readonly journalDir?: string;
   };
   readonly timing?: Partial<KubeletTiming>;
 }

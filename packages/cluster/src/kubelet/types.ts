@@ -74,6 +74,13 @@ export interface ProcessControl {
   mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[];
   /** The programs of all running containers of the pod. `unknown` if this machine does not list processes. */
   programsOf(pod: PodRef): readonly RunningProgram[] | "not-running" | "unknown";
+  /** The pod's volumes, once they are set up. */
+  volumesOf(pod: PodRef): readonly { readonly name: string; readonly hostPath: string; readonly isReadOnly: boolean }[];
+  /**
+   * Kills the pods at once, and runs `work` when their processes have ended. Then they start together, without
+   * back-off, as after a reboot. Until then no pod of the same name starts. Calls must not overlap.
+   */
+  whileStopped<T>(pods: readonly PodRef[], work: () => Promise<T>): Promise<T>;
   /** Stops a node with all its processes, like a power failure. */
   stopNode(name: string): Promise<void>;
   startNode(name: string): Promise<void>;

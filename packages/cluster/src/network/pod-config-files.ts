@@ -3,18 +3,22 @@ import { chmodSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFileSync } from "@coracle/base/files";
 
+/**
+ * Creates `dir` and deletes its content, since files of an earlier run are no longer valid. All users can read the
+ * folder, because pods can run as any user. Others still can't access the cluster's folder around it.
+ */
+export function emptyPodFolder(dir: string): void {
+  mkdirSync(dir, { recursive: true });
+  chmodSync(dir, 0o755);
+  for (const name of readdirSync(dir)) rmSync(join(dir, name), { force: true });
+}
+
 /** Files are written synchronously. They are small, and a pod must not start before its file exists. */
 export class PodConfigFiles {
   readonly #written = new Map<string, string>();
 
-  /**
-   * Creates `dir` and deletes its content, since files of an earlier run are no longer valid. All users can read the
-   * folder, because pods can run as any user. Others still can't access the cluster's folder around it.
-   */
   constructor(dir: string) {
-    mkdirSync(dir, { recursive: true });
-    chmodSync(dir, 0o755);
-    for (const name of readdirSync(dir)) rmSync(join(dir, name), { force: true });
+    emptyPodFolder(dir);
   }
 
   /** Writes the given texts by path, and deletes all other files. */

@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { json } from "node:stream/consumers";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type Cluster, type ClusterOptions, startCluster } from "../../src/index.ts";
+import { type Cluster, type ClusterOptions, type FaultSpec, startCluster } from "../../src/index.ts";
+import { FAULT_RESOURCE, STRIKE_ANNOTATION } from "../../src/machinery/fault-spec/api.ts";
 import type { Stored } from "../../src/machinery/types.ts";
 
 /**
@@ -140,4 +141,23 @@ export function until(cluster: Cluster, resource: string, holds: () => boolean):
     const unsubscribe = cluster.registry.subscribe(resource, look);
     look();
   });
+}
+
+export const restartsOf = (agent: Agent): number => agent.pod().status?.containerStatuses?.[0]?.restartCount ?? 0;
+
+/** Resolves when the pod is ready after that many restarts. */
+export const restarted = (cluster: Cluster, agent: Agent, restarts: number): Promise<void> =>
+  until(cluster, "pods", () => restartsOf(agent) === restarts && isReady(agent.pod()));
+
+/** Arms a fault, and lets it strike once `work` is done. */
+export async function whileArmed(cluster: Cluster, spec: FaultSpec, work: () => Promise<unknown>) {
+  const { faults, registry } = cluster;
+  const added = faults.add({ ...spec, afterMs: 600_000 } as FaultSpec, { id: "armed" });
+  const isArmed = () => registry.get(FAULT_RESOURCE, "", "armed")?.status?.phase === "Armed";
+  await Promise.race([added, until(cluster, FAULT_RESOURCE, isArmed)]);
+  await work();
+  await registry.modify(FAULT_RESOURCE, "", "armed", (draft) => {
+    draft.metadata = { ...draft.metadata, annotations: { [STRIKE_ANNOTATION]: "now" } };
+  });
+  return added;
 }

@@ -82,6 +82,10 @@ const save = `require("fs").writeFileSync(process.env.DATA + "/file", "x", { flu
 
 type Effect = readonly [settings: object, isFelt: (subject: Subject) => Promise<boolean> | boolean];
 
+/** The other tests of this folder check what happens to the files. */
+const hasStruck = ({ cluster }: Subject) => cluster.faults.list().some(({ status }) => status.damage !== undefined);
+const copies = ["node", "native"];
+
 /** In the order in which they are tried: those that end the programs come last. */
 const effects = {
   pause: [{}, (pod) => pidsOf(pod).some((pid) => statOf(pid)?.state === "T")],
@@ -103,6 +107,10 @@ const effects = {
   "volume-full": [{ volume: "data" }, async ({ agent }) => (await agent.codeOf(save)) === "ENOSPC"],
   "fsync-delay": [{ volume: "data", delayMs: DELAY_MS }, ({ agent }) => isSlow(() => agent.run(save))],
   "fsync-error": [{ volume: "data" }, async ({ agent }) => (await agent.codeOf(save)) === "EIO"],
+  "bit-flip": [{ copies }, hasStruck],
+  "lost-tail": [{ copies }, hasStruck],
+  "old-volume": [{ copies, afterMs: 0 }, hasStruck],
+  "power-loss": [{ afterMs: 0 }, hasStruck],
   kill: [{}, (pod) => containerOf(pod)?.lastState?.terminated?.exitCode === 137],
   "node-stop": [{ node: "node-1", pods: undefined }, (pod) => pidsOf(pod).length === 0],
 } satisfies Record<FaultKind, Effect>;
@@ -131,6 +139,7 @@ afterAll(async () => {
 
 async function startNodeJs(cluster: Cluster): Promise<Subject> {
   const agent = await startAgent(cluster, "node");
+  await agent.run(`require("fs").writeFileSync(process.env.DATA + "/stored", "data")`);
   const call = async (path: string) =>
     String(
       await agent.run(`const began = performance.now();
@@ -145,7 +154,7 @@ async function startNodeJs(cluster: Cluster): Promise<Subject> {
 async function startNative(cluster: Cluster, agent: Agent): Promise<Subject> {
   const pipes = mkdtempSync(join(dir, "pipes-"));
   execFileSync("mkfifo", [join(pipes, "in"), join(pipes, "out")]);
-  const script = `perl -e sleep &
+  const script = `echo data > /data/file; perl -e sleep &
     while read -r url < /pipes/in; do
       said=$(${curl} -sk --noproxy '*' -m 0.4 -o /dev/null -w '%{http_code}' -H "authorization: Bearer $(cat /token/token)" "$url")
       case $? in 0) ;; 28) said=silent;; *) said=cut;; esac
@@ -183,9 +192,16 @@ async function tryCell(subject: Subject, kind: FaultKind, cell: string): Promise
   }
   const becomes = (felt: boolean) => eventually(async () => expect(await isFelt(subject), what).toBe(felt));
   await becomes(false);
-  const { id } = await faults.add(spec);
+  const restarts = containerOf(subject)?.restartCount;
+  const { id, status } = await faults.add(spec);
   await becomes(true);
   await faults.clear(id);
+  if (!status.damage) return;
+  await eventually(() => expect(containerOf(subject)).toMatchObject({ restartCount: restarts + 1, ready: true }));
+  await poll(
+    () => subject.call(maps),
+    (answer) => answer === "200",
+  );
 }
 
 test.runIf(canRun).concurrent.each(places)(

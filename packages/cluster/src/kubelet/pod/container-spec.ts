@@ -146,8 +146,9 @@ async function withImageFolders(mounts: readonly Mount[], program: Program, { fo
  * changes of the folder below it.
  */
 function liveDirMount({ options }: KubeletHost): Mount[] {
-  const dir = options.preload?.liveDir;
-  return dir === undefined ? [] : [{ hostPath: dir, mountPath: dir, isReadOnly: true, isFile: false }];
+  const mount = (dir: string | undefined, isReadOnly: boolean): Mount[] =>
+    dir === undefined ? [] : [{ hostPath: dir, mountPath: dir, isReadOnly, isFile: false }];
+  return [...mount(options.preload?.liveDir, true), ...mount(options.preload?.journalDir, false)];
 }
 
 /**

@@ -56,6 +56,10 @@ export class PodRuntime {
     return this.#podIP ?? "";
   }
 
+  get volumes(): readonly MountedVolume[] {
+    return this.#volumes;
+  }
+
   /** Sets up the address, /etc files and volumes. Returns the time to refresh the volumes. Throws FailedMount. */
   async prepare(pod: Pod, startedAt: number, wantedIP: string | undefined): Promise<number> {
     const { addresses, options } = this.#host;

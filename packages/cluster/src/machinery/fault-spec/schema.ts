@@ -27,11 +27,24 @@ export const faultSchema = (): Schema => ({
       type: "object",
       description: "What happened to it.",
       properties: {
-        phase: { type: "string", description: "Active, Over or Failed." },
+        phase: { type: "string", description: "Armed, Active, Over or Failed." },
         affected: {
           type: "array",
           items: { type: "string" },
           description: "What it affected when it was injected: pods as namespace/name, or nodes by name.",
+        },
+        damage: {
+          type: "array",
+          items: {
+            type: "object",
+            properties: {
+              pod: { type: "string" },
+              file: { type: "string" },
+              offset: { type: "integer" },
+              change: { type: "string" },
+            },
+          },
+          description: "The first 100 files that a storage fault has changed.",
         },
         message: { type: "string", description: "Why it was not injected. With force, why it may have no effect." },
         startTime: { type: "string", format: "date-time" },

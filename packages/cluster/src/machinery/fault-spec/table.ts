@@ -47,6 +47,22 @@ const onVolume = {
   ...podParameters,
   volume: text("the volume's name in the pod (default: all folders that the pod writes to)"),
 };
+const onOneCopy = {
+  ...podParameters,
+  volume: text("the volume's name in the pod (default: its claims, or else its emptyDirs)"),
+  keep: texts("patterns of files to leave alone, besides keys, wallets and sign state"),
+  copies: texts("other pods with the same data, of which one must be intact (default: same controller and shard)"),
+  restartCopies: boolean("whether to kill those pods too, so that all start together (default false)"),
+};
+const onOneFile = {
+  ...onOneCopy,
+  files: texts("patterns of the files to choose from, such as log/*.wal (default: all that hold data)"),
+  seed: integer("chooses the file and the offset (default 1)", { min: 0, max: 0xffff_ffff }),
+};
+export const DEFAULT_ARMED_MS = 5000;
+const armedFor = (help: string) => integer(`${help} (default ${DEFAULT_ARMED_MS})`, { min: 0, max: 600_000 });
+const WHILE_STOPPED = "kills the pod, changes its volume, and starts it again; refused for the last intact copy";
+const DAMAGE_STAYS = "the damage stays, but the pod counts as an intact copy again";
 const VIA_PRELOAD = "the pods' Node.js programs follow a file; pods with other programs are refused";
 const FILE_GONE = "removes the file";
 const RULE_GONE = "removes the rule";
@@ -217,9 +233,41 @@ export const faultDescriptions = {
     undone: FILE_GONE,
     parameters: { ...onVolume, code: choice("the error (default EIO)", diskCodes) },
   }),
+  "bit-flip": row({
+    aim: "pods",
+    summary: "flip one bit of a pod's stored data",
+    means: WHILE_STOPPED,
+    undone: DAMAGE_STAYS,
+    parameters: onOneFile,
+  }),
+  "lost-tail": row({
+    aim: "pods",
+    summary: "take away the end of one of a pod's files, although it was synced",
+    means: WHILE_STOPPED,
+    undone: DAMAGE_STAYS,
+    parameters: onOneFile,
+  }),
+  "old-volume": row({
+    aim: "pods",
+    summary: "set a pod's volumes back to an earlier snapshot",
+    means: `pauses the pod to copy its volumes; later ${WHILE_STOPPED}`,
+    undone: DAMAGE_STAYS,
+    parameters: { ...onOneCopy, afterMs: armedFor("after how many milliseconds the snapshot is restored") },
+  }),
+  "power-loss": row({
+    aim: "pods",
+    needsNodeJs: true,
+    summary: "kill pods at once, and drop what they have not synced",
+    means: "the pods' Node.js programs record how to undo their calls of node:fs; what native code writes is kept",
+    undone: "ends once it has struck; the pods start again together",
+    parameters: {
+      ...podParameters,
+      afterMs: armedFor("for how many milliseconds writes are recorded before it strikes"),
+    },
+  }),
   "node-stop": row({
     aim: "node",
-    summary: "take a node away as a power failure would",
+    summary: "take a node away without warning; its unsynced writes are kept",
     means: "kills the node's pods and stops its kubelet, which then no longer renews its Lease",
     undone: "starts the node's kubelet, which deletes unwanted pods and restarts the others",
     parameters: {

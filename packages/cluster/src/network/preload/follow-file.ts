@@ -1,9 +1,11 @@
 /** Reads a small JSON file that the cluster replaces while the pod is running. */
-import { readFileSync, watch } from "node:fs";
+import { existsSync, readFileSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 
 export interface FollowedFile<T> {
   current(): T;
+  /** Reads the file now, without telling the listeners. */
+  peek(): T;
   onChange(listener: () => void): void;
 }
 
@@ -24,7 +26,11 @@ export function followFile<T>(file: string, absent: T): FollowedFile<T> {
   // Watch first, so that no change is missed.
   watchOrPoll(file, reload);
   reload();
-  return { current: () => value, onChange: (listener) => void listeners.add(listener) };
+  return {
+    current: () => value,
+    peek: () => (existsSync(file) ? parse(read(file), absent) : absent),
+    onChange: (listener) => void listeners.add(listener),
+  };
 }
 
 /**

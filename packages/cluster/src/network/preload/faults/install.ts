@@ -6,6 +6,7 @@ import { followFile } from "../follow-file.ts";
 import { wrapClock } from "./clock.ts";
 import { wrapDisk } from "./disk.ts";
 import type { PodFaults } from "./pod-faults.ts";
+import { followPowerLoss } from "./power-loss.ts";
 import { wrapReceiving } from "./receiving.ts";
 
 /** Without a file, nothing is changed. */
@@ -14,6 +15,10 @@ export function installFaults(file: string | undefined): void {
   const followed = followFile<PodFaults>(file, {});
   const { current } = followed;
   wrapClock(() => current().clock);
-  wrapDisk(() => current().disk);
+  const checkForPowerLoss = followPowerLoss(followed);
+  wrapDisk(() => {
+    checkForPowerLoss();
+    return current().disk;
+  });
   wrapReceiving(followed);
 }

@@ -31,6 +31,8 @@ export interface PodFaults {
   readonly clock?: readonly ClockSkew[];
   readonly disk?: readonly DiskFault[];
   readonly network?: readonly DelayFault[];
+  /** While a power loss is armed, the file in which to record how changes are undone. */
+  readonly journal?: string;
 }
 
 /** The pod's time when the real time is `nowMs`. */
@@ -71,7 +73,9 @@ export const mergeFaults = (parts: readonly PodFaults[]): PodFaults => {
   const clock = parts.flatMap((part) => part.clock ?? []);
   const disk = parts.flatMap((part) => part.disk ?? []);
   const network = parts.flatMap((part) => part.network ?? []);
+  const [journal] = parts.flatMap((part) => part.journal ?? []);
   return {
+    ...(journal !== undefined && { journal }),
     ...(clock.length > 0 && { clock }),
     ...(disk.length > 0 && { disk }),
     ...(network.length > 0 && { network }),

@@ -1,0 +1,151 @@
+/**
+ * While a `power-loss` is armed, records how to undo this thread's changes of files.
+ *
+ * This wraps the binding below `node:fs`, and not its public functions. Callbacks, promises, FileHandles, streams and
+ * `flush` all end in these few calls, so no sync is missed. And Node.js looks them up at each call, so nothing needs to
+ * be wrapped until a fault is armed. A write by a call that is not listed here is kept, like one of native code.
+ */
+import { constants } from "node:fs";
+import type { FollowedFile } from "../follow-file.ts";
+import { type Method, wrap } from "../wrap.ts";
+import { ARMING_MS } from "./journal-records.ts";
+import { type AfterCall, JournalWriter } from "./journal-writer.ts";
+import type { PodFaults } from "./pod-faults.ts";
+
+type Path = string | Uint8Array;
+type BeforeCall = (journal: JournalWriter, ...args: never[]) => AfterCall;
+
+const textOf = (path: Path): string => Buffer.from(path as string).toString();
+const open: BeforeCall = (journal, path: Path, flags: number) => journal.open(textOf(path), flags);
+const sync: BeforeCall = (journal, fd: number) => journal.sync(fd);
+const barrier: BeforeCall = (journal) => journal.barrier();
+
+const calls: Readonly<Record<string, BeforeCall>> = {
+  open,
+  openFileHandle: open,
+  writeBuffer: (journal, fd: number, bytes: Uint8Array, _start, length: number | undefined, position) =>
+    journal.write(fd, length ?? bytes.byteLength, position),
+  writeBuffers: (journal, fd: number, parts: Uint8Array[], position) => {
+    const lengthBytes = parts.reduce((sum, part) => sum + part.byteLength, 0);
+    return journal.write(fd, lengthBytes, position);
+  },
+  writeString: (journal, fd: number, text: string, position, encoding: BufferEncoding) =>
+    journal.write(fd, Buffer.byteLength(text, encoding), position),
+  writeFileUtf8: (journal, file: Path | number, text: string, flags: number) =>
+    typeof file === "number"
+      ? journal.write(file, Buffer.byteLength(text))
+      : journal.open(textOf(file), flags, Buffer.byteLength(text)),
+  copyFile: (journal, _from, to: Path) => journal.open(textOf(to), constants.O_CREAT | constants.O_TRUNC),
+  ftruncate: (journal, fd: number, sizeBytes: number) => journal.truncate(fd, sizeBytes),
+  fsync: sync,
+  fdatasync: sync,
+  rename: (journal, from: Path, to: Path) => journal.changeName(textOf(to), { path: textOf(from), isMoved: true }),
+  link: (journal, from: Path, to: Path) => journal.changeName(textOf(to), { path: textOf(from), isMoved: false }),
+  unlink: (journal, path: Path) => journal.changeName(textOf(path)),
+  rmSync: (journal, path: Path) => journal.removeTree(textOf(path)),
+  mkdir: (journal, path: Path) => journal.makeFolder(textOf(path)),
+  mkdtemp: barrier,
+  rmdir: barrier,
+  symlink: barrier,
+};
+
+/**
+ * Records whenever the pod's faults name a journal. Call the returned function before each write and sync: a worker
+ * that waits with `Atomics.wait` hears of no change, and may be the one that syncs what others write.
+ */
+export function followPowerLoss(faults: FollowedFile<PodFaults>): () => void {
+  const recorder = new Recorder();
+  const follow = (): void => recorder.recordTo(faults.current().journal);
+  faults.onChange(follow);
+  follow();
+  let checkedAtMs = 0;
+  return () => {
+    const nowMs = process.uptime() * 1000;
+    if (nowMs - checkedAtMs < ARMING_MS) return;
+    checkedAtMs = nowMs;
+    recorder.recordTo(faults.peek().journal);
+  };
+}
+
+class Recorder {
+  #path: string | undefined;
+  #journal: JournalWriter | undefined;
+  #hasWrapped = false;
+  /** Set during the journal's own calls, which are not recorded. */
+  #isRecording = false;
+
+  recordTo(path: string | undefined): void {
+    if (path === this.#path) return;
+    this.#path = path;
+    this.#journal?.close();
+    this.#journal = undefined;
+    if (path === undefined) return;
+    try {
+      if (!this.#hasWrapped) this.#wrapBinding();
+      this.#journal = new JournalWriter(path);
+    } catch {
+      // The fault is over already, or the binding is forbidden. The cluster refuses a pod that does not record.
+    }
+  }
+
+  #wrapBinding(): void {
+    const binding = (process as unknown as { binding(name: string): object }).binding("fs");
+    this.#hasWrapped = true;
+    for (const [name, before] of Object.entries(calls))
+      wrap(binding, name, (original) => this.#recorded(original.bind(binding), before));
+  }
+
+  #recorded(call: Method, before: BeforeCall): Method {
+    return (...args) => {
+      const journal = this.#journal;
+      const after = journal && this.#record(journal, () => before(journal, ...(args as never[])));
+      if (!journal || !after) return call(...args);
+      return observe(call, args, (hasSucceeded) => this.#record(journal, () => after(hasSucceeded)));
+    };
+  }
+
+  #record<T>(journal: JournalWriter, work: () => T): T | undefined {
+    if (this.#isRecording || journal !== this.#journal) return undefined;
+    this.#isRecording = true;
+    try {
+      return work();
+    } catch {
+      return void journal.invalidate();
+    } finally {
+      this.#isRecording = false;
+    }
+  }
+}
+
+/** The binding's last argument: a request with a callback, or an object that takes the error of a synchronous call. */
+interface Request {
+  oncomplete?: Method;
+  readonly errno?: number;
+}
+
+/** Makes the call, and reports its end in whichever of the three styles it has. */
+function observe(call: Method, args: unknown[], onEnd: (hasSucceeded: boolean) => void): unknown {
+  const request = args.at(-1) as Request | undefined;
+  const callback = request?.oncomplete;
+  if (callback) {
+    request.oncomplete = function (...results) {
+      onEnd(!results[0]);
+      return callback.apply(this, results);
+    };
+    return call(...args);
+  }
+  const end = (result: unknown): unknown => {
+    onEnd(request?.errno === undefined);
+    return result;
+  };
+  const fail = (error: unknown): never => {
+    onEnd(false);
+    throw error;
+  };
+  try {
+    const result = call(...args);
+    return result instanceof Promise ? result.then(end, fail) : end(result);
+  } catch (error) {
+    return fail(error);
+  }
+}
