@@ -2,6 +2,7 @@
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access } from "./plugin.ts";
+import type { DataWatch } from "./storage/data-watch.ts";
 
 export interface ExecResult {
   readonly code: number;
@@ -41,6 +42,8 @@ export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace"
   readonly ownFolder: string;
   /** How long a fault that does not end by itself stays in force. */
   readonly holdMs: number;
+  /** Set by `runScenarios`, for `wipePod` and the faults of `podScenarios`. */
+  readonly data?: DataWatch;
   /** Returns a random number x, 0 <= x < 1, determined by the drill's seed. */
   random(): number;
   /** All pods of the system, except those that are stopping. */

@@ -21,6 +21,8 @@ import {
   unreachableMessage,
   violatedGuarantees,
 } from "./report.ts";
+import { comparisonFacts } from "./storage/comparison.ts";
+import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
 import { checkHistory } from "./verdict.ts";
 
@@ -43,6 +45,8 @@ export interface RunDrillOptions {
   readonly holdMs: number;
   /** The numbers of shards that the fault `reshard` goes through. Default: three more than now, then one more. */
   readonly shardCounts?: readonly number[] | undefined;
+  /** Checks the members' data around each disk fault, and at the end. */
+  readonly dataChecks?: DataChecks | undefined;
   /** Aborts the drill. Injected faults are undone. */
   readonly signal?: AbortSignal;
   readonly report: (line: string) => void;
@@ -76,13 +80,17 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     const endProgress = followProgress(options.progress, recorder, run, terms);
     let earlyEnd: EarlyEnd | undefined;
     try {
-      earlyEnd = await run.injectAll().then(() => undefined, earlyEndOf);
+      earlyEnd = await run.injectAll().then(
+        () => undefined,
+        (error) => earlyEndOf(error, run.data.takeNotes()),
+      );
     } finally {
       await running.stop().finally(endProgress);
     }
     const slices = recorder.slices();
     if (!earlyEnd) options.report("reading back what was written");
     const unread = earlyEnd ? [] : await readBack(load);
+    const comparison = await run.data.compare({ hasEndedEarly: earlyEnd !== undefined });
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
     const facts = {
@@ -100,6 +108,7 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
       ...checkHistory(recorder.history, options.plugin, recorder.lastWrites),
       unread,
       slices,
+      ...comparisonFacts(comparison),
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
       ...earlyEnd,
     };
@@ -113,8 +122,8 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
 type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
 
 /** Returns why the drill ended early. What was done until then still gets a report. */
-function earlyEndOf(error: unknown): EarlyEnd {
-  if (isDrillError(error, "not-settled")) return { gaveUp: error.message };
+function earlyEndOf(error: unknown, notes: readonly string[]): EarlyEnd {
+  if (isDrillError(error, "not-settled")) return { gaveUp: [error.message, ...notes].join(" ") };
   if (isDrillError(error, "unreachable")) return { noVerdict: unreachableMessage(error.message) };
   throw error;
 }

@@ -13,6 +13,7 @@ import type { Members } from "./members.ts";
 import { findUnschedulable, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
+import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
 import { longestGap, writesContinue } from "./verdict.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
@@ -27,6 +28,7 @@ export type FaultRunOptions = Pick<
   | "startTimeoutMs"
   | "holdMs"
   | "shardCounts"
+  | "dataChecks"
   | "signal"
   | "report"
 >;
@@ -40,6 +42,8 @@ const POLL_MS = 25;
 const API_POLL_MS = 200;
 
 export class FaultRun {
+  readonly data: DataWatch;
+  readonly #random: Random;
   readonly #options: FaultRunOptions;
   readonly #recorder: HistoryRecorder<unknown, unknown>;
   readonly #members: Members;
@@ -64,18 +68,21 @@ export class FaultRun {
     this.#members = members;
     this.#terms = terms;
     this.#log = options.report;
+    this.#random = new Random(options.seed);
+    this.data = new DataWatch({ ...options, report: (line) => this.#log(line) });
   }
 
   /** Injects all faults in a random order that the seed determines. */
   async injectAll(): Promise<void> {
-    const { faults: names, seed, report } = this.#options;
+    const { faults: names, report } = this.#options;
     await this.#sleep(QUIET_MS);
-    for (const [n, name] of shuffled(names, new Random(seed)).entries()) {
+    for (const [n, name] of shuffled(names, this.#random).entries()) {
       const title = `${name} ${n + 1}/${names.length}`;
       report(title);
       this.#log = (line) => report(`${title}: ${line}`);
       await this.#runFault(name, this.#log);
     }
+    this.#log = report;
     await this.#sleep(QUIET_MS);
   }
 
@@ -87,6 +94,7 @@ export class FaultRun {
       const reason = error.code === "unreachable" ? unreachableMessage(error.message) : error.message;
       throw new DrillError(error.code, `${reason} No fault was injected.`, { cause: error });
     });
+    await this.data.begin();
   }
 
   /** Waits until the system has settled: all members are ready and caught up, and one of them leads. */
@@ -117,9 +125,11 @@ export class FaultRun {
   }
 
   async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
-    const termBefore = this.#terms.newest();
-    const input = this.#inputOf(termBefore, report);
-    const atMs = this.#recorder.now();
+    let termBefore = this.#terms.newest();
+    let atMs = this.#recorder.now();
+    const input = this.#inputOf(termBefore, report, () => {
+      [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
+    });
     let injection: Injection;
     this.#currentReport = () => this.#reportOf(name, input, { how: "" }, atMs, termBefore);
     try {
@@ -139,13 +149,15 @@ export class FaultRun {
       return this.#reportOf(name, input, injection, atMs, termBefore);
     };
     let faultReport = await reportRecovery();
+    if (await this.data.awaitRepair()) faultReport = await reportRecovery();
     if (faultReport.newLeader === undefined) {
       // A leader may have served on while its Lease expired. The election that follows belongs to this fault.
       await this.#wait(() => (this.#terms.isRenewedSince(healedAt) ? undefined : "the Lease to be renewed"));
       if (this.#terms.after(termBefore)) faultReport = await reportRecovery();
     }
     this.#currentReport = undefined;
-    this.#reports.push(faultReport);
+    const notes = [...(faultReport.notes ?? []), ...this.data.takeNotes()];
+    this.#reports.push({ ...faultReport, ...(notes.length > 0 && { notes }) });
     report(`${faultReport.newLeader ?? "no other"} leads; ${Math.round(faultReport.downtimeMs)} ms without a write`);
   }
 
@@ -179,7 +191,7 @@ export class FaultRun {
       );
   }
 
-  #inputOf(termBefore: number, log: FaultInput["log"]): FaultInput {
+  #inputOf(termBefore: number, log: FaultInput["log"], markStart: () => void): FaultInput {
     const { context, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -202,6 +214,10 @@ export class FaultRun {
       shardCounts,
       pods: () => this.#members.pods(),
       newLeaders: () => this.#leadersAfter(termBefore),
+      data: this.data,
+      random: () => this.#random.next(),
+      pause: (forMs) => this.#sleep(forMs),
+      markStart,
       log,
     };
   }

@@ -40,8 +40,9 @@ export {
 } from "./deprecated.ts";
 export { type RunDrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
+export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames } from "./faults/faults.ts";
-export { injectedNames, injectedSpec, injectFault } from "./faults/injected.ts";
+export { injectedNames, injectedSpec } from "./faults/injected.ts";
 export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";
@@ -89,6 +90,8 @@ export { protocols, type ServiceOptions, serviceDrill } from "./service/service.
 export type { Increment } from "./shards/owners.ts";
 export type { ShardsReport, ShardsRule } from "./shards/report.ts";
 export { scaleShards } from "./shards/scale.ts";
+export type { Comparison } from "./storage/comparison.ts";
+export type { DataChecks } from "./storage/data-watch.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export type { MemberResult, Verification } from "./verify/assess.ts";

@@ -34,6 +34,7 @@ ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
 ${notes.map((note) => `<p>${escapeHtml(note)}</p>`).join("\n")}
+${comparisonTable(report)}
 ${lostTable(report)}
 ${badHistory(report)}
 </main>
@@ -111,6 +112,11 @@ function faultTable({ faults }: DrillReport): string {
     ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
   ];
   return table(head, faults.map(cells));
+}
+
+function comparisonTable({ comparison }: DrillReport): string {
+  const rows = comparison?.members.map(({ name, state, detail }) => [name, state, detail]) ?? [];
+  return rows.length === 0 ? "" : `<h2>The members' data in the end</h2>${table(["Member", "Data", "Detail"], rows)}`;
 }
 
 const MAX_LOST_ROWS = 200;

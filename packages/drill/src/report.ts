@@ -6,6 +6,7 @@ import type { Operation } from "@coracle/sim";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { OperationCounts, TimeSlice } from "./recorder.ts";
+import { type Comparison, comparisonSentence } from "./storage/comparison.ts";
 
 export interface SkippedFault {
   readonly fault: FaultName;
@@ -54,6 +55,8 @@ export interface DrillReport {
    */
   readonly badHistory: readonly Operation<unknown, unknown>[];
   readonly slices: readonly TimeSlice[];
+  /** The final check of the members' data. Absent for a system that has none, and in older reports. */
+  readonly comparison?: Comparison;
   /** Why the drill ended before its last fault, if it did. Keys were not read back then. */
   readonly gaveUp?: string;
   /** Set if the drill was inconclusive, with the reason. */
@@ -74,6 +77,7 @@ export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[
     ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((violation) => `Under ${fault}: ${violation}`)),
+    ...(report.comparison?.unexplained ?? []),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
   ];
 }
@@ -103,12 +107,13 @@ export const untriedOf = ({ skipped, faults }: DrillReport): string[] => [
 
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {
-  const { broken, noVerdict, operations } = report;
+  const { broken, noVerdict, operations, comparison } = report;
   if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
-  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked`;
+  const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
+  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked.${compared}`;
   const untried = untriedOf(report).join(", ");
   return untried
-    ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}.`
-    : `Every promise held. ${checked}.`;
+    ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`
+    : `Every promise held. ${checked}`;
 }

@@ -3,6 +3,7 @@ import { columns } from "@coracle/base/cli";
 import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
+import { comparisonText } from "./storage/comparison.ts";
 
 export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
@@ -19,6 +20,7 @@ export function summaryOf(report: DrillReport): string {
     `Operations     ${acknowledged}, ${operations.refused} refused, ${operations.unknown} without an answer`,
     `Lost           ${lostCount(report)}`,
     `Linearizable   ${linearizableText(report)}`,
+    ...(report.comparison ? [`Comparison     ${comparisonText(report.comparison)}`] : []),
     ...downtime.map(
       ({ fault, count, p50Ms, p99Ms, maxMs }) =>
         `Downtime       ${fault} x${count}: p50 ${formatMs(p50Ms)}, p99 ${formatMs(p99Ms)}, longest ${formatMs(maxMs)}`,

@@ -12,7 +12,8 @@ const variant: CommandOption = {
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
-on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow`;
+on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
+bit-flip, lost-tail, old-volume, power-loss, power-loss-one`;
 const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, wipe; mezo: kill, halves, outage, wipe; \
 mojave: kill, delete, outage, wipe. A wipe deletes one member's data`;
 

@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import {
+  type DataChecks,
   type DrillPlugin,
   type DrillProgress,
   type DrillReport,
@@ -21,6 +22,8 @@ import {
 } from "@coracle/drill";
 import { connect } from "../connect.ts";
 import { recordFile } from "../dashboard/record-file.ts";
+import { dataPodsOf } from "../data-pods.ts";
+import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
@@ -30,6 +33,8 @@ import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { folderOf } from "../generated-manifests.ts";
 import type { ClusterRef } from "../hints.ts";
+import { dataStatusOf } from "../integrity/status.ts";
+import { verifyDeployment } from "../integrity/verify.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
@@ -64,10 +69,12 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   let drillContext: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
-    drillContext = await openDrillContext(await findDeployment(kube, system), call, ports);
+    const deployment = await findDeployment(kube, system);
+    const dataChecks = system.integrity && dataChecksOf(deployment, call, abort.signal);
+    drillContext = await openDrillContext(deployment, call, ports);
     await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
-    const done = await run({ drillContext, system, home, context, cluster, signal: abort.signal, record });
+    const done = await run({ drillContext, dataChecks, system, home, context, cluster, signal: abort.signal, record });
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
@@ -87,7 +94,13 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   }
 }
 
+const dataChecksOf = (deployment: SystemDeployment, clusterRef: ClusterRef, signal: AbortSignal): DataChecks => ({
+  reports: async () => dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
+  verify: (onProgress) => verifyDeployment(deployment, clusterRef, { signal, onProgress }),
+});
+
 interface DrillRun extends ClusterRef {
+  readonly dataChecks: DataChecks | undefined;
   readonly drillContext: OpenDrillContext;
   readonly system: System;
   /** The cluster's name in the report. */
@@ -115,7 +128,7 @@ type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = drillSettings(options);
   return async (drillRun) => {
-    const { drillContext: context, system, cluster, signal, record } = drillRun;
+    const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
     const drillOptions = { system: shortName(system), cluster, plugin, context, ...settings, ...start, signal };
     const lineOf = createProgressFormatter();
@@ -124,7 +137,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
         record.progress(now);
         show(lineOf(now));
       };
-      return runDrill({ ...drillOptions, report: log, progress });
+      return runDrill({ ...drillOptions, dataChecks, report: log, progress });
     });
     return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
   };
@@ -138,11 +151,12 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
     throw usageError(`There is no fault ${unknown}. Faults: ${Object.keys(plugin.scenarios).join(", ")}.`);
   const scenarios = Array.from({ length: repeat }, () => named).flat();
   return async (drillRun) => {
-    const { system, cluster, signal } = drillRun;
+    const { system, cluster, signal, dataChecks } = drillRun;
     if (options.fault === undefined && named.includes("wipe")) process.stderr.write(`${wipeNotice(named)}\n`);
     const context = { ...drillRun.drillContext, ownFolder: folderOf(system, drillRun) };
+    const drillOptions = { system: shortName(system), cluster, plugin, context, scenarios, ...common, signal };
     const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>
-      runScenarios({ system: shortName(system), cluster, plugin, context, scenarios, ...common, signal, report: log }),
+      runScenarios({ ...drillOptions, dataChecks, report: log }),
     );
     return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
   };

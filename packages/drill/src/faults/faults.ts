@@ -5,6 +5,7 @@ import { objectFaults } from "./objects.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, killPod, pause } from "./process.ts";
 import { reshard } from "./reshard.ts";
+import { storageFaults } from "./storage.ts";
 import type { Fault } from "./types.ts";
 
 export const faults = {
@@ -16,6 +17,7 @@ export const faults = {
   ...partitionFaults,
   ...objectFaults,
   ...injectedFaults,
+  ...storageFaults,
 } satisfies Readonly<Record<string, Fault>>;
 
 export type FaultName = keyof typeof faults;

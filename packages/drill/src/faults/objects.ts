@@ -1,5 +1,6 @@
 /** Faults that are ordinary changes of Kubernetes objects: deletions, a rolling restart, another number of replicas. */
 import { resources } from "@coracle/kube";
+import { requireCopies } from "../storage/copies.ts";
 import { deleteClaims, findWorkload, type Workload } from "../workloads.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
@@ -26,8 +27,12 @@ const outage: Fault = {
 const wipe: Fault = {
   endsTerm: true,
   summary: "the leader's pod deleted together with its claims: it comes back with an empty disk",
-  async inject({ context, leader, pod, waitFor }) {
+  async inject(input) {
+    const { context, leader, pod, waitFor, data } = input;
+    await requireCopies(input, pod);
+    input.markStart?.();
     const { names, renewed } = await deleteClaims({ ...context, waitFor }, pod);
+    data?.expectDamage(leader.name, { canHide: false });
     await context.kube.delete(resources.pods, leader.name, { namespace: context.namespace });
     return { how: `${leader.name} deleted together with ${names.join(", ")}`, completed: renewed };
   },

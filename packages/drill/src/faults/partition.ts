@@ -16,7 +16,7 @@ import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networki
 import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { ifFound } from "../workloads.ts";
-import { injectFault, isEmbeddedCluster } from "./injected.ts";
+import { injectFault, isEmbeddedCluster } from "./fault-objects.ts";
 import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
 import type { Fault, FaultInput } from "./types.ts";
 

@@ -13,7 +13,7 @@ import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
-import { injectFault, isEmbeddedCluster } from "./injected.ts";
+import { injectFault, isEmbeddedCluster } from "./fault-objects.ts";
 
 type Signal = "KILL" | "STOP" | "CONT";
 type SignalContext = Pick<DrillContext, "kube" | "namespace" | "exec">;

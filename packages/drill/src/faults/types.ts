@@ -4,6 +4,7 @@ import type { FaultContext } from "../context.ts";
 import type { HeavyResult } from "../heavy.ts";
 import type { PeakMemory } from "../peak-memory.ts";
 import type { DrillPlugin, Member } from "../plugin.ts";
+import type { DataWatch } from "../storage/data-watch.ts";
 import type { PendingReason } from "../wait.ts";
 import type { FaultName } from "./faults.ts";
 
@@ -30,6 +31,12 @@ export interface FaultInput {
   pods(): readonly Pod[];
   /** Who has led each term that began since the fault did. */
   newLeaders(): readonly string[];
+  readonly data?: DataWatch;
+  /** Returns a random number x, 0 <= x < 1, determined by the drill's seed. */
+  random?(): number;
+  pause?(forMs: number): Promise<void>;
+  /** For a fault that needs preparations: the times in its report count from the last call. */
+  markStart?(): void;
   /** Tells the user what happens now. */
   log(line: string): void;
 }

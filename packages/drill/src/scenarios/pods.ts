@@ -2,8 +2,10 @@
 import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { PodFaultContext, ScenarioContext } from "../context.ts";
-import { injectFault } from "../faults/injected.ts";
+import { injectFault } from "../faults/fault-objects.ts";
 import { hasRestarted, killProgram, type Target } from "../faults/signals.ts";
+import { mapStorageFaults } from "../faults/storage.ts";
+import { requireCopies } from "../storage/copies.ts";
 import { deleteClaims, ifFound } from "../workloads.ts";
 
 const log = (context: PodFaultContext, line: string): void => (context.log ? context.log(line) : context.say(line));
@@ -39,14 +41,16 @@ const countWithSameKey = (pod: Pod, among: readonly Pod[]): number =>
 
 /**
  * Deletes a pod together with its claims for which `isWiped` returns true, so that it starts again with empty disks.
- * Resolves with the names of those claims.
+ * Resolves with the names of those claims. Rejects with `impossible` if no other member has an intact copy.
  */
 export async function wipePod(
   context: PodFaultContext,
   pod: Pod,
   isWiped?: (claim: string) => boolean,
 ): Promise<readonly string[]> {
+  await requireCopies(context, pod);
   const { names, renewed } = await deleteClaims(context, pod, isWiped);
+  context.data?.expectDamage(nameOf(pod), { canHide: false });
   await replacePods(context, [pod], 0);
   await renewed();
   log(context, `${nameOf(pod)} begins anew, without ${names.join(", ")}`);
@@ -82,7 +86,7 @@ async function crashWriting(context: ScenarioContext, pod: Pod): Promise<void> {
 export type PodFault = (context: ScenarioContext, pod: Pod) => Promise<void>;
 
 /**
- * The scenarios that kill or delete one pod, by name. `whose` describes the pod in summaries, as in "the leader's".
+ * The scenarios that kill, delete or damage a pod, by name. `whose` describes the pod in summaries, as in "the leader's".
  * `scenarioOf` builds a scenario that chooses the pod, calls `fault`, and checks the outcome.
  */
 export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fault: PodFault) => S) => ({
@@ -91,4 +95,10 @@ export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fau
   "crash-writing": scenarioOf("a kill while it writes to a slow disk (embedded cluster only)", crashWriting),
   "kill-pod": scenarioOf(`${whose} pod deleted without grace`, (context, pod) => replacePods(context, [pod], 0)),
   delete: scenarioOf(`${whose} pod deleted with its grace period`, (context, pod) => replacePods(context, [pod])),
+  ...mapStorageFaults(whose, (summary, inject) =>
+    scenarioOf(summary, async (context, pod) => {
+      context.log(await inject(context, pod));
+      await context.data?.awaitRepair();
+    }),
+  ),
 });

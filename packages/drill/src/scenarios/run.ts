@@ -6,7 +6,10 @@ import type { ScenarioContext, WithSite } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { findUnschedulable } from "../readiness.ts";
 import { NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
+import { type Comparison, comparisonFacts, comparisonText } from "../storage/comparison.ts";
+import { type DataChecks, DataWatch } from "../storage/data-watch.ts";
 import { waitUntilNone } from "../wait.ts";
+import { mergeVerdicts } from "./steps.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
 export interface RunScenariosOptions {
@@ -19,6 +22,8 @@ export interface RunScenariosOptions {
   readonly seed: number;
   readonly timeoutMs: number;
   readonly holdMs: number;
+  /** Checks the members' data around each disk fault, and at the end. */
+  readonly dataChecks?: DataChecks | undefined;
   readonly signal?: AbortSignal;
   readonly report: (line: string) => void;
 }
@@ -38,14 +43,24 @@ export async function runScenarios(
   const startedAt = new Date().toISOString();
   const random = new Random(seed);
   const results: ScenarioResult[] = [];
+  const data = new DataWatch(options);
+  let hasEndedEarly = false;
   // Records the result, and resolves with whether later scenarios can still run.
   const run = async (scenario: string, runScenario: () => Promise<ScenarioVerdict>): Promise<boolean> => {
     const beganMs = performance.now();
     const { gaveUp = false, ...verdict } = await runOrSkip(runScenario);
-    results.push({ scenario, durationMs: Math.round(performance.now() - beganMs), ...verdict });
+    const notes = data.takeNotes();
+    hasEndedEarly ||= gaveUp;
+    results.push({
+      scenario,
+      durationMs: Math.round(performance.now() - beganMs),
+      ...verdict,
+      ...(notes.length > 0 && { notes }),
+    });
     return !gaveUp;
   };
-  const outerContext = contextOf(options, random, options.report);
+  const outerContext = contextOf(options, random, data, options.report);
+  await data.begin();
   const shared = await plugin.begin?.(outerContext);
   let hasFinished = false;
   try {
@@ -54,8 +69,8 @@ export async function runScenarios(
       if (!scenario) throw new DrillError("bad-plan", `${system} has no scenario ${name}.`);
       const title = `${name} ${n + 1}/${scenarios.length}`;
       options.report(`${title}: ${scenario.summary}`);
-      const context = contextOf(options, random, (line) => options.report(`${title}: ${line}`));
-      if (!(await run(name, () => scenario.run(context, shared)))) break;
+      const context = contextOf(options, random, data, (line) => options.report(`${title}: ${line}`));
+      if (!(await run(name, async () => withRepair(await scenario.run(context, shared), data)))) break;
     }
     hasFinished = true;
   } finally {
@@ -64,14 +79,25 @@ export async function runScenarios(
       plugin.end && run(FINAL_CHECK_NAME, () => plugin.end?.(outerContext, shared) as Promise<ScenarioVerdict>);
     await (hasFinished ? finalCheck : finalCheck?.catch(() => undefined));
   }
-  const broken = results.flatMap(({ scenario, broken: violations }) =>
-    violations.map((text) => `${scenario}: ${text}`),
-  );
+  return { system, cluster, startedAt, seed, results, ...judge(results, await data.compare({ hasEndedEarly })) };
+}
+
+/** Waits until a wiped member is intact again. What the scenario has found is kept if that fails. */
+async function withRepair(verdict: ScenarioVerdict, data: DataWatch): Promise<ScenarioVerdict> {
+  const repair = await runOrSkip(() => data.awaitRepair().then(() => mergeVerdicts()));
+  return { ...repair, ...verdict, broken: [...verdict.broken, ...repair.broken] };
+}
+
+function judge(results: readonly ScenarioResult[], comparison: Comparison | undefined) {
+  const broken = [
+    ...results.flatMap(({ scenario, broken: violations }) => violations.map((text) => `${scenario}: ${text}`)),
+    ...(comparison?.unexplained ?? []),
+  ];
   const areAllSkipped = results.every(
     ({ scenario, skipped }) => skipped !== undefined || scenario === FINAL_CHECK_NAME,
   );
   const noVerdict = results.find((each) => each.noVerdict)?.noVerdict ?? (areAllSkipped ? NOTHING_SHOWN : undefined);
-  return { system, cluster, startedAt, seed, results, broken, ...(noVerdict !== undefined && { noVerdict }) };
+  return { broken, ...comparisonFacts(comparison), ...(noVerdict !== undefined && { noVerdict }) };
 }
 
 /** If this cluster does not support a scenario, that is not a violation: the report says that it was skipped. */
@@ -89,7 +115,12 @@ async function runOrSkip(
   }
 }
 
-function contextOf(options: RunScenariosOptions, random: Random, log: (line: string) => void): ScenarioContext {
+function contextOf(
+  options: RunScenariosOptions,
+  random: Random,
+  data: DataWatch,
+  log: (line: string) => void,
+): ScenarioContext {
   const { context, holdMs, timeoutMs, signal } = options;
   const pause = (forMs: number): Promise<void> => delay(forMs, undefined, signal && { signal });
   const pods = async () => {
@@ -100,6 +131,7 @@ function contextOf(options: RunScenariosOptions, random: Random, log: (line: str
   const findCause = () => pods().then(findUnschedulable, () => undefined);
   return {
     ...context,
+    data,
     holdMs,
     log,
     say: log, // Former name
@@ -122,14 +154,22 @@ export function scenarioSummary(report: ScenarioReport): string {
   const lines = results.flatMap((result) => [
     `  ${result.scenario.padEnd(14)} ${resultLabel(result)}  ${(result.durationMs / 1000).toFixed(1)} s`,
     ...Object.entries(result.facts).map(([name, value]) => `    ${name}: ${value}`),
+    ...(result.notes ?? []).map((note) => `    ${note}`),
     ...result.broken.map((violation) => `    BROKEN: ${violation}`),
     ...(result.skipped === undefined ? [] : [`    ${skippedText("it", result.skipped)}`]),
   ]);
-  return [`${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`, "", ...lines].join("\n");
+  const unexplained = (report.comparison?.unexplained ?? []).map((violation) => `  BROKEN: ${violation}`);
+  return [`${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`, "", ...lines, ...unexplained].join("\n");
 }
 
 /** The verdict in a few words. */
-export function scenarioVerdict({ broken, noVerdict, results }: ScenarioReport): string {
+export function scenarioVerdict(report: ScenarioReport): string {
+  const { comparison, noVerdict } = report;
+  const verdict = verdictOfResults(report);
+  return comparison && noVerdict === undefined ? `${verdict}; ${comparisonText(comparison)}` : verdict;
+}
+
+function verdictOfResults({ broken, noVerdict, results }: ScenarioReport): string {
   if (broken.length > 0) return `${broken.length} promises broken`;
   if (noVerdict !== undefined) return `no verdict. ${noVerdict}`;
   const untried = new Set(results.filter(({ skipped }) => skipped !== undefined).map(({ scenario }) => scenario));

@@ -4,6 +4,7 @@
  * afterwards. Its module exports them as `drill`.
  */
 import type { ScenarioContext } from "../context.ts";
+import type { Comparison } from "../storage/comparison.ts";
 
 export interface ScenarioVerdict {
   /** What was done and measured, for people to read. */
@@ -43,6 +44,8 @@ export interface ScenarioPlugin<Shared = undefined> {
 export interface ScenarioResult extends ScenarioVerdict {
   readonly scenario: string;
   readonly durationMs: number;
+  /** What a disk fault has changed, and how it was repaired, as sentences. */
+  readonly notes?: readonly string[];
 }
 
 export interface ScenarioReport {
@@ -51,6 +54,8 @@ export interface ScenarioReport {
   readonly startedAt: string;
   readonly seed: number;
   readonly results: readonly ScenarioResult[];
+  /** The final check of the members' data. Absent for a system that has none, and in older reports. */
+  readonly comparison?: Comparison;
   /** Set if the drill was inconclusive, with the reason. */
   readonly noVerdict?: string;
   /** The violated guarantees of all scenarios, each with the scenario's name before it. */

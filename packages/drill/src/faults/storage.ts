@@ -1,0 +1,110 @@
+/** Faults of the embedded cluster that change what is on a member's disk. Both kinds of drill use them. */
+import { setTimeout as delay } from "node:timers/promises";
+import { nameOf } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import type { ScenarioContext } from "../context.ts";
+import { type CopiesContext, membersLike, requireCopies } from "../storage/copies.ts";
+import { type FileDamage, requireEmbeddedCluster, strike } from "./fault-objects.ts";
+import { hasRestarted } from "./signals.ts";
+import type { Fault } from "./types.ts";
+
+export interface StorageContext
+  extends CopiesContext,
+    Pick<ScenarioContext, "kube" | "namespace" | "holdMs" | "random" | "pause" | "log"> {
+  /** Called when the preparations are over. */
+  markStart?(): void;
+}
+
+interface StorageFault {
+  /** `whose` is as in "the leader's". */
+  summary(whose: string): string;
+  /** Resolves with what was done, once the pods have started again. Rejects with `impossible` if nothing was. */
+  inject(context: StorageContext, pod: Pod): Promise<string>;
+}
+
+const MAX_FILES_SHOWN = 4;
+
+const damaging =
+  (kind: "bit-flip" | "lost-tail" | "old-volume"): StorageFault["inject"] =>
+  async (context, pod) => {
+    await requireEmbeddedCluster(context);
+    const copies = await requireCopies(context, pod);
+    const isOldVolume = kind === "old-volume";
+    // While the others run, an old member merely catches up. It is dangerous when it can win the first election.
+    const settings = isOldVolume
+      ? { afterMs: context.holdMs, restartCopies: true }
+      : { seed: Math.floor(context.random() * 2 ** 32) };
+    const expect = () => context.data?.expectDamage(nameOf(pod), { canHide: !isOldVolume });
+    return strikeAndRestart(context, { kind, pods: [nameOf(pod)], copies, ...settings }, expect);
+  };
+
+/** No damage is expected: a member must survive this without a repair. */
+const cutPower = (context: StorageContext, pods: readonly Pod[]): Promise<string> =>
+  strikeAndRestart(context, { kind: "power-loss", pods: pods.map(nameOf), afterMs: context.holdMs });
+
+const STORAGE_FAULTS = {
+  "bit-flip": { summary: (whose) => `one bit of ${whose} stored data flipped`, inject: damaging("bit-flip") },
+  "lost-tail": { summary: (whose) => `the end of one of ${whose} files lost`, inject: damaging("lost-tail") },
+  "old-volume": {
+    summary: (whose) => `${whose} volume set back to a snapshot, and all members started together`,
+    inject: damaging("old-volume"),
+  },
+  "power-loss": {
+    summary: () => "all members killed at once, and their unsynced writes dropped",
+    inject: async (context, pod) => cutPower(context, membersLike(pod, await context.pods())),
+  },
+  "power-loss-one": {
+    summary: (whose) => `${whose} pod killed, and its unsynced writes dropped`,
+    inject: (context, pod) => cutPower(context, [pod]),
+  },
+} satisfies Readonly<Record<string, StorageFault>>;
+
+async function strikeAndRestart(
+  context: StorageContext,
+  spec: Parameters<typeof strike>[1],
+  onStruck?: () => void,
+): Promise<string> {
+  const before = await context.pods();
+  const { affected, damage } = await strike(context, spec);
+  onStruck?.();
+  const killed = before.filter((pod) => affected.includes(`${context.namespace}/${nameOf(pod)}`));
+  const how = `${killed.map(nameOf).join(", ")} killed; ${damageText(damage)}`;
+  context.data?.note(`${spec.kind}: ${how}.`);
+  await context.waitFor("the pods to start again", async () => {
+    const now = new Map((await context.pods()).map((pod) => [nameOf(pod), pod]));
+    return killed.every((pod) =>
+      hasRestarted({ pod, container: pod.spec?.containers[0]?.name ?? "" }, now.get(nameOf(pod))),
+    );
+  });
+  return how;
+}
+
+function damageText(damage: readonly FileDamage[]): string {
+  const shown = damage
+    .slice(0, MAX_FILES_SHOWN)
+    .map(
+      ({ pod, file, offset, change }) => `${pod}:${file}${offset === undefined ? "" : ` at byte ${offset}`}: ${change}`,
+    );
+  if (damage.length > shown.length) shown.push(`and ${damage.length - shown.length} more`);
+  return shown.join("; ") || "no write was there to take back";
+}
+
+/** Makes something of each storage fault, under the fault's name. */
+export const mapStorageFaults = <T>(whose: string, make: (summary: string, inject: StorageFault["inject"]) => T) =>
+  Object.fromEntries(
+    Object.entries(STORAGE_FAULTS).map(([name, { summary, inject }]) => [
+      name,
+      make(`${summary(whose)} (embedded cluster only)`, inject),
+    ]),
+  ) as Readonly<Record<keyof typeof STORAGE_FAULTS, T>>;
+
+export const storageFaults = mapStorageFaults(
+  "the leader's",
+  (summary, inject): Fault => ({
+    endsTerm: true,
+    summary,
+    inject: async (input) => ({
+      how: await inject({ random: Math.random, pause: delay, ...input.context, ...input }, input.pod),
+    }),
+  }),
+);
