@@ -9,14 +9,13 @@ import { toInteger } from "../bytes/integers.ts";
 import { EvmError } from "../errors.ts";
 import { asRlpBytes, asRlpList, decodeRlp, type Rlp } from "../rlp/decode.ts";
 import type { StateRestorer } from "../state/restore.ts";
-import { openStateStore } from "../state/store.ts";
 import { snapshotVerifier } from "../state/verify-snapshot.ts";
 import type { BlockId } from "../state/versions.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { type ExecutedBlock, unpackReceipts } from "./codec.ts";
 import { COPY_NAME, COPY_VERSION } from "./copy.ts";
-import { type Genesis, genesisBlock } from "./genesis.ts";
-import { genesisState } from "./genesis-state.ts";
+import type { Genesis } from "./genesis.ts";
+import { genesisIdOf } from "./genesis-state.ts";
 import { rlpItems } from "./import.ts";
 
 /** Takes what has passed the checks. */
@@ -31,11 +30,7 @@ export interface CopyTarget {
  * newest block. Rejects as `Chain.restore` does.
  */
 export async function verifyCopy(chunks: AsyncIterable<Bytes>, genesis?: Genesis): Promise<BlockId> {
-  const first = genesis && genesisBlock(genesis, genesisState(genesis, openStateStore()).root).header;
-  const reader = new CopyReader(
-    { state: snapshotVerifier },
-    first && { number: first.number, hash: hashHeader(first) },
-  );
+  const reader = new CopyReader({ state: snapshotVerifier }, genesis && genesisIdOf(genesis));
   for await (const item of rlpItems(chunks)) if (!(await reader.take(item))) break;
   return reader.finish().newest;
 }
