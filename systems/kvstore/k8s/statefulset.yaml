@@ -223,11 +223,11 @@ spec:
                   name: kvstore-config
                   key: SENTINEL_MASTER_NAME
                   optional: true
-          # A start takes seconds. But if the data file is shorter than its header says, its pages are checked first,
-          # which can take ten seconds for each GB.
+          # Not the clients' port, which stays closed while a member checks its data or waits for its repair.
           startupProbe:
-            tcpSocket:
-              port: client
+            httpGet:
+              path: /healthz/live
+              port: health
             periodSeconds: 1
             failureThreshold: 900
           # A frozen process keeps its clients' connections open, and a Service does not close them. Clients can only go

@@ -64,6 +64,25 @@ groups:
         annotations:
           summary: One write in a hundred takes longer than 250 ms to be acknowledged.
           action: "In sync mode the slowest in-sync disk decides: compare the members' disks and the lag of replicas."
+      - alert: KvstoreDataDamaged
+        expr: max by (instance) (kvstore_data_damaged) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The data at {{ $labels.instance }} is damaged, and has not been repaired for five minutes."
+          action: "coracle verify kvstore names the file. A large copy takes time. Without an intact primary nothing is repaired: delete no claim, and see 'Damaged data' in the operating guide."
+      - alert: KvstoreDataDiverged
+        expr: max by (shard) (kvstore_data_diverged) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Members hold different data, and no majority says which is right. Nobody is repaired.
+          action: "coracle verify kvstore names them. Back up each, switch over to the one that you trust, and delete the others' claims and pods."
+      - alert: KvstoreDataRepaired
+        expr: max by (instance) (increase(kvstore_data_repairs_total[1d])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has replaced damaged data within the last day. Its disk is suspect."
+          action: "The damaged files are in /data/quarantine. Check the node's disk and memory; if it happens again, replace the volume."
       - alert: KvstoreDiskFilling
         expr: min by (instance) (kvstore_disk_free_bytes >= 0) < 268435456
         for: 1m

@@ -1,8 +1,10 @@
 /** The dashboard and the alerts may only name metrics that a member exports. */
+
 import { readFileSync } from "node:fs";
 import { serveHealth } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
+import { monitorData } from "../src/node/member-data.ts";
 import { registerMetrics } from "../src/node/metrics.ts";
 import type { Replica } from "../src/node/running-replica.ts";
 import { registerShardMetrics } from "../src/node/sharding/metrics.ts";
@@ -21,6 +23,8 @@ async function exported(shards?: number): Promise<{ names: string[]; text: strin
   const metrics = registerMetrics(health.metrics);
   const log = { status: () => ({ ...solo.log.status(), replicas: [replica] }) };
   metrics.observe({ ...solo, log, disk: { freeBytes: 1e9, refusal: () => "full" } } as unknown as Replica);
+  const guard = { problem: () => undefined, digests: () => [] };
+  monitorData(guard as never, health, { id: "kvstore-0" } as never);
   const layout = shards === undefined ? null : { shards };
   const report = { layout, isCoordinator: true, slotsLeft: 7, slotsUnavailable: 0, problems: [], shards: [] };
   const topology = { shard: 0, wanted: () => shards, subscribe: () => () => undefined };

@@ -1,4 +1,5 @@
 /** The program as users run it: started, killed, started again, and used through its own client. */
+
 import { spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { pathsOpenToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
 import { tempDir } from "./support/fixtures.ts";
+import { flipInRow } from "./support/pages.ts";
 import { cleanEnv, PROGRAM, type ServerProcess, startProcess } from "./support/server-process.ts";
 
 let dir: string;
@@ -32,13 +34,6 @@ function kvstore(...args: string[]) {
     env: cleanEnv(),
   });
   return { stdout, stderr, status };
-}
-
-/** Asks a server with a damaged file for all keys, which ends the server or is refused. */
-async function commands(server: ServerProcess): Promise<string> {
-  const answer = await callOnce(target(server.port), "KEYS", "*").then(String, String);
-  await server.kill("SIGKILL");
-  return answer;
 }
 
 describe("kill -9 in the middle of writing", () => {
@@ -99,19 +94,22 @@ describe("a server", () => {
     await expect(startProcess(data)).rejects.toThrow(/exited with 1.*is damaged.*restore the last backup/s);
   });
 
-  it("reports a damaged data file after repeated crashes", async () => {
+  it("stops serving when it meets damage, keeps the file, and serves the rest with --ignore-damage", async () => {
     const first = await start();
-    const pairs = Array.from({ length: 3000 }, (_, i) => [`k${i}`, "v".repeat(200)]).flat();
-    await callOnce(target(first.port), "MSET", ...pairs);
+    await callOnce(target(first.port), "MSET", "bad", "precious", "good", "1");
     await first.kill("SIGTERM");
+    const second = await start("--read-from-replica", "stale");
     const file = join(data, "state", "data.mdb");
+    flipInRow(file, "precious");
+    for (const words of [["GET", "bad"], ["GET", "good"], ["SET", "new", "1"], ["SNAPSHOT"]])
+      await expect(callOnce(target(second.port), ...words)).rejects.toThrow(/^MISCONF .*data.mdb/);
+    await second.kill("SIGTERM");
     const bytes = await readFile(file);
-    // Keep the meta pages, and overwrite what they lead to.
-    bytes.fill(0xfe, 3 * 4096);
-    await writeFile(file, bytes);
-    const words: string[] = [];
-    for (let i = 0; i < 3; i++) words.push(await startProcess(data).then(commands, String));
-    expect(words.at(-1)).toMatch(/exited with 1.*is damaged: .*move this member's whole data folder away/s);
+    await expect(start()).rejects.toThrow(/exited with 1.*data.mdb is damaged: .*IGNORE_DAMAGE/s);
+    expect(bytes.equals(await readFile(file))).toBe(true);
+    const third = await start("--ignore-damage");
+    await expect(callOnce(target(third.port), "GET", "bad")).rejects.toThrow(/^MISCONF /);
+    expect(await callOnce(target(third.port), "INCR", "good")).toBe(2);
   });
 
   it("refuses settings that are invalid, naming each", async () => {

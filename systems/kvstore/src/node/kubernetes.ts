@@ -2,6 +2,7 @@
  * `kvstore server` in a pod. A Lease decides which member is the primary, and the pod's labels and readiness follow
  * from that.
  */
+
 import { connectKube, type KubeClient } from "@coracle/kube";
 import {
   createElection,
@@ -20,10 +21,12 @@ import {
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
 import { liveness, readiness } from "./health.ts";
+import { exitingOnSigterm, replicaPhase } from "./lifecycle.ts";
 import { registerMetrics } from "./metrics.ts";
 import { PeerAuthRollout } from "./peer-auth.ts";
 import { PreferredPrimary } from "./preferred-primary.ts";
 import { startReplica } from "./replica.ts";
+import type { ReplicaOptions } from "./replica-options.ts";
 import { announceRoles } from "./roles.ts";
 import type { Replica } from "./running-replica.ts";
 import type { ServerSettings } from "./settings.ts";
@@ -71,7 +74,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   const metrics = registerMetrics(health.metrics);
   // The others would refuse a member that has not read the secret yet.
   await secret.looked();
-  const started = await startReplica({
+  const options: ReplicaOptions = {
     id: identity.name,
     settings,
     host,
@@ -86,8 +89,10 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       settings.sentinelPort ?? 0,
       () => pods?.peers() ?? [{ id: identity.name, host: identity.ip ?? "" }],
     ),
+    health,
     metrics: metrics.log,
-  });
+  };
+  const started = await exitingOnSigterm(() => startReplica(options));
   replica = started;
   const preferred = new PreferredPrimary({
     id: identity.name,
@@ -122,7 +127,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       { name: "secret", stop: () => secret.stop() },
       { name: "label", stop: () => label.stop() },
       { name: "election", start: () => election.start(), stop: () => election.stop() },
-      { name: "replica", stop: () => started.stop() },
+      replicaPhase(started),
       sharding.phase(election, started),
       { name: "admission", start: () => peerAuth.start(), stop: () => peerAuth.stop() },
       { name: "preferred-primary", start: () => preferred.start(), stop: () => preferred.stop() },

@@ -1,10 +1,12 @@
 /** A member's background tasks: checking the disk, removing ("reaping") expired keys, handing over after a hang. */
+
 import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { runWithin } from "../shared-timers.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import { encodeEntry } from "../store/entry.ts";
+import { unlessDamaged } from "../store/integrity/damage.ts";
 import { operation } from "../store/operations.ts";
 import type { Store } from "../store/store.ts";
 
@@ -65,10 +67,11 @@ export function reapExpired(
   let isStopped = false;
   let cancel: (() => void) | undefined;
   let startedAt = 0;
+  const nextReap = () => unlessDamaged(() => store.nextReap());
   const scheduleNext = (hasReaped: boolean): void => {
     // The store may be closed by now.
     if (isStopped) return;
-    const nextDueAt = log.status().role === "primary" ? store.nextReap() : undefined;
+    const nextDueAt = log.status().role === "primary" ? nextReap() : undefined;
     const hasMore = hasReaped && nextDueAt !== undefined && nextDueAt <= startedAt;
     cancel = runWithin(hasMore ? 0 : nextDueAt === undefined ? IDLE_REAP_MS : REAP_MS, reapOrWait);
   };
@@ -79,7 +82,7 @@ export function reapExpired(
   };
   /** Resolves with whether an entry was applied. */
   const reap = async (): Promise<boolean> => {
-    const nextDueAt = store.nextReap();
+    const nextDueAt = nextReap();
     startedAt = store.clockMs();
     if (isDataFrozen() || nextDueAt === undefined || nextDueAt > startedAt || log.status().role !== "primary")
       return false;

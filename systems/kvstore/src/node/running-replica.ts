@@ -1,5 +1,5 @@
 /** The components of a running member, as `startReplica` returns them. */
-import type { ReplicatedLog } from "@coracle/lease-log";
+import type { DataGuard, ReplicatedLog } from "@coracle/lease-log";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { KvServer } from "../server/server.ts";
 import type { TlsTerminator } from "../server/tls-terminator.ts";
@@ -8,6 +8,9 @@ import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
 
 export interface Replica {
+  readonly guard: DataGuard;
+  /** Aborts with the reason when the member must be stopped and started again, as for a repair. */
+  readonly mustRestart: AbortSignal;
   readonly store: Store;
   readonly log: ReplicatedLog;
   readonly disk: DiskGuard;

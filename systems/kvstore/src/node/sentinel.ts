@@ -10,7 +10,7 @@ import { type Passwords, passwordsOf } from "../server/passwords.ts";
 import type { KvServer } from "../server/server.ts";
 import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Shards } from "../shards/types.ts";
-import type { ReplicaOptions } from "./replica.ts";
+import type { ReplicaOptions } from "./replica-options.ts";
 
 interface MemberComponents {
   readonly log: ReplicatedLog;

@@ -102,6 +102,12 @@ export const SETTINGS = {
     min: 0,
     max: 1_000_000,
   }),
+  ignoreDamage: setting.boolean({
+    help: "serve what is readable of damaged data; only for when no member has an intact copy",
+  }),
+  skipEntry: setting.string({
+    help: "for a server without replication: skip the log entry EPOCH:INDEX, which has stopped it",
+  }),
   password: setting.secret({
     help: "password that clients must send with AUTH; may be several, one a line",
     env: "KVSTORE_PASSWORD",
@@ -148,6 +154,9 @@ export const SETTINGS = {
   clusterDomain: setting.string({ help: "the cluster's DNS domain", default: "cluster.local" }),
 } as const;
 
-export type ServerSettings = ConfigOf<typeof SETTINGS>;
+type AllSettings = ConfigOf<typeof SETTINGS>;
+type EmergencySetting = "ignoreDamage" | "skipEntry";
+
+export type ServerSettings = Omit<AllSettings, EmergencySetting> & Partial<Pick<AllSettings, EmergencySetting>>;
 
 export const mibToBytes = (mib: number): number => mib * MIB;

@@ -1,6 +1,9 @@
 /** `kvstore server` without Kubernetes: one primary on this machine, with the same store, log and commands. */
+
 import { type Logger, runPod, serveHealth } from "@coracle/pod";
+import { replicaPhase } from "./lifecycle.ts";
 import { createLocalElection } from "./local-election.ts";
+import { monitorData } from "./member-data.ts";
 import { startReplica } from "./replica.ts";
 import type { ServerSettings } from "./settings.ts";
 
@@ -10,7 +13,7 @@ export const STANDALONE_ID = "standalone";
 export async function runStandalone(settings: ServerSettings, logger: Logger): Promise<void> {
   const host = settings.host ?? "127.0.0.1";
   const election = createLocalElection(STANDALONE_ID);
-  const replica = await startReplica({
+  const options = {
     id: STANDALONE_ID,
     settings,
     host,
@@ -18,8 +21,10 @@ export async function runStandalone(settings: ServerSettings, logger: Logger): P
     peers: undefined,
     logger,
     clientAddress: () => `${host}:${settings.port}`,
-  });
+  };
+  const replica = await startReplica(options);
   const health = await serveHealth({ host, port: settings.healthPort });
+  const monitor = monitorData(replica.guard, health, options);
   await runPod({
     logger,
     health,
@@ -31,7 +36,8 @@ export async function runStandalone(settings: ServerSettings, logger: Logger): P
         start: () => election.start((record) => replica.log.candidacy(record)),
         stop: () => election.stop(),
       },
-      { name: "replica", stop: () => replica.stop() },
+      replicaPhase(replica),
+      { name: "scrubber", start: () => monitor.start(), stop: () => monitor.stop() },
     ],
   });
   logger.info("Starting as MASTER", {

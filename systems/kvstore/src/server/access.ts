@@ -10,7 +10,7 @@
  * | `NOREPLICAS`        | nothing was written; too few replicas to be safe                   | try again            |
  * | `TRYAGAIN`          | nothing was written; too many writes are waiting                   | slow down, try again |
  * | `BUSY`              | nothing was done; a slow script is running                         | try again            |
- * | `MISCONF`           | nothing was written; the disk is (nearly) full                     | call the operator    |
+ * | `MISCONF`           | nothing was written; the disk is (nearly) full or damaged          | call the operator    |
  * | `UNCERTAIN`         | the write may or may not survive: the primary changed meanwhile    | read, then try again |
  */
 
@@ -85,6 +85,13 @@ const canBufferRemoval = ({ problem, fill }: Backend["store"], freesSpace: Frees
 
 /** Whether a read can be answered at once, as is nearly always the case on the primary. */
 export const canReadNow = ({ log, store }: Backend): boolean => log.canRead() && !store.isRestoring;
+
+/** Refuses to hand out data that is known to be wrong. Among members that merely differ, this one may be right. */
+export function checkIntact(backend: Backend): ReplyError | undefined {
+  const found = backend.dataProblem?.();
+  if (!found || found.state === "diverged") return undefined;
+  return new ReplyError(`MISCONF this member is out of service: ${found.file}: ${found.problem}`);
+}
 
 /** Refuses commands that only the primary may run. For commands that do not use the log. */
 export function checkPrimary(backend: Backend): ReplyError | undefined {

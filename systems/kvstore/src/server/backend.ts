@@ -1,6 +1,6 @@
 /** The interface through which the Redis server reaches its member's store, replicated log and disk. */
 
-import type { Damage } from "@coracle/base/integrity";
+import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
@@ -26,6 +26,8 @@ export interface Backend {
   clientAddress(id: string): string | undefined;
   /** Called when a command has met damaged data, on whichever thread. */
   onDamage?(damage: Damage): void;
+  /** What is known to be wrong with this member's data. */
+  dataProblem?(): IntegrityProblem | undefined;
 }
 
 /** Why this member refuses writes, whether it is the primary or not. */

@@ -3,8 +3,18 @@
  * that kill members, and for benchmarks. `ProcessGroup` starts it. Arguments: id, Lease duration in ms, then the flags
  * of `kvstore server`.
  */
-import { createElection, createLogger, type LeaseAccess, type LeaseObject, loadConfig, runPod } from "@coracle/pod";
+
+import {
+  createElection,
+  createLogger,
+  type LeaseAccess,
+  type LeaseObject,
+  loadConfig,
+  runPod,
+  serveHealth,
+} from "@coracle/pod";
 import { KvStoreError } from "../errors.ts";
+import { replicaPhase } from "../node/lifecycle.ts";
 import { startReplica } from "../node/replica.ts";
 import type { Replica } from "../node/running-replica.ts";
 import { SETTINGS } from "../node/settings.ts";
@@ -80,6 +90,8 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
     candidacy: (record) => replica?.log.candidacy(record) ?? { abstain: "still starting" },
     logger,
   });
+  const health = await serveHealth({ host: HOST, port: settings.healthPort, defaultMetrics: false });
+  parent.send({ type: "starting", healthPort: health.port });
   const started = await startReplica({
     id,
     settings,
@@ -89,6 +101,7 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
     // As in Kubernetes, so that measurements are realistic.
     proof: { secrets: () => ["what the members of a test know"] },
     logger,
+    health,
     clientAddress: (other) => addressOf(parent.directory.peers(), other),
   });
   replica = started;
@@ -96,10 +109,7 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
   await runPod({
     logger,
     drainMs: 0,
-    phases: [
-      { name: "election", start: () => election.start(), stop: () => election.stop() },
-      { name: "replica", stop: () => started.stop() },
-    ],
+    phases: [{ name: "election", start: () => election.start(), stop: () => election.stop() }, replicaPhase(started)],
   });
 }
 

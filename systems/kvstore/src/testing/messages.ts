@@ -9,6 +9,7 @@ export interface PeerAddress {
 }
 
 export type FromMember =
+  | { readonly type: "starting"; readonly healthPort: number }
   | { readonly type: "listening"; readonly port: number; readonly replicationPort: number }
   | { readonly type: "lease"; readonly call: number; readonly verb: "read" }
   | {

@@ -19,6 +19,8 @@ export interface ProcessGroupOptions {
   readonly dir: string;
   /** Data folders of single members, by id, which are used instead. */
   readonly dirs?: Readonly<Record<string, string>>;
+  /** Fixed replication ports, by id. Only at such a port do the others find a member that waits for its repair. */
+  readonly replicationPorts?: Readonly<Record<string, number>>;
   /** Default 1 s. */
   readonly leaseMs?: number;
   /** Flags of `kvstore server` for every member. */
@@ -43,6 +45,9 @@ export class ProcessGroup implements AsyncDisposable {
   readonly #options: ProcessGroupOptions;
   readonly #lease = memoryLease("kvstore-leader");
   readonly #members = new Map<string, MemberProcess>();
+  /** All processes, also those that don't accept connections yet. */
+  readonly #children = new Map<ChildProcess, Promise<unknown>>();
+  readonly #healthPorts = new Map<string, number>();
 
   constructor(options: ProcessGroupOptions) {
     this.#options = options;
@@ -54,6 +59,11 @@ export class ProcessGroup implements AsyncDisposable {
 
   dirOf(id: string): string {
     return this.#options.dirs?.[id] ?? join(this.#options.dir, id);
+  }
+
+  /** Undefined while the member's process does not run. */
+  healthPortOf(id: string): number | undefined {
+    return this.#healthPorts.get(id);
   }
 
   /** The running member that holds the Lease. */
@@ -79,8 +89,9 @@ export class ProcessGroup implements AsyncDisposable {
 
   /** Resolves once the member accepts connections. If it ends before, rejects with its output. */
   start(id: string): Promise<MemberProcess> {
-    const { leaseMs = 1000, flags = [], nodeFlags = [], onLine } = this.#options;
-    const argv = ["--data-dir", this.dirOf(id), "--port", "0", "--replication-port", "0", ...flags];
+    const { leaseMs = 1000, flags = [], nodeFlags = [], replicationPorts, onLine } = this.#options;
+    const ports = ["--port", "0", "--health-port", "0", "--replication-port", String(replicationPorts?.[id] ?? 0)];
+    const argv = ["--data-dir", this.dirOf(id), ...ports, ...flags];
     const child = fork(PROGRAM, [id, String(leaseMs), ...argv], {
       execArgv: [...nodeFlags],
       env: { PATH: process.env.PATH, HOME: process.env.HOME },
@@ -93,20 +104,30 @@ export class ProcessGroup implements AsyncDisposable {
         for (const line of String(chunk).split("\n")) if (line !== "") onLine?.(id, line);
       });
     const exited = new Promise<number | null>((resolve) => child.once("exit", resolve));
+    this.#children.set(child, exited);
     return new Promise((resolve, reject) => {
       child.on("message", (message: FromMember) => {
         if (message.type === "lease") return void this.#answer(child, message);
-        resolve(this.#add(id, child, message, exited));
+        if (message.type === "listening") return resolve(this.#add(id, child, message, exited));
+        this.#healthPorts.set(id, message.healthPort);
+        this.#publish();
       });
       void exited.then((code) => {
+        this.#children.delete(child);
+        this.#healthPorts.delete(id);
         if (this.#members.get(id)?.child === child) this.#remove(id);
         reject(new KvStoreError("closed", `${id} exited with ${code}: ${output}`));
       });
     });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.members.map((member) => member.kill("SIGKILL")));
+  async killAll(): Promise<void> {
+    for (const child of this.#children.keys()) child.kill("SIGKILL");
+    await Promise.all(this.#children.values());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.killAll();
   }
 
   #add(
@@ -132,8 +153,11 @@ export class ProcessGroup implements AsyncDisposable {
   }
 
   #publish(): void {
-    const peers = this.members.map(({ address }) => address);
-    for (const { child } of this.members) send(child, { type: "peers", peers });
+    const expected = Object.entries(this.#options.replicationPorts ?? {})
+      .filter(([id]) => !this.#members.has(id))
+      .map(([id, port]) => ({ id, host: HOST, port, clientPort: 0 }));
+    const peers = [...this.members.map(({ address }) => address), ...expected];
+    for (const child of this.#children.keys()) send(child, { type: "peers", peers });
   }
 
   async #answer(child: ChildProcess, message: FromMember & { type: "lease" }): Promise<void> {

@@ -1,7 +1,9 @@
 /** Commands about the server, for clients that connect and for operators. */
+
 import type { LogStatus } from "@coracle/lease-log";
 import { messageOf } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
+import { checkIntact } from "../access.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
 import { splitAddress } from "../info/replication.ts";
@@ -30,6 +32,8 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
 async function snapshot(session: Session): Promise<Reply> {
   const { store } = session.server.backend;
+  const damaged = checkIntact(session.server.backend);
+  if (damaged) return damaged;
   const copy = await store.backup().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
   if (!copy) return LOADING;
   const { at: position, chunks } = copy;

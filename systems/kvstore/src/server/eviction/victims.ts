@@ -3,9 +3,10 @@
  * pool. The keys come from the sampler in runs of neighbours, so the pool is larger than Redis' and is filled from many
  * runs at once.
  */
-import { KvStoreError } from "../../errors.ts";
+
 import { usageOf } from "../../store/collections/encodings.ts";
 import { decode, isPacked } from "../../store/collections/head.ts";
+import { unlessDamaged } from "../../store/integrity/damage.ts";
 import { ROW_BYTES } from "../../store/size-counter.ts";
 import type { Store } from "../../store/store.ts";
 import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
@@ -167,15 +168,5 @@ export class VictimPool {
     if (!head || isPacked(head)) return sizeBytes;
     const partsBytes = unlessDamaged(() => usageOf(space.database(database), key, stored)) ?? 0;
     return sizeBytes + partsBytes + head.size * MEMBER_BYTES;
-  }
-}
-
-/** A corrupt row that no client has asked for must not crash the primary. */
-function unlessDamaged<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof KvStoreError && error.code === "damaged") return undefined;
-    throw error;
   }
 }

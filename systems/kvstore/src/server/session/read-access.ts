@@ -1,6 +1,6 @@
 /** Whether a client may read on this member. */
 import { ReplyError } from "../../reply.ts";
-import { failureReply, redirectToPrimary } from "../access.ts";
+import { checkIntact, failureReply, redirectToPrimary } from "../access.ts";
 import { activeShards, type Backend, type ReplicaReads } from "../backend.ts";
 import type { Session } from "./session.ts";
 
@@ -10,8 +10,10 @@ export const LOADING = new ReplyError("LOADING kvstore is copying the data from 
 export async function admitRead(session: Session): Promise<ReplyError | undefined> {
   const { backend } = session.server;
   if (backend.store.isRestoring) return LOADING;
-  const { role, primary, staleMs } = backend.log.status();
+  const { id, role, primary, staleMs } = backend.log.status();
   if (role === "primary") return barrier(backend);
+  const damaged = checkIntact(backend);
+  if (damaged) return primary === undefined || primary === id ? damaged : redirectToPrimary(backend, primary);
   const reads = replicaReadsOf(session);
   if (reads === "stale" || (reads === "bounded" && staleMs <= backend.maxStalenessMs)) return undefined;
   if (primary === undefined && reads === "bounded")

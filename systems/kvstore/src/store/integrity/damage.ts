@@ -18,3 +18,13 @@ export function asDamage(error: unknown, dir: string): unknown {
   const damage = damageIn(asLmdbDamage(error, dir));
   return damage ? damagedError(damage) : error;
 }
+
+/** For background tasks. The store has reported the damage already, so it need not end the process. */
+export function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof KvStoreError && error.code === "damaged") return undefined;
+    throw error;
+  }
+}
