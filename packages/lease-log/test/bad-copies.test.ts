@@ -56,10 +56,10 @@ it("repairs are granted one at a time, each after a scrub of the primary", () =>
   expect([granted(), granted()]).toEqual([[], []]);
   scrub();
   expect(granted()).toEqual(["b"]);
-  node.state("b", 5, 0, { session: 5 });
+  node.state("b", 5, 0, { session: 3 });
   expect(granted()).toEqual([]);
   expect(node.core.needsScrub).toBe(false);
-  node.ack("b", 5, 11, { session: 5 });
+  node.ack("b", 5, 11, { session: 3 });
   expect(granted()).toEqual([]);
   scrub();
   expect(granted()).toEqual(["c"]);

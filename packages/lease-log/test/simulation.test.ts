@@ -84,6 +84,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
       [
         change("candidacy.ts", "if (!meta.isComplete) return", "if (false) return"),
         change("leader.ts", "!isBootstrap && !meta.isComplete", "false"),
+        change("lost-entries.ts", "if (node.isVerified)", "if (true)"),
       ],
       2500,
     ],

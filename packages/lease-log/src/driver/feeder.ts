@@ -86,7 +86,8 @@ export class Feeder {
       (block) => this.#done(this.#send(feed, [block])),
       // Unless it is damage, the entries were dropped meanwhile. The replica's next session then gets a snapshot.
       (error: unknown) => {
-        this.#onReadError(error);
+        // A former primary may have truncated its log during the read.
+        if (this.#core.leadingEpoch === feed.epoch) this.#onReadError(error);
         this.#done(notSent(feed));
       },
     );
