@@ -87,7 +87,7 @@ describe.runIf(hasProc).each(isolationLevels)("power-loss with isolation %s", (i
   test("drops what was not synced, and nothing that was", async ({ onTestFinished }) => {
     const cluster = await openCluster({ isolation });
     onTestFinished(() => cluster.stop());
-    const agent = await startAgent(cluster, "db");
+    const agent = await startAgent(cluster, "db", { securityContext: { runAsUser: 1000, fsGroup: 1000 } });
     for (const name of Object.keys(cases))
       await agent.run(inFolder(name, `fs.mkdirSync(dir); fs.writeFileSync(file, "old")`));
     await agent.run(

@@ -1,6 +1,6 @@
 /** A power failure: pods record their changes for a while, are killed at once, and lose what they have not synced. */
 import { rm } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { hasProc } from "../../kubelet/process/proc.ts";
 import type { PodDamage } from "../../machinery/fault-spec/api.ts";
@@ -31,7 +31,9 @@ export async function cutPower(
   const { registry, processes, live, volumes } = environment;
   const targets = targetsOf(settings, environment, fault);
   const pods = targets.map(({ pod }) => pod);
-  const rules = new Map(targets.map(({ pod, journal }) => [pod.metadata.uid, { journal }]));
+  const rules = new Map(
+    targets.map(({ pod, journal }) => [pod.metadata.uid, { journal: relative(dirname(live.fileFor(pod)), journal) }]),
+  );
   let disarm: (() => void) | undefined;
   try {
     for (const { journal } of targets) await createJournal(journal);

@@ -51,10 +51,13 @@ export function asUser(spec: ContainerSpec, user: ProcessUser, clusterDir: strin
   const isInClusterDir = (path: string): boolean => path.startsWith(`${clusterDir}/`);
   const clusterPaths = [...spec.hostDirs, ...spec.mounts.map(({ mountPath }) => mountPath)].filter(isInClusterDir);
   if (!spec.hostDirs.every((path) => isInClusterDir(path) || isOpenToAll(path))) return undefined;
+  // A folder inside another one stays there, so that relative paths between them hold.
+  const relocate = (path: string): string =>
+    `${clusterPaths.includes(dirname(path)) ? relocate(dirname(path)) : "/run/coracle"}/${basename(path)}`;
   const relocatedMounts = clusterPaths.map((path) => ({
     hostPath: path,
-    mountPath: `/run/coracle/${basename(path)}`,
-    isReadOnly: true,
+    mountPath: relocate(path),
+    isReadOnly: spec.mounts.find(({ mountPath }) => mountPath === path)?.isReadOnly ?? true,
     isFile: false,
   }));
   // `mapPaths` replaces `mountPath` by `hostPath`. Here it must go the other way, so swap the two.

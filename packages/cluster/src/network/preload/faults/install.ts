@@ -2,6 +2,7 @@
  * Makes a Node.js program experience the faults of its pod. All functions are wrapped at the start, because programs
  * keep references to what they import.
  */
+import { dirname } from "node:path";
 import { followFile } from "../follow-file.ts";
 import { wrapClock } from "./clock.ts";
 import { wrapDisk } from "./disk.ts";
@@ -15,7 +16,7 @@ export function installFaults(file: string | undefined): void {
   const followed = followFile<PodFaults>(file, {});
   const { current } = followed;
   wrapClock(() => current().clock);
-  const checkForPowerLoss = followPowerLoss(followed);
+  const checkForPowerLoss = followPowerLoss(followed, dirname(file));
   wrapDisk(() => {
     checkForPowerLoss();
     return current().disk;

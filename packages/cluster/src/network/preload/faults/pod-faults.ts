@@ -31,7 +31,7 @@ export interface PodFaults {
   readonly clock?: readonly ClockSkew[];
   readonly disk?: readonly DiskFault[];
   readonly network?: readonly DelayFault[];
-  /** While a power loss is armed, the file in which to record how changes are undone. */
+  /** The undo journal of an armed power loss, relative to the folder of this file, whose path varies by pod. */
   readonly journal?: string;
 }
 

@@ -6,6 +6,7 @@
  * be wrapped until a fault is armed. A write by a call that is not listed here is kept, like one of native code.
  */
 import { constants } from "node:fs";
+import { join } from "node:path";
 import type { FollowedFile } from "../follow-file.ts";
 import { type Method, wrap } from "../wrap.ts";
 import { ARMING_MS } from "./journal-records.ts";
@@ -53,17 +54,17 @@ const calls: Readonly<Record<string, BeforeCall>> = {
  * Records whenever the pod's faults name a journal. Call the returned function before each write and sync: a worker
  * that waits with `Atomics.wait` hears of no change, and may be the one that syncs what others write.
  */
-export function followPowerLoss(faults: FollowedFile<PodFaults>): () => void {
+export function followPowerLoss(faults: FollowedFile<PodFaults>, dir: string): () => void {
   const recorder = new Recorder();
-  const follow = (): void => recorder.recordTo(faults.current().journal);
-  faults.onChange(follow);
-  follow();
+  const follow = ({ journal }: PodFaults): void => recorder.recordTo(journal && join(dir, journal));
+  faults.onChange(() => follow(faults.current()));
+  follow(faults.current());
   let checkedAtMs = 0;
   return () => {
     const nowMs = process.uptime() * 1000;
     if (nowMs - checkedAtMs < ARMING_MS) return;
     checkedAtMs = nowMs;
-    recorder.recordTo(faults.peek().journal);
+    follow(faults.peek());
   };
 }
 
