@@ -152,9 +152,11 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
+          # A node that repairs its chain listens to peers too.
           readinessProbe:
-            tcpSocket:
-              port: 2001
+            httpGet:
+              path: /healthz/ready
+              port: health
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 3

@@ -9,6 +9,25 @@ groups:
         annotations:
           summary: A node takes no blocks (1 disk full, 2 failed, 3 closed).
           action: "kubectl logs -n blockchain POD -c blockchain-node says why. A full disk is tried again by itself once there is room."
+      - alert: BlockchainDataDamaged
+        expr: blockchain_data_damaged == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: A node's chain or wallet file is damaged, and it does not serve.
+          action: "coracle status blockchain names the file. A chain is repaired once a peer has all blocks; a wallet file needs its backup."
+      - alert: BlockchainDataDiverged
+        expr: max by (block) (blockchain_utxo_digest) != min by (block) (blockchain_utxo_digest)
+        labels: { severity: critical }
+        annotations:
+          summary: Nodes have different coins after the same block.
+          action: "coracle verify blockchain names the node that differs. Delete its claim with -data- in the name, and its pod."
+      - alert: BlockchainDataRepaired
+        expr: increase(blockchain_data_repairs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A node has repaired damaged data, so its disk is suspect.
+          action: "Back up its wallets, and check or replace the disk. A damaged database is kept in the folder quarantine."
       - alert: BlockchainNoPeers
         expr: min(blockchain_peers_inbound + blockchain_peers_outbound) < 1
         for: 2m

@@ -106,7 +106,8 @@ describe("the manifests", () => {
 
   it("probe the expected endpoints", () => {
     const [miner, webserver] = sets.map(nodeOf);
-    for (const probe of ["livenessProbe", "readinessProbe"]) expect(miner[probe].tcpSocket.port).toBe(2001);
+    for (const probe of ["startupProbe", "livenessProbe"]) expect(miner[probe].tcpSocket.port).toBe(2001);
+    expect(miner.readinessProbe.httpGet).toEqual({ path: "/healthz/ready", port: "health" });
     expect(webserver.livenessProbe.httpGet.path).toBe("/api/health/live");
     expect(webserver.readinessProbe.httpGet.path).toBe("/api/health/ready");
     expect(podOf(sets[1]).initContainers.map(({ name }: Manifest) => name)).toEqual([

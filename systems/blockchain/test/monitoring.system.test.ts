@@ -1,6 +1,6 @@
 /** The dashboard and the alerts may only name metrics that a node exports. */
 import { readFileSync } from "node:fs";
-import { silentLogger } from "@coracle/pod";
+import { monitorIntegrity, silentLogger } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -24,6 +24,8 @@ async function exported(): Promise<string[]> {
   const buckets = createBuckets({ local: createLocalStore(Date.now), logger: silentLogger });
   const events = createEventHub({ subscribe: () => () => undefined });
   registerWebMetrics(registry).observe(buckets, events);
+  const health = { metrics: registry, ready: () => undefined, serveJson: () => undefined };
+  monitorIntegrity({ health, prefix: "blockchain" });
   events.stop();
   stop();
   return registry.getMetricsAsArray().map(({ name }) => name);

@@ -90,6 +90,8 @@ export const OPTIONS = {
   mempoolexpiry: "integer",
   mempoolfullrbf: "flag",
   persistmempool: "flag",
+  /** Not one of Bitcoin Core: the setting IGNORE_DAMAGE. */
+  ignoredamage: "flag",
   // Wallets.
   disablewallet: "flag",
   wallet: "list",

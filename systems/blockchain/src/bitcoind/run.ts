@@ -2,13 +2,14 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { type PodIdentity, podIdentity, privateFolder, runPod } from "@coracle/pod";
+import { monitorIntegrity, type PodIdentity, podIdentity, privateFolder, runPod } from "@coracle/pod";
 import { endWithReader, outliveReader } from "@coracle/pod/output";
 import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
+import { Registry } from "prom-client";
 import { BlockchainError } from "../errors.ts";
-import { openNode } from "../node/open-node.ts";
 import { shrinkBufferPool } from "../node/runtime.ts";
+import { NodeSupervisor } from "../node/supervisor.ts";
 import { VERSION } from "../node/version.ts";
 import { reportStart, startInBackground } from "./daemon.ts";
 import { openDebugLog } from "./debug-log.ts";
@@ -58,15 +59,29 @@ async function run(argv: readonly string[]): Promise<void> {
   // Until the pod runtime below exists, JSON-RPC's `stop` can only send the signal.
   const pod = { stop: (): void => void process.kill(process.pid, "SIGTERM") };
   const identity: PodIdentity = podIdentity({});
-  const node = await openNode({ settings, tuning, logger, identity, env: {}, onStop: () => pod.stop() });
+  const supervisor = await NodeSupervisor.open({
+    settings,
+    tuning,
+    logger,
+    identity,
+    env: {},
+    onStop: () => pod.stop(),
+    onServing: (node) => notifyCommands(node, options, logger),
+    waitsForPeers: false,
+  });
+  await supervisor.start();
   writeFileSync(pidPath, `${process.pid}\n`);
-  const stopNotifying = notifyCommands(node, options, logger);
+  // As Bitcoin Core, this program has no port for probes and metrics.
+  const health = { metrics: new Registry(), ready: () => () => undefined, serveJson: () => undefined };
+  const monitor = monitorIntegrity({ source: supervisor, health, logger, member: identity.name, prefix: "blockchain" });
+  monitor.start();
   const stop = async (): Promise<void> => {
-    stopNotifying();
-    await node.stop();
+    await monitor.stop();
+    await supervisor.stop();
     rmSync(pidPath, { force: true });
   };
   const runtime = await runPod({ logger, drainMs: 0, phases: [{ name: "node", stop }] });
+  runtime.supervise("node", () => supervisor.run());
   pod.stop = () => void runtime.stop("as JSON-RPC says");
 }
 

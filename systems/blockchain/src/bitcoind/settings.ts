@@ -44,6 +44,7 @@ export function settingsOf(options: Options): NodeSettings {
     "verification-threads": options.par && options.par > 0 ? options.par : undefined,
     v2transport: flagText(options.v2transport),
     rest: flagText(options.rest),
+    "ignore-damage": flagText(options.ignoredamage),
     prune: options.prune,
     peerblockfilters: flagText(options.peerblockfilters),
     blockfilterindex: filterIndex(options.blockfilterindex),

@@ -1,7 +1,6 @@
 // Wires up the chain: `BlockAcceptor` stores headers and blocks, `ChainActivator` moves the tip to the best branch,
 // `TipWriter` applies one block, `Lookahead` validates the next meanwhile. Reads run at once; `#change` queues writes.
 
-import { medianTimePast } from "../consensus/difficulty.ts";
 import type { Network } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
@@ -14,10 +13,11 @@ import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.t
 import { DiskWatch, logState } from "./disk-watch.ts";
 import { closedError, notUndoableError } from "./errors.ts";
 import { Followers } from "./followers.ts";
+import { ChainScrubber } from "./integrity.ts";
 import { Listeners } from "./listeners.ts";
 import { formatVersionRow } from "./load.ts";
 import { Lookahead } from "./lookahead.ts";
-import { findFork, locator, missingBlocks, tips } from "./navigation.ts";
+import { missingBlocks } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
 import { findTransaction, ScriptQueries } from "./queries.ts";
@@ -27,16 +27,18 @@ import { SnapshotLoader } from "./snapshot/start.ts";
 import { ChainStore } from "./store/chain-store.ts";
 import type { WriteBehind } from "./store/write-behind.ts";
 import { TipWriter } from "./tip-writer.ts";
-import { type Entry, forkOf } from "./tree/entry.ts";
+import type { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
+import { asTreeEntry, TreeView } from "./tree-view.ts";
 import type * as api from "./types.ts";
 import { verifyChain } from "./verify-chain.ts";
 
 const MAX_QUEUED_CHANGES = 1024;
 
-export class NodeChain implements api.Chain {
+export class NodeChain extends TreeView implements api.Chain {
   readonly network: Network;
   readonly snapshot: SnapshotLoader;
+  readonly integrity: ChainScrubber;
   readonly #options: ResolvedOptions;
   readonly #tree: HeaderTree;
   readonly #store: ChainStore;
@@ -58,6 +60,7 @@ export class NodeChain implements api.Chain {
   #closing: Promise<void> | undefined;
 
   constructor(options: ResolvedOptions, database: WriteBehind, tree: HeaderTree) {
+    super(tree);
     const { network, rules, logger, clock, indexes, maxSideHeaders, maxHeadersAhead } = options;
     this.network = network;
     this.#options = options;
@@ -69,7 +72,9 @@ export class NodeChain implements api.Chain {
     this.#refusedListeners = new Listeners(logger);
     this.#stateListeners = new Listeners(logger);
     this.#followers = new Followers(logger);
-    this.#coins = new CoinSet(database, options.coinCacheBytes);
+    this.#coins = new CoinSet(database, options.coinCacheBytes, { isIndexed: indexes.scripts });
+    this.integrity = new ChainScrubber(tree, this.#store, this.#serial);
+    this.#blockListeners.add(() => void this.integrity.recordTip());
     this.#scripts = new ScriptQueries(database, indexes);
     this.#disk = new DiskWatch({
       database,
@@ -111,18 +116,6 @@ export class NodeChain implements api.Chain {
     });
   }
 
-  get genesis(): api.ChainEntry {
-    return this.#tree.genesis;
-  }
-
-  get tip(): api.ChainEntry {
-    return this.#tree.tip;
-  }
-
-  get bestHeader(): api.ChainEntry {
-    return this.#tree.best;
-  }
-
   get cacheLimits(): api.Chain["cacheLimits"] {
     const { coinCacheBytes: coinBytes, databaseCacheBytes: databaseBytes } = this.#options;
     return { coinBytes, databaseBytes };
@@ -136,52 +129,12 @@ export class NodeChain implements api.Chain {
     return { count: this.#coins.cachedCount, sizeBytes: this.#coins.cachedBytes };
   }
 
-  get headerCount(): number {
-    return this.#tree.size; // Of all branches.
-  }
-
-  entry(hash: Buffer): api.ChainEntry | undefined {
-    return this.#tree.get(hashKey(hash));
-  }
-
-  at(height: number): api.ChainEntry | undefined {
-    return this.#tree.at(height);
-  }
-
-  isActive(entry: api.ChainEntry): boolean {
-    return this.#tree.isActive(asTreeEntry(entry));
-  }
-
-  ancestor(entry: api.ChainEntry, height: number): api.ChainEntry | undefined {
-    return asTreeEntry(entry).ancestor(height);
-  }
-
-  fork(a: api.ChainEntry, b: api.ChainEntry): api.ChainEntry {
-    return forkOf(asTreeEntry(a), asTreeEntry(b));
-  }
-
-  medianTimePast(entry: api.ChainEntry): number {
-    return medianTimePast(entry);
-  }
-
   header(entry: api.ChainEntry): BlockHeader {
     return this.#store.header(asTreeEntry(entry));
   }
 
   coin(outpoint: OutPoint): api.Coin | undefined {
     return this.#coins.get(outpoint);
-  }
-
-  locator(from: api.ChainEntry = this.#tree.best): Buffer[] {
-    return locator(asTreeEntry(from));
-  }
-
-  findFork(hashes: readonly Buffer[]): api.ChainEntry {
-    return findFork(this.#tree, hashes);
-  }
-
-  tips(): readonly api.ChainEntry[] {
-    return tips(this.#tree);
   }
 
   missing(limit: number, target: api.ChainEntry = this.#tree.best): readonly api.ChainEntry[] {
@@ -393,6 +346,3 @@ export class NodeChain implements api.Chain {
 
 /** Codes of errors that are about the request and not about the database. */
 const REQUEST_ERRORS: ReadonlySet<string> = new Set(["bad-request", "not-found", "bad-snapshot", "busy"]);
-
-/** The chain only hands out entries of its own tree, so every `ChainEntry` is an `Entry`. */
-const asTreeEntry = (entry: api.ChainEntry): Entry => entry as Entry;

@@ -6,7 +6,7 @@
  */
 import type { Logger } from "@coracle/pod";
 import { type BlockchainError, messageOf } from "../errors.ts";
-import { asDatabaseError, diskFullError } from "./errors.ts";
+import { asDatabaseError, ChainDamageError, diskFullError } from "./errors.ts";
 import type { ChainClock } from "./options.ts";
 import type { Database } from "./store/database.ts";
 import type { ChainState } from "./types.ts";
@@ -57,6 +57,7 @@ export class DiskWatch {
   /** Records that a read or write failed, which changes the state. Returns the error in words for the user. */
   failed(error: unknown): BlockchainError {
     const known = asDatabaseError(error, this.#options.database.dir);
+    if (known instanceof ChainDamageError) this.#options.database.reportDamage(known.problem);
     if (known.code === "disk-full") {
       this.#mustReopen = true;
       this.#markFull(known.message);

@@ -1,13 +1,29 @@
 /** The errors of the chain's database. A refused block or header is not an error but a result: see `Rejection`. */
+import type { Damage } from "@coracle/base/integrity";
 import { BlockchainError, messageOf } from "../errors.ts";
 
+export class ChainDamageError extends BlockchainError {
+  readonly problem: string;
+  /** Undefined if whoever found the problem knows no file. */
+  readonly damage: Damage | undefined;
+
+  constructor(problem: string, file: string | undefined, cause?: unknown) {
+    super(
+      "damaged",
+      `The chain database is damaged: ${file ? `${file}: ` : ""}${problem}. It was left as it is. Wallets are not in it ` +
+        "and are safe. The node fetches the chain anew once a peer has all blocks. If there is no such peer, put back a " +
+        "copy of the database's folder, or set IGNORE_DAMAGE=true (bitcoind: -ignoredamage) to serve what is readable.",
+      { cause },
+    );
+    this.problem = problem;
+    this.damage = file === undefined ? undefined : { file, problem };
+  }
+}
+
 export const damagedError = (problem: string, cause?: unknown): BlockchainError =>
-  new BlockchainError(
-    "damaged",
-    `The chain database is damaged: ${problem}. It was left as it is. Wallets are not in it and are safe: ` +
-      "stop the node, move the database's folder away and start again; the node fetches the chain from its peers.",
-    { cause },
-  );
+  new ChainDamageError(problem, undefined, cause);
+
+export const damagedFileError = (file: string, problem: string): BlockchainError => new ChainDamageError(problem, file);
 
 export const diskFullError = (dir: string, cause?: unknown): BlockchainError =>
   new BlockchainError(
@@ -17,7 +33,7 @@ export const diskFullError = (dir: string, cause?: unknown): BlockchainError =>
     { cause },
   );
 
-const locked = (dir: string, cause: unknown): BlockchainError =>
+export const lockedError = (dir: string, cause: unknown): BlockchainError =>
   new BlockchainError(
     "locked",
     `Another process is using the chain database ${dir}. Nothing was changed. Stop that process, or choose another folder.`,
@@ -64,12 +80,14 @@ function messagesOf(error: unknown): string {
 
 /** Turns an error from LevelDB into one that tells the user what to do. */
 export function asDatabaseError(error: unknown, dir: string): BlockchainError {
+  if (error instanceof ChainDamageError && !error.damage) return new ChainDamageError(error.problem, dir, error.cause);
   if (error instanceof BlockchainError) return error;
   const messages = messagesOf(error);
   if (/No space left on device|ENOSPC|EDQUOT|quota exceeded/i.test(messages)) return diskFullError(dir, error);
-  if (/LEVEL_LOCKED|already held by process|lock .*LOCK/i.test(messages)) return locked(dir, error);
-  if (/corrupt|LEVEL_CORRUPTION|missing files|CURRENT|not a .*manifest|bad block/i.test(messages))
-    return damagedError(messages, error);
+  if (/LEVEL_LOCKED|already held by process|IO error: lock /.test(messages)) return lockedError(dir, error);
+  // A table that is gone, or whose index points beyond its end, is an I/O error to LevelDB.
+  const [corruption] = /Corruption: [^:]*|\d+\.ldb: (No such file|Invalid argument)/.exec(messages) ?? [];
+  if (corruption) return new ChainDamageError(`it can't be read (${corruption})`, dir, error);
   return new BlockchainError("database", `The chain database ${dir} failed: ${messages}`, { cause: error });
 }
 

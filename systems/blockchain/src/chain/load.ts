@@ -6,6 +6,7 @@ import { type Block, type BlockHeader, blockHash } from "../primitives/block.ts"
 import { hashKey } from "../primitives/hash.ts";
 import { txMerkleRoot } from "../primitives/merkle.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
+import { storeSumsIfAbsent } from "./coins/sums.ts";
 import { damagedError } from "./errors.ts";
 import { isPruned } from "./prune/mode.ts";
 import { readSnapshotRecord, undoLoad } from "./snapshot/record.ts";
@@ -54,6 +55,7 @@ export async function loadTree(store: ChainStore, network: Network, indexes: Ind
   }
   tree.setActive(await storedTip(store, tree));
   await checkTail(store, tree);
+  await storeSumsIfAbsent(store.database);
   return tree;
 }
 

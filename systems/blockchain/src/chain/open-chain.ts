@@ -1,6 +1,5 @@
 import { mkdir } from "node:fs/promises";
 import { diskSpace } from "@coracle/base/disk";
-import { BlockchainError } from "../errors.ts";
 import { NodeChain } from "./chain.ts";
 import { asDatabaseError, prunedBeforeError } from "./errors.ts";
 import { loadTree } from "./load.ts";
@@ -17,7 +16,10 @@ export async function openChain(options: ChainOptions): Promise<NodeChain> {
   const { dir } = options;
   const resolved = resolve(options, await diskBytesOf(dir));
   const { databaseCacheBytes: cacheBytes, clock } = resolved;
-  const database = new WriteBehind(await (options.open ?? (() => openDatabase({ dir, cacheBytes })))(), clock);
+  const database = new WriteBehind(
+    await (options.open ?? (() => openDatabase({ dir, cacheBytes, ...options.damage })))(),
+    clock,
+  );
   try {
     const tree = await loadTree(new ChainStore(database), resolved.network, resolved.indexes);
     const chain = new NodeChain(resolved, database, tree);
@@ -27,7 +29,7 @@ export async function openChain(options: ChainOptions): Promise<NodeChain> {
     return chain;
   } catch (error) {
     await database.close();
-    throw error instanceof BlockchainError ? error : asDatabaseError(error, dir);
+    throw asDatabaseError(error, dir);
   }
 }
 

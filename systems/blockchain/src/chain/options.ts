@@ -3,7 +3,7 @@ import { type Logger, type PodClock, silentLogger, systemClock } from "@coracle/
 import type { Network } from "../consensus/params.ts";
 import type { IndexOptions } from "./blocks/index-rows.ts";
 import type { Rules } from "./rules.ts";
-import type { Database } from "./store/database.ts";
+import type { DamageOptions, Database } from "./store/database.ts";
 import type { PruneMode } from "./types.ts";
 
 export interface ChainOptions {
@@ -31,6 +31,7 @@ export interface ChainOptions {
   readonly maxSideHeaders?: number;
   /** How far headers may be ahead of the active branch. Default: 500,000, which take about 125 MB. */
   readonly maxHeadersAhead?: number;
+  readonly damage?: DamageOptions | undefined;
   /** Replaces the function that opens the database. Tests use it to simulate failures. */
   readonly open?: () => Promise<Database>;
 }
@@ -38,7 +39,7 @@ export interface ChainOptions {
 /** `wallMs` is what the times in headers are compared with. */
 export type ChainClock = Pick<PodClock, "wallMs" | "after">;
 
-export type ResolvedOptions = Required<Omit<ChainOptions, "open" | "indexes" | "snapshotHash">> & {
+export type ResolvedOptions = Required<Omit<ChainOptions, "open" | "damage" | "indexes" | "snapshotHash">> & {
   readonly indexes: IndexOptions;
   readonly snapshotHash: Buffer | undefined;
 };

@@ -18,6 +18,7 @@ import {
 } from "./blocks/index-rows.ts";
 import { type CoinChanges, type ConnectResult, disconnectChanges } from "./coins/changes.ts";
 import { type CoinSet, operationsOf } from "./coins/coin-set.ts";
+import { storedSums, sumsAfter, sumsRow } from "./coins/sums.ts";
 import { damagedError } from "./errors.ts";
 import type { Followers } from "./followers.ts";
 import type { Listeners } from "./listeners.ts";
@@ -145,6 +146,7 @@ export class TipWriter {
 
   async #operations({ direction, entry, block, spent, changes, rows }: TipMove): Promise<readonly Operation[]> {
     const { indexes, store } = this.#deps;
+    const sums = await inSlices(sumsAfter(storedSums(store.database), changes));
     const sources: Iterable<Operation>[] = [operationsOf(changes)];
     if (indexes.transactions) sources.push(transactionRows(block, entry.height, direction));
     if (indexes.scripts) {
@@ -155,7 +157,7 @@ export class TipWriter {
       );
       sources.push(scriptRows(block, entry.height, deltas, stored, direction), scriptCoinRows(changes, hashes));
     }
-    return collectRows(...sources, rows);
+    return collectRows(...sources, [...rows, sumsRow(sums)]);
   }
 
   /** A block near the best header is synced to disk, unless its child is already here: one sync then covers both. */

@@ -7,6 +7,7 @@
  *    blocks with equal work, it is the first that came.
  * 3. Events come in the order in which blocks were connected and disconnected, each after it was written.
  */
+import type { Pace } from "@coracle/base/integrity";
 import type { Network } from "../consensus/params.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
@@ -247,6 +248,7 @@ export interface Chain extends ChainView {
   prefer(hash: Buffer): Promise<void>;
   /** Checks the newest stored blocks again, while new ones may arrive. Returns the first fault, or undefined. */
   inspect(options: VerifyOptions): Promise<string | undefined>;
+  readonly integrity: ChainIntegrity;
   readonly snapshot: ChainSnapshot;
   readonly pruning: Pruning;
   /**
@@ -287,6 +289,19 @@ export interface Chain extends ChainView {
   onStateChange(listener: (state: ChainState) => void): () => void;
   /** Waits for the current write. Idempotent. */
   close(): Promise<void>;
+}
+
+export interface ChainIntegrity {
+  /** Checks all files and rows, and that the coins have their checksum. Rejects with `damaged`. */
+  scrub(pace: Pace): Promise<void>;
+  /** Those of recent blocks that six others follow, the newest first. After a start, it takes a scrub to have some. */
+  digests(): readonly CoinDigest[];
+}
+
+/** A digest of a block and of the UTXO set after it, in hexadecimal. All intact nodes have the same. */
+export interface CoinDigest {
+  readonly entry: ChainEntry;
+  readonly digest: string;
 }
 
 export interface VerifyOptions {

@@ -1,7 +1,7 @@
 /** Validates a block against the UTXO set, and returns the changes that it would make without applying them. */
 import { type Rejection, rejection } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
-import { isCoinbase, txid } from "../primitives/transaction.ts";
+import { isCoinbase, outPointKey, txid } from "../primitives/transaction.ts";
 import { inSlices, TimeSlicer } from "../time-slices.ts";
 import { type CoinChanges, type ConnectResult, coinsOf, connectChanges, neededCoins } from "./coins/changes.ts";
 import type { CoinSet } from "./coins/coin-set.ts";
@@ -36,11 +36,19 @@ export async function validateBlock(
   const coinbaseKeys = coinbaseCoins(block, height);
   const known = await coinsAfter(coins, parentChanges, [...(await inSlices(neededCoins(block))), ...coinbaseKeys]);
   // BIP 30. Only a coinbase can repeat an id: the id of any other transaction covers the unique outputs that it spends.
-  if (coinbaseKeys.some((key) => known.has(key))) return rejection("bad-txns-BIP30");
+  const repeated = coinbaseKeys.find((key) => known.has(key));
+  if (repeated) return blame(coins, repeated, rejection("bad-txns-BIP30"));
   const connected = await inSlices(connectChanges(block, height, known));
-  if ("missing" in connected) return rejection("bad-txns-inputs-missingorspent");
+  if ("missing" in connected)
+    return blame(coins, outPointKey(connected.missing), rejection("bad-txns-inputs-missingorspent"));
   if (slicer.isOver) await slicer.next();
   return { ...connected, verdict: rules.checkInputs(block, parent, connected.spent) };
+}
+
+/** A block stays invalid for good, and its sender is punished. So first rule out that this node's disk is at fault. */
+async function blame(coins: CoinSet, outpoint: string, verdict: Rejection): Promise<Rejection> {
+  await coins.confirm(outpoint);
+  return verdict;
 }
 
 /** The coins as they will be once the changes in `parentChanges` are made. */

@@ -3,6 +3,7 @@
  * written only after its parent block's, so the indexed blocks are a prefix of each branch, and a binary search finds
  * its end. A crash or a reorganisation can only move that end, never corrupt the index.
  */
+import type { Pace } from "@coracle/base/integrity";
 import type { Logger } from "@coracle/pod";
 import type { Chain, ChainEntry, ChainEvent } from "../chain/types.ts";
 import { inSlices } from "../time-slices.ts";
@@ -68,6 +69,10 @@ export class FilterFollower implements FilterIndex {
 
   rows(entries: readonly ChainEntry[]): ReturnType<FilterIndex["rows"]> {
     return this.#store.rows(entries);
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#store.scrub(pace);
   }
 
   async close(): Promise<void> {

@@ -6,6 +6,7 @@
  * close to each other, and branches don't overwrite each other.
  */
 
+import type { Pace } from "@coracle/base/integrity";
 import type { Database } from "../chain/store/database.ts";
 import type { ChainEntry } from "../chain/types.ts";
 import { BlockchainError } from "../errors.ts";
@@ -74,6 +75,10 @@ export class FilterStore {
   /** A failed write makes the database refuse all others until it is opened again. */
   reopen(): Promise<void> {
     return this.#database.reopen();
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#database.scrub(pace);
   }
 
   close(): Promise<void> {

@@ -1,10 +1,12 @@
 /** A node's metrics for Prometheus. Gauges are read at each scrape. */
+
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import type { Chain, ChainEntry } from "../chain/types.ts";
 import { difficultyOf } from "../consensus/target.ts";
 import type { Mempool } from "../mempool/types.ts";
 import type { Miner } from "../miner/types.ts";
 import type { Network } from "../p2p/types.ts";
+import { hashText } from "../primitives/hash.ts";
 
 export interface MetricSources {
   readonly chain: Chain;
@@ -112,7 +114,27 @@ export function observeNode(registry: Registry, node: MetricSources): () => void
       },
     });
   }
+  observeDigest(registry, node.chain);
   return observeBlocks(registry, node.chain);
+}
+
+/** Each block that is shown makes a new series. */
+const DIGEST_EVERY_BLOCKS = 100;
+
+/** The label keeps nodes on different branches from being compared. */
+function observeDigest(registry: Registry, chain: Chain): void {
+  new Gauge({
+    name: "blockchain_utxo_digest",
+    help: "48 bits of the digest of the UTXO set after every hundredth block. All nodes must have the same for a block.",
+    labelNames: ["block"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { entry, digest } of chain.integrity.digests())
+        if (entry.height % DIGEST_EVERY_BLOCKS === 0)
+          this.set({ block: hashText(entry.hash) }, Number.parseInt(digest.slice(0, 12), 16));
+    },
+  });
 }
 
 function observeBlocks(registry: Registry, chain: Chain): () => void {

@@ -1,24 +1,15 @@
 /** Creates a node's parts, gives each the others that it uses, and closes them in reverse order. */
-import { availableParallelism } from "node:os";
+
 import { dirname, join, resolve } from "node:path";
-import { type Logger, listenHost, type PodIdentity, privateFolder, requestGuard } from "@coracle/pod";
-import type { Registry } from "prom-client";
+import { syncPath } from "@coracle/base/files";
+import { createPace, type Pace } from "@coracle/base/integrity";
+import { type Logger, listenHost, privateFolder, requestGuard } from "@coracle/pod";
 import { scriptOfAddress } from "../address/address.ts";
-import { openChain } from "../chain/open-chain.ts";
 import { startPruning } from "../chain/prune/automatic.ts";
-import { pruneMode } from "../chain/prune/mode.ts";
 import type { Chain } from "../chain/types.ts";
 import { COOKIE_NAME } from "../cli/rpc-client.ts";
-import type { Network } from "../consensus/params.ts";
-import { networks } from "../consensus/params.ts";
-import { type ConsensusRules, consensusRules } from "../consensus/rules.ts";
-import { createVerifier } from "../consensus/verifier.ts";
-import { BlockchainError } from "../errors.ts";
-import { openFilters } from "../indexes/open-filters.ts";
 import type { FilterIndex } from "../indexes/types.ts";
-import { openMempool } from "../mempool/open-mempool.ts";
 import type { Mempool } from "../mempool/types.ts";
-import { scriptVerifier } from "../mempool/verify.ts";
 import { openMiner } from "../miner/open-miner.ts";
 import type { Miner } from "../miner/types.ts";
 import { tcpTransports } from "../p2p/net/tcp.ts";
@@ -33,9 +24,7 @@ import { type RpcServer, startRpcServer } from "../rpc/server/server.ts";
 import { walletMethods } from "../rpc/wallet-methods.ts";
 import type { Wallets } from "../wallet/api.ts";
 import { miningAddress } from "../wallet/mining-address.ts";
-import { noWallets } from "../wallet/no-wallets.ts";
-import { walletBlocks, walletChain, walletPool } from "../wallet/node-ports.ts";
-import { DEFAULT_WALLET, openWallets } from "../wallet/wallets.ts";
+import { walletBlocks } from "../wallet/node-ports.ts";
 import type { WebServer } from "../web/server.ts";
 import { Notifier } from "../zmq/notifier.ts";
 import { notificationsOf } from "../zmq/settings.ts";
@@ -43,28 +32,16 @@ import { externalHost, type HostPort, hostPort, nodesToDial } from "./addresses.
 import { readBans, writeBans } from "./ban-file.ts";
 import { CleanupStack } from "./cleanup-stack.ts";
 import { type NodeClock, nodeClock } from "./clock.ts";
+import { dropFutureBlocks } from "./future-blocks.ts";
 import { miningPolicy, miningSetting, noMining } from "./mining.ts";
+import { openFilterIndex, openState, openWalletFile, unlock } from "./open-stores.ts";
+import { nodeDir, type OpenNodeOptions } from "./options.ts";
 import { followDiscovery, startDiscovery } from "./peers.ts";
-import type { NodeSettings } from "./settings.ts";
-import { followSnapshot, trustedHash } from "./snapshot.ts";
-import type { NodeTuning } from "./tuning.ts";
+import { followSnapshot } from "./snapshot.ts";
 import { VERSION } from "./version.ts";
 
 /** The file beside the wallet with the address that was created for mining. */
 const MINING_ADDRESS_FILE = "mining_address.txt";
-/** Longer than any node runs. */
-const UNLOCK_SECONDS = 100_000_000;
-
-export interface OpenNodeOptions {
-  readonly settings: NodeSettings;
-  readonly logger: Logger;
-  readonly identity: PodIdentity;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly metrics?: Registry | undefined;
-  readonly tuning?: NodeTuning;
-  /** Called by the JSON-RPC method `stop`. */
-  readonly onStop: () => void;
-}
 
 export interface BlockchainNode {
   readonly chain: Chain;
@@ -74,6 +51,8 @@ export interface BlockchainNode {
   readonly wallets: Wallets;
   readonly rpc: RpcServer;
   readonly web: WebServer | undefined;
+  /** Checks the databases of the chain and of its filters. Rejects with `damaged`. */
+  scrub(pace: Pace): Promise<void>;
   /** Resolves once everything that must last is on disk. Idempotent. */
   stop(): Promise<void>;
 }
@@ -90,11 +69,10 @@ export async function openNode(options: OpenNodeOptions): Promise<BlockchainNode
 }
 
 async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promise<Omit<BlockchainNode, "stop">> {
-  const { settings, logger, identity, metrics, tuning = {} } = options;
-  const clock = nodeClock();
-  if (tuning.mockTimeSeconds) clock.setMockTime(tuning.mockTimeSeconds);
+  const { settings, logger, identity, metrics } = options;
+  const clock = clockOf(options);
   const ownAddress = hostPort(settings.nodeAddr);
-  const dir = resolve(settings.treeDir, settings.blocksTree);
+  const dir = nodeDir(options);
   await privateFolder(dir);
   const { chain, mempool } = await openState(options, dir, clock, cleanup);
   const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
@@ -103,9 +81,7 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   const isSyncing = (): boolean => late.network?.isSyncing ?? false;
   const miner = await openMining(options, { chain, mempool, wallets, clock, isSyncing }, cleanup);
   const filters = await openFilterIndex(options, dir, chain, cleanup);
-  chain.holdBlocks(walletBlocks(wallets));
-  if (filters) chain.holdBlocks({ neededFrom: () => filters.neededFrom });
-  cleanup.add("pruning", startPruning(chain, logger));
+  cleanup.add("pruning", pruneWhatNobodyNeeds(chain, wallets, filters, logger));
   const network = await joinNetwork(options, ownAddress, dir, { chain, mempool, filters, clock }, cleanup);
   late.network = network;
   const reload = async (): Promise<void> => {
@@ -125,89 +101,73 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
     ? await (await import("../web/open-web.ts")).openWeb({ parts, settings, logger, version: VERSION, metrics })
     : undefined;
   if (web) cleanup.add("the web server", () => web.stop());
-  if (settings.nodeIsMiner && miningPolicy(settings, settings.network)) miner.start();
+  if (settings.nodeIsMiner && miningPolicy(settings, settings.network)) {
+    miner.start();
+    cleanup.add("the watch for future blocks", dropFutureBlocks(chain, network, clock, logger));
+  }
   cleanup.add("the background miner", () => miner.stop());
   logger.info("node started", { node: identity.name, network: chain.network.name, height: chain.tip.height });
-  return { chain, mempool, miner, network, wallets, rpc, web };
+  const scrub = async (pace: Pace): Promise<void> => {
+    await chain.integrity.scrub(pace);
+    await filters?.scrub(() => pace());
+  };
+  return { chain, mempool, miner, network, wallets, rpc, web, scrub };
 }
 
-async function openState(
-  { settings, logger, tuning = {} }: OpenNodeOptions,
+/** Opens a node that only fetches the chain, into `dir`. It has the wallets, so that pruning keeps their payments. */
+export async function openReplacement(
+  original: OpenNodeOptions,
   dir: string,
-  clock: NodeClock,
   cleanup: CleanupStack,
-): Promise<{ readonly chain: Chain; readonly mempool: Mempool }> {
-  const threads = settings.verificationThreads || Math.max(1, availableParallelism() - 1);
-  const verifier = createVerifier({ threads });
-  cleanup.add("the verification threads", () => verifier.close());
-  const { softForks } = tuning;
-  const network = { ...networks[settings.network], ...(softForks && { softForks }) };
-  const rules = withClockJumpConfirmation(consensusRules(network, verifier), clock, network);
-  const prune = pruneMode(settings.prune);
-  const folder = join(dir, tuning.chainFolder ?? "chain");
-  const snapshotHash = trustedHash(settings);
-  const chain = await openChain({ dir: folder, network, rules, logger, clock, prune, snapshotHash });
-  cleanup.add("the chain", () => chain.close());
-  const scripts = scriptVerifier(verifier);
-  const { savesMempool = true, policy = {} } = tuning;
-  const mempool = await openMempool({ chain, ...(savesMempool && { dir }), policy, scripts, logger, clock });
-  cleanup.add("the mempool", () => mempool.close());
-  return { chain, mempool };
+): Promise<Pick<BlockchainNode, "chain" | "network">> {
+  const options = withoutSideFiles(original);
+  const clock = clockOf(options);
+  await privateFolder(dir);
+  await syncPath(dirname(dir));
+  const { chain, mempool } = await openState(options, dir, clock, cleanup);
+  const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
+  const filters = await openFilterIndex(options, dir, chain, cleanup);
+  cleanup.add("pruning", pruneWhatNobodyNeeds(chain, wallets, filters, options.logger));
+  const ownAddress = hostPort(options.settings.nodeAddr);
+  const network = await joinNetwork(options, ownAddress, nodeDir(options), { chain, mempool, filters, clock }, cleanup);
+  return { chain, network };
 }
 
-/**
- * After a forward jump, the node's clock lags until the jump is confirmed (see steady-clock.ts). A header with valid
- * proof of work that is too new only for the lagging time confirms it.
- */
-const withClockJumpConfirmation = (
-  rules: ConsensusRules,
-  clock: NodeClock,
-  { maxFutureSeconds }: Network,
-): ConsensusRules => ({
-  ...rules,
-  checkHeader(header, parent, nowSeconds) {
-    const verdict = rules.checkHeader(header, parent, nowSeconds);
-    if (verdict?.blame !== "future" || !clock.confirm(header.time * 1000, maxFutureSeconds * 1000)) return verdict;
-    return rules.checkHeader(header, parent, Math.floor(clock.wallMs() / 1000));
-  },
+/** Checks all of a node's databases, however large they are. Rejects with `damaged`. */
+export async function checkDatabases(original: OpenNodeOptions): Promise<void> {
+  const options: OpenNodeOptions = { ...withoutSideFiles(original), damage: { startCheck: "full" } };
+  const cleanup = new CleanupStack(options.logger);
+  try {
+    const { chain } = await openState(options, nodeDir(options), clockOf(options), cleanup);
+    const filters = await openFilterIndex(options, nodeDir(options), chain, cleanup);
+    await filters?.scrub(createPace(1));
+  } finally {
+    await cleanup.close();
+  }
+}
+
+/** Leaves the saved mempool to the node that will serve, and waits for no snapshot, whose file may be long gone. */
+const withoutSideFiles = (options: OpenNodeOptions): OpenNodeOptions => ({
+  ...options,
+  settings: { ...options.settings, snapshot: undefined, snapshotHash: undefined },
+  tuning: { ...options.tuning, savesMempool: false },
 });
 
-async function openWalletFile(
-  { settings, logger, tuning }: OpenNodeOptions,
-  chain: Chain,
-  mempool: Mempool,
-  clock: NodeClock,
-  cleanup: CleanupStack,
-): Promise<Wallets> {
-  if (tuning?.hasWallets === false) return noWallets;
-  const path = resolve(settings.walletFile);
-  // Leave the working folder's mode alone: it may hold other things, and the wallet file is private anyway.
-  if (dirname(path) !== process.cwd()) await privateFolder(dirname(path));
-  const wallets = await openWallets(path, {
-    network: chain.network,
-    chain: walletChain(chain),
-    pool: {
-      ...walletPool(mempool, tuning?.walletDefaults?.rejectsLongChains),
-      ...(tuning?.sendsPayments === false && { submit: async () => undefined }),
-    },
-    now: () => clock.wallMs(),
-    onError: (message, error) => logger.error(message, { error }),
-    ...tuning?.walletDefaults,
-  });
-  cleanup.add("the wallets", () => wallets.close());
-  for (const name of tuning?.loadedWallets ?? [])
-    if (!wallets.get(name) && wallets.names().includes(name)) await wallets.load(name);
-  if (settings.walletPassphrase) await unlock(wallets, settings.walletPassphrase);
-  return wallets;
+function clockOf({ tuning }: OpenNodeOptions): NodeClock {
+  const clock = nodeClock();
+  if (tuning?.mockTimeSeconds) clock.setMockTime(tuning.mockTimeSeconds);
+  return clock;
 }
 
-/** If the settings have a passphrase, the node's own wallet is encrypted on disk and unlocked while the node runs. */
-async function unlock(wallets: Wallets, passphrase: string): Promise<void> {
-  // The default wallet stays unloaded while it needs blocks that this node doesn't have.
-  if (wallets.names().includes(DEFAULT_WALLET) && !wallets.get(DEFAULT_WALLET)) return;
-  const wallet = await wallets.defaultWallet();
-  if (!wallet.info().encrypted) await wallet.encrypt(passphrase);
-  await wallet.unlock(passphrase, UNLOCK_SECONDS);
+function pruneWhatNobodyNeeds(
+  chain: Chain,
+  wallets: Wallets,
+  filters: FilterIndex | undefined,
+  logger: Logger,
+): () => Promise<void> {
+  chain.holdBlocks(walletBlocks(wallets));
+  if (filters) chain.holdBlocks({ neededFrom: () => filters.neededFrom });
+  return startPruning(chain, logger);
 }
 
 interface MiningDependencies {
@@ -243,26 +203,6 @@ async function openMining(
   logger.info("mines to", { address, source });
   miner.setScript(scriptOfAddress(address, chain.network));
   return miner;
-}
-
-async function openFilterIndex(
-  { settings, logger }: OpenNodeOptions,
-  dir: string,
-  chain: Chain,
-  cleanup: CleanupStack,
-): Promise<FilterIndex | undefined> {
-  if (settings.peerblockfilters && !settings.blockfilterindex)
-    throw new BlockchainError("bad-config", "Cannot set -peerblockfilters without -blockfilterindex.");
-  if (!settings.blockfilterindex) return undefined;
-  const filters = await openFilters(chain, dir, logger);
-  cleanup.add("the block filters", () => filters.close());
-  if ((filters.best?.height ?? 0) < chain.pruning.last)
-    throw new BlockchainError(
-      "bad-config",
-      "BLOCKFILTERINDEX needs blocks that this node has pruned. Set it to false, or delete the chain's folder: the " +
-        "node then fetches all blocks again.",
-    );
-  return filters;
 }
 
 interface ServedComponents {

@@ -1,12 +1,12 @@
 /** Runs a node as a process: reads the settings, starts the node and stops it on SIGTERM. */
-import { createLogger, loadConfig, podIdentity, runPod, serveHealth } from "@coracle/pod";
+import { createLogger, loadConfig, monitorIntegrity, podIdentity, runPod, serveHealth } from "@coracle/pod";
 import { liveness, readiness } from "./health.ts";
 import { observeNode } from "./metrics.ts";
-import { openNode } from "./open-node.ts";
 import { shrinkBufferPool } from "./runtime.ts";
 import { SETTINGS } from "./settings.ts";
+import { NodeSupervisor } from "./supervisor.ts";
 
-/** Resolves once the node serves. A signal ends the process. */
+/** Resolves once the node serves or awaits its repair. A signal ends the process. */
 export async function runNode(argv: readonly string[]): Promise<void> {
   shrinkBufferPool();
   const settings = loadConfig(SETTINGS, { argv });
@@ -15,30 +15,40 @@ export async function runNode(argv: readonly string[]): Promise<void> {
   const health = await serveHealth({ port: settings.healthPort });
   health.hold("starting");
   const pod = { stop: (): void => void process.kill(process.pid, "SIGTERM") };
-  const node = await openNode({
+  const supervisor = await NodeSupervisor.open({
     settings,
     logger,
     identity,
     env: process.env,
     metrics: health.metrics,
     onStop: () => pod.stop(),
+    onServing: (node) => observeNode(health.metrics, node),
+    waitsForPeers: true,
   });
-  const unobserve = observeNode(health.metrics, node);
-  health.ready("chain", readiness(node.chain, node.network));
-  health.live("chain", liveness(node.chain));
+  const { quarantine } = supervisor;
+  const monitor = monitorIntegrity({
+    source: supervisor,
+    health,
+    logger,
+    member: identity.name,
+    prefix: "blockchain",
+    quarantine,
+  });
+  await supervisor.start();
+  health.ready("chain", () => {
+    const { node } = supervisor;
+    return node ? readiness(node.chain, node.network)() : "the chain is not open";
+  });
+  health.live("chain", () => supervisor.node && liveness(supervisor.node.chain)());
   const runtime = await runPod({
     logger,
     health,
     phases: [
       { name: "health", stop: () => health.stop() },
-      {
-        name: "node",
-        stop: async () => {
-          unobserve();
-          await node.stop();
-        },
-      },
+      { name: "node", stop: () => supervisor.stop() },
+      { name: "scrubber", start: () => monitor.start(), stop: () => monitor.stop() },
     ],
   });
+  runtime.supervise("node", () => supervisor.run());
   pod.stop = () => void runtime.stop("as JSON-RPC says");
 }

@@ -91,6 +91,10 @@ export const SETTINGS = {
     help: "let everybody who reaches the port of JSON-RPC read the chain without a password, which electrs needs",
     default: false,
   }),
+  ignoreDamage: setting.boolean({
+    help: "serve what is readable of a damaged chain, instead of waiting for a peer with an intact one; never applies to wallets",
+    default: false,
+  }),
   miningThreads: setting.integer({ help: "number of mining threads", default: 1, min: 0, max: 256 }),
   miningCpuPercent: setting.integer({
     help: "how much of a core each mining thread uses, in percent",

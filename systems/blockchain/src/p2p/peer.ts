@@ -230,6 +230,7 @@ export class Peer {
       userAgent: version?.userAgent ?? "",
       startHeight: version?.height ?? -1,
       timeOffsetSeconds: this.timeOffsetSeconds,
+      clockSeconds: (this.version?.time ?? 0) + (this.#clock.now() - this.connectedMs) / 1000,
       relaysTransactions: (version?.relay ?? false) && this.kind !== "blocks",
       feeFilter: this.feeFilter,
       connectedAt: this.#connectedAt,

@@ -25,6 +25,8 @@ export interface PeerInfo {
   readonly startHeight: number;
   /** How far the peer's clock was ahead of ours at the handshake. */
   readonly timeOffsetSeconds: number;
+  /** What its clock shows now, going by the handshake. Does not depend on our wall clock. */
+  readonly clockSeconds: number;
   readonly relaysTransactions: boolean;
   /** In satoshis per 1000 virtual bytes. */
   readonly feeFilter: number;

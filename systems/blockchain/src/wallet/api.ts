@@ -1,4 +1,5 @@
 /** The wallet operations that JSON-RPC and the REST API can call. */
+import type { Damage } from "@coracle/base/integrity";
 import type { Steps } from "../time-slices.ts";
 import type { ImportOutcome } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
@@ -134,6 +135,8 @@ export interface Wallets {
   defaultWallet(): Promise<Wallet>;
   /** Reloads all wallets after a UTXO snapshot changed the history. Those that need missing blocks stay unloaded. */
   reload(): Promise<void>;
+  /** Checks the wallet file. If it is damaged, writes it anew from memory, and resolves with what was wrong. */
+  scrub(): Promise<Damage | undefined>;
   /** Whether a script belongs to any wallet of the file, even one that is not loaded. */
   owns(script: Buffer): boolean;
   /** The outpoints (`outPointKey`) that the wallets' unconfirmed transactions spend. */

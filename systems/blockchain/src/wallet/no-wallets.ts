@@ -14,6 +14,7 @@ export const noWallets: Wallets = {
   unload: refuse,
   defaultWallet: refuse,
   reload: () => Promise.resolve(),
+  scrub: () => Promise.resolve(undefined),
   owns: () => false,
   inputsOfUnconfirmed: () => new Set(),
   isReading: false,

@@ -2,8 +2,10 @@
  * Creates, loads and unloads a node's wallets, one operation at a time. All are stored in one wallet file. A record's
  * `loaded` flag, which the options call `atStart`, says whether the wallet is loaded when the node starts.
  */
+
 import { randomBytes, randomInt } from "node:crypto";
 import { createSerialQueue } from "@coracle/base/async";
+import type { Damage } from "@coracle/base/integrity";
 import { outPointKey } from "../primitives/transaction.ts";
 import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
@@ -181,6 +183,10 @@ export class ChainWallets implements Wallets {
       if (!this.names().includes(DEFAULT_WALLET)) return this.#create(DEFAULT_WALLET);
       return this.get(DEFAULT_WALLET) ?? this.#load(DEFAULT_WALLET);
     });
+  }
+
+  scrub(): Promise<Damage | undefined> {
+    return this.#file.scrub();
   }
 
   owns(script: Buffer): boolean {

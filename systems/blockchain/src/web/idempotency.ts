@@ -5,10 +5,12 @@
  * A payment's answer is on disk before the payment goes out. After a crash in between, the wallet's own file says
  * whether it did. So there is no moment at which a crash makes a repeated request pay twice.
  */
+
 import { createHash } from "node:crypto";
 import { dirname, join, resolve } from "node:path";
 import { codeOf } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
+import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
 import { readText } from "@coracle/base/text";
 import type { Logger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
@@ -139,30 +141,41 @@ export async function openIdempotencyStore(
   { logger, ...options }: Pick<IdempotencyOptions, "wallets" | "now"> & { readonly logger: Logger },
 ): Promise<IdempotencyStore> {
   await removePartial(path).catch(() => undefined);
+  const known = await readAnswers(path, logger);
+  if (!known) return refusingKeys;
   const enqueue = createSerialQueue();
   return createIdempotencyStore({
     ...options,
-    known: await readAnswers(path, logger),
-    save: (answers) => enqueue(() => replaceFile(path, `${JSON.stringify({ format: 1, answers })}\n`)),
+    known,
+    save: (answers) => enqueue(() => replaceFile(path, `${checkedJson({ format: 1, answers })}\n`)),
   });
 }
 
-/** An unreadable file counts as empty: it must not keep the webserver, and so the wallets, from starting. */
-async function readAnswers(path: string, logger: Logger): Promise<readonly StoredResponse[]> {
+/** Without the earlier answers, a repeated request would pay twice. All else goes on. */
+const refusingKeys: IdempotencyStore = {
+  find: () => undefined,
+  once: async (repeatable, task) => {
+    if (repeatable === undefined) return task(async () => undefined);
+    throw new BlockchainError(
+      "busy",
+      "The record of Idempotency-Keys is damaged, so nothing was done. The node's log says more.",
+    );
+  },
+};
+
+/** Undefined if the file is unreadable. That must not keep the webserver, and so the wallets, from starting. */
+async function readAnswers(path: string, logger: Logger): Promise<readonly StoredResponse[] | undefined> {
   try {
-    const { format, answers } = JSON.parse(await readText(path)) as {
-      readonly format?: unknown;
-      readonly answers?: unknown;
-    };
+    const { format, answers } = parseCheckedJson(await readText(path), path);
     if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
     throw new BlockchainError("malformed", "it has another format");
   } catch (error) {
-    if (codeOf(error) !== "ENOENT")
-      logger.warn("earlier Idempotency-Keys are forgotten: their file can't be read", {
-        path,
-        error: messageOf(error),
-      });
-    return [];
+    if (codeOf(error) === "ENOENT") return [];
+    logger.error(
+      "requests with an Idempotency-Key are refused; once no client repeats one, delete this file and restart",
+      { path, error: messageOf(error) },
+    );
+    return undefined;
   }
 }
 

@@ -111,7 +111,7 @@ it("the block filter index waits for the blocks before a UTXO snapshot", async (
 });
 
 it("the block filter index lets blocks be pruned only once their filters are durable", async () => {
-  const database = await openDatabase({ dir: join(dir, "block-filters") });
+  const database = await openDatabase({ dir: join(dir, "filters") });
   let written = 0;
   let durable = 0;
   const watched = {
@@ -133,7 +133,7 @@ it("the block filter index lets blocks be pruned only once their filters are dur
 });
 
 it("the block filter index is not caught up while the filter of a new block can't be written", async () => {
-  const database = await openDatabase({ dir: join(dir, "block-filters") });
+  const database = await openDatabase({ dir: join(dir, "filters") });
   let isFailing = false;
   const failing = {
     ...database,
@@ -156,7 +156,7 @@ it("the block filter index recovers from restored backups, reorganisations and f
   timeout: 120_000,
 }, async () => {
   const random = new Random(11);
-  const folder = join(dir, "block-filters");
+  const folder = join(dir, "filters");
   const copy = await mkdtemp(join(dir, "copy-"));
   let line: readonly Block[] = [genesis, ...makeLine(genesis, 3)];
   await add(line.slice(1));

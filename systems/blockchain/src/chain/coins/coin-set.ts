@@ -6,23 +6,40 @@
  * learns that it was written. Until then, `#pendingChanges` answers readers with the coins as they were before the
  * batch. So the cache can take the changes beforehand, in slices.
  */
+
 import { type OutPoint, outPointKey } from "../../primitives/transaction.ts";
 import { eachSteps, inSlices } from "../../time-slices.ts";
 import { decodeCoin, encodeCoin } from "../store/coins.ts";
 import type { Database, Operation } from "../store/database.ts";
 import { getManyInSlices } from "../store/get-many.ts";
-import { coinKey, TABLES } from "../store/keys.ts";
+import { coinKey, scriptCoinKey, scriptIndexHash, TABLES } from "../store/keys.ts";
 import type { Coin } from "../types.ts";
 import type { CoinChange } from "./changes.ts";
+import { bucketOf, checkedCoinRows } from "./sums.ts";
 
 /** The memory that a coin takes besides its script: objects, buffer header, key and map entry. */
 const COIN_OVERHEAD_BYTES = 320;
 const ADDITIONS_PER_ITERATOR = 10_000;
 
+const NOT_INDEXED = "a coin is not in the index of scripts";
+
+export interface CoinSetOptions {
+  readonly table?: Buffer;
+  /**
+   * Whether the index of scripts lists these coins. A coin from the disk must then be there too: if the record of its
+   * deletion is damaged, LevelDB returns a spent coin, with a valid checksum.
+   */
+  readonly isIndexed?: boolean;
+}
+
+const indexKey = ([outpoint, { script }]: readonly [string, Coin]): Buffer =>
+  scriptCoinKey(scriptIndexHash(script), outpoint);
+
 export class CoinSet {
   readonly #database: Database;
   readonly #maxBytes: number;
   readonly #table: Buffer;
+  readonly #isIndexed: boolean;
   /** In order of insertion: the oldest coins are dropped first when the cache is full. */
   readonly #cache = new Map<string, Coin>();
   /**
@@ -34,7 +51,8 @@ export class CoinSet {
   #sizeBytes = 0;
   #pendingChanges: ReadonlyMap<string, CoinChange> | undefined;
 
-  constructor(database: Database, maxBytes: number, table = TABLES.coins) {
+  constructor(database: Database, maxBytes: number, { table = TABLES.coins, isIndexed = false }: CoinSetOptions = {}) {
+    this.#isIndexed = isIndexed;
     this.#table = table;
     this.#database = database;
     this.#maxBytes = maxBytes;
@@ -55,7 +73,11 @@ export class CoinSet {
     const cached = this.#cache.get(key);
     if (cached) return cached;
     const stored = this.#database.getSync(coinKey(key, this.#table));
-    return stored && this.#addToCache(key, decodeCoin(stored));
+    if (!stored) return undefined;
+    const coin = decodeCoin(stored);
+    if (this.#isIndexed && !this.#database.getSync(indexKey([key, coin])))
+      throw this.#database.reportDamage(NOT_INDEXED);
+    return this.#addToCache(key, coin);
   }
 
   /**
@@ -72,8 +94,31 @@ export class CoinSet {
     }
     if (missing.length === 0) return coins;
     const stored = await getManyInSlices(this.#database, missing, (key) => coinKey(key, this.#table));
-    await inSlices(eachSteps(stored, (bytes, i) => bytes && coins.set(missing[i]!, decodeCoin(bytes))));
+    const found: (readonly [string, Coin])[] = [];
+    await inSlices(eachSteps(stored, (bytes, i) => bytes && found.push([missing[i]!, decodeCoin(bytes)])));
+    if (
+      this.#isIndexed &&
+      found.length > 0 &&
+      (await getManyInSlices(this.#database, found, indexKey)).includes(undefined)
+    )
+      throw this.#database.reportDamage(NOT_INDEXED);
+    for (const [key, coin] of found) coins.set(key, coin);
     return coins;
+  }
+
+  /**
+   * Rejects with `damaged` unless the database is right about whether it has this coin. Reads the coin's whole bucket.
+   * Must not be called while a batch is being written.
+   */
+  async confirm(outpoint: string): Promise<void> {
+    if (this.#table !== TABLES.coins) return; // Only these have sums.
+    const key = coinKey(outpoint);
+    const isFound = this.#database.getSync(key) !== undefined;
+    let isListed = false;
+    for await (const batch of checkedCoinRows(this.#database, bucketOf(key)))
+      isListed ||= batch.some(([other]) => other.equals(key));
+    // A lookup asks LevelDB's filters, and a scan does not.
+    if (isFound !== isListed) throw this.#database.reportDamage("a lookup and a scan disagree about a coin");
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Scans the whole UTXO set: to count its coins, to hash them, or to search them. */
+
 import { createHash } from "node:crypto";
 import { sha256 } from "../../primitives/hash.ts";
 import { TimeSlicer } from "../../time-slices.ts";
@@ -6,8 +7,9 @@ import { muHashDigest, muHashElement, muHashProduct } from "../muhash.ts";
 import type { SerialQueue } from "../serial-queue.ts";
 import { decodeCoin } from "../store/coins.ts";
 import type { Database } from "../store/database.ts";
-import { endOf, outpointAtEnd, TABLES } from "../store/keys.ts";
+import { outpointAtEnd } from "../store/keys.ts";
 import type { ChainEntry, Coin, CoinItem, CoinSetHash, CoinStats } from "../types.ts";
+import { checkedCoinRows } from "./sums.ts";
 
 /** The coins as the database has them, at the moment when `entry` was the tip. */
 export interface RowScan {
@@ -23,7 +25,7 @@ export const startScan = (
 ): Promise<RowScan> =>
   serial.run(async () => ({
     entry: tree.tip,
-    rows: database.scan({ gte: TABLES.coins, lt: endOf(TABLES.coins) }),
+    rows: checkedCoinRows(database),
   }));
 
 export async function* coinBatches(rows: RowScan["rows"]): AsyncIterable<readonly CoinItem[]> {

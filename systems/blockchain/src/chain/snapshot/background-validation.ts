@@ -6,6 +6,7 @@
  * must have the snapshot's hash. Each block also adds its transactions to the indexes, in the same write. So after the
  * last one, the node has the same data as one that synced from genesis, and a crash needs no repair.
  */
+import { createPace } from "@coracle/base/integrity";
 import { BlockchainError } from "../../errors.ts";
 import type { Block } from "../../primitives/block.ts";
 import { hashText } from "../../primitives/hash.ts";
@@ -49,7 +50,7 @@ export class BackgroundValidation {
     this.#deps = deps;
     this.#isCompared = deps.record.step === "clearing";
     this.#checked = deps.checked;
-    this.#coins = new CoinSet(deps.store.database, CACHE_BYTES, TABLES.checkedCoins);
+    this.#coins = new CoinSet(deps.store.database, CACHE_BYTES, { table: TABLES.checkedCoins });
   }
 
   get checked(): Entry {
@@ -86,8 +87,7 @@ export class BackgroundValidation {
     if (!entry || !block) return false;
     const validated = await validateBlock({ coins: this.#coins, rules }, block, this.#checked);
     const refusal = "reason" in validated ? validated : await validated.verdict;
-    if (refusal)
-      throw badSnapshot(`block ${entry.height} before it is invalid (${refusal.reason})`, store.database.dir);
+    if (refusal) return this.#blameSnapshot(`block ${entry.height} before it is invalid (${refusal.reason})`);
     const { changes, spent } = validated as ValidatedBlock;
     const rows = await collectRows(
       [await undoRow(entry, spent), { type: "put", key: META_KEYS.checked, value: entry.hash }],
@@ -111,7 +111,14 @@ export class BackgroundValidation {
     const { hash } = await countCoins({ entry: base, rows }, "hash_serialized_3", signal);
     if (hash?.toString("hex") === record.coins) return;
     const found = hash ? hashText(hash) : "none";
-    throw badSnapshot(`the blocks before it lead to other coins, whose hash is ${found}`, store.database.dir);
+    await this.#blameSnapshot(`the blocks before it lead to other coins, whose hash is ${found}`);
+  }
+
+  /** Rejects with `damaged` instead if this node's disk is at fault. */
+  async #blameSnapshot(why: string): Promise<never> {
+    const { database } = this.#deps.store;
+    await database.scrub(createPace(1));
+    throw badSnapshot(why, database.dir);
   }
 
   /**

@@ -2,11 +2,13 @@
  * Reads and writes UTXO snapshots in the format of Bitcoin Core 27's `dumptxoutset`: the block's hash (32 bytes), the
  * number of coins (8), then each coin after its txid (32) and index (4), sorted by outpoint.
  */
+
 import { createHash } from "node:crypto";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import { renameDurably } from "@coracle/base/files";
 import { BlockchainError } from "../../errors.ts";
 import { sha256 } from "../../primitives/hash.ts";
+import { eachSteps, inSlices } from "../../time-slices.ts";
 import { serializeCoin } from "../coins/scan.ts";
 import type { Chain, ChainEntry, CoinItem } from "../types.ts";
 import { CompactReader, encodeCompactCoin } from "./compact-coin.ts";
@@ -85,13 +87,30 @@ async function writeCoins(
     await file.write(encodeHead({ block: entry.hash, coinCount }), 0, HEAD_BYTES, 0);
     await file.sync();
     await file.close();
+    const hash = sha256(hasher.digest());
+    await readBack(partial, hash);
     await renameDurably(partial, path);
-    return { entry, coinCount, hash: sha256(hasher.digest()) };
+    return { entry, coinCount, hash };
   } catch (error) {
     await file.close().catch(() => undefined);
     await rm(partial, { force: true });
     throw error;
   }
+}
+
+/** Makes the checks of a load. */
+async function readBack(path: string, hash: Buffer): Promise<void> {
+  const file = await openSnapshot(path);
+  const found = await hashOfCoins(file).finally(() => file.close());
+  if (!found.equals(hash)) throw badSnapshot(path, "it has other coins than were written");
+}
+
+/** Their `hash_serialized_3`, in internal byte order. */
+export async function hashOfCoins(file: SnapshotFile): Promise<Buffer> {
+  const hasher = createHash("sha256");
+  for await (const items of file.coins())
+    await inSlices(eachSteps(items, ({ outpoint, coin }) => hasher.update(serializeCoin(outpoint, coin))));
+  return sha256(hasher.digest());
 }
 
 export interface SnapshotFile {

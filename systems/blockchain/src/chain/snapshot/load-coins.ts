@@ -1,25 +1,22 @@
 /** Loads the coins of a UTXO snapshot into a new node's database. */
-import { createHash } from "node:crypto";
+
 import { BlockchainError } from "../../errors.ts";
-import { hashKey, hashText, sha256 } from "../../primitives/hash.ts";
+import { hashKey, hashText } from "../../primitives/hash.ts";
 import { outPointKey } from "../../primitives/transaction.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
-import { serializeCoin } from "../coins/scan.ts";
+import { addToSums, emptySums } from "../coins/sums.ts";
 import { encodeCoin } from "../store/coins.ts";
 import type { Database, Operation } from "../store/database.ts";
 import { assumedScriptKey, coinKey, scriptCoinKey, scriptIndexHash, summaryKey } from "../store/keys.ts";
 import { decodeSummary, encodeSummary } from "../store/records.ts";
 import type { CoinItem } from "../types.ts";
-import type { SnapshotFile } from "./file.ts";
+import { hashOfCoins, type SnapshotFile } from "./file.ts";
 
 const NOTHING = Buffer.alloc(0);
 
 /** Rejects with `bad-snapshot` unless the coins have the trusted hash, in internal byte order. */
 export async function requireHash(file: SnapshotFile, trusted: Buffer): Promise<void> {
-  const hasher = createHash("sha256");
-  for await (const items of file.coins())
-    for (const { outpoint, coin } of items) hasher.update(serializeCoin(outpoint, coin));
-  const found = sha256(hasher.digest());
+  const found = await hashOfCoins(file);
   if (found.equals(trusted)) return;
   throw new BlockchainError(
     "bad-snapshot",
@@ -28,14 +25,19 @@ export async function requireHash(file: SnapshotFile, trusted: Buffer): Promise<
   );
 }
 
-export async function loadCoins(database: Database, file: SnapshotFile, indexes: IndexOptions): Promise<void> {
+/** Resolves with the sums of the coins. */
+export async function loadCoins(database: Database, file: SnapshotFile, indexes: IndexOptions): Promise<Buffer> {
+  const sums = emptySums();
   for await (const items of file.coins()) {
     const rows = items.map(({ outpoint, coin }): Operation => {
-      return { type: "put", key: coinKey(outPointKey(outpoint)), value: encodeCoin(coin) };
+      const [key, value] = [coinKey(outPointKey(outpoint)), encodeCoin(coin)];
+      addToSums(sums, key, value);
+      return { type: "put", key, value };
     });
     if (indexes.scripts) rows.push(...(await scriptRows(database, items)));
     await database.write(rows, { durable: false });
   }
+  return sums;
 }
 
 async function scriptRows(database: Database, items: readonly CoinItem[]): Promise<Operation[]> {

@@ -2,6 +2,7 @@
  * Starts a new node from a UTXO snapshot (assumeutxo): loads the coins, and makes the snapshot's block, the "base", the
  * tip. It then drives `BackgroundValidation` through the earlier blocks as they arrive.
  */
+
 import type { Logger } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { limits } from "../../limits/limits.ts";
@@ -9,6 +10,7 @@ import { hashKey, hashText } from "../../primitives/hash.ts";
 import { MAX_HEADERS } from "../accept-block.ts";
 import { BLOCK_DISK_BYTES } from "../activation.ts";
 import type { IndexOptions } from "../blocks/index-rows.ts";
+import { sumsRow } from "../coins/sums.ts";
 import { diskFullError } from "../errors.ts";
 import { Listeners } from "../listeners.ts";
 import type { Rules } from "../rules.ts";
@@ -169,15 +171,13 @@ export class SnapshotLoader implements ChainSnapshot {
     if (await readSnapshotRecord(store)) await undoLoad(database);
     const record = { block: base.hash.toString("hex"), coins: trusted.toString("hex") };
     await database.write([formatRow(true), snapshotRow({ ...record, step: "loading" })], { durable: true });
-    try {
-      await loadCoins(database, file, indexes);
-    } catch (error) {
+    const sums = await loadCoins(database, file, indexes).catch(async (error: unknown) => {
       // If this fails too, the next start does it.
       await undoLoad(database).catch(() => undefined);
       throw error;
-    }
+    });
     const checking: SnapshotRecord = { ...record, step: "checking" };
-    await database.write([tipRow(base), snapshotRow(checking)], { durable: true });
+    await database.write([tipRow(base), sumsRow(sums), snapshotRow(checking)], { durable: true });
     tree.assume(base);
     tree.setActive(base);
     this.#createValidation(checking, base, tree.genesis);

@@ -1,13 +1,21 @@
 /**
- * The chain's view of LevelDB: keys and values are bytes, and a batch is written completely or not at all. Tests
- * replace it to simulate failures.
+ * The chain's view of LevelDB: keys and values are bytes, and a batch is written completely or not at all. A read
+ * of a corrupt row fails with `damaged`. Tests replace it to simulate failures.
  */
+
 import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { createSerialQueue } from "@coracle/base/async";
 import { freeBytesOn } from "@coracle/base/disk";
+import { syncPath } from "@coracle/base/files";
+import { type Damage, damageIn, type Pace, partOf } from "@coracle/base/integrity";
 import { ClassicLevel } from "classic-level";
 import type { BlockchainError } from "../../errors.ts";
 import { eachSteps, inSlices } from "../../time-slices.ts";
-import { asDatabaseError, reopenedError } from "../errors.ts";
+import { asDatabaseError, closedError, damagedError, reopenedError } from "../errors.ts";
+import { prepareFiles, type StartCheck, scrubFiles } from "./leveldb/check-files.ts";
+import { DurableEnd } from "./leveldb/durable-end.ts";
+import { addChecksums, checkedValue, scrubRows, withChecksum } from "./row-checksums.ts";
 
 export type Operation =
   | { readonly type: "put"; readonly key: Buffer; readonly value: Buffer }
@@ -21,7 +29,7 @@ export interface Range {
 }
 
 export interface WriteOptions {
-  /** Whether the write must also survive a power cut, and not only the end of the process. */
+  /** Whether the write and all before it must also survive a power cut, and not only the end of the process. */
   readonly durable: boolean;
   /** Whether the write may be buffered in memory. A crash may lose it and all later ones. See `write-behind.ts`. */
   readonly canWait?: boolean;
@@ -41,6 +49,10 @@ export interface Database {
   /** Gives the space of deleted entries in this range back to the disk. Reads and writes go on meanwhile. */
   compact(range: Pick<Range, "gte" | "lt">): Promise<void>;
   freeBytes(): Promise<number>;
+  /** Verifies the checksums of all files and rows. Rejects with `damaged`. */
+  scrub(pace: Pace): Promise<void>;
+  /** For rows that contradict each other: calls `onDamage`, and returns the error to throw. */
+  reportDamage(problem: string): BlockchainError;
   /**
    * Opens the database again, which must happen between a failed write and the next one: see `write-behind.ts`.
    * Whatever needs the database meanwhile is rejected with `busy`, and so are earlier scans that go on afterwards.
@@ -49,7 +61,14 @@ export interface Database {
   close(): Promise<void>;
 }
 
-export interface DatabaseOptions {
+export interface DamageOptions {
+  /** Default: `usual`. */
+  readonly startCheck?: StartCheck;
+  /** Called whenever damage is found, before the call that found it fails. */
+  readonly onDamage?: (damage: Damage) => void;
+}
+
+export interface DatabaseOptions extends DamageOptions {
   readonly dir: string;
   /** LevelDB's cache of uncompressed blocks. */
   readonly cacheBytes?: number;
@@ -72,11 +91,17 @@ const levelOptions = ({ cacheBytes = 16 * MIB }: DatabaseOptions) => ({
 
 /** Rejects with `locked`, `damaged`, `disk-full` or `database`. */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
-  const { dir } = options;
+  const { dir, startCheck = "usual", onDamage } = options;
   let openings = 1;
   let isReopening = false;
+  const report = (error: unknown): BlockchainError => {
+    const known = asDatabaseError(error, dir);
+    const damage = damageIn(known);
+    if (damage) onDamage?.(damage);
+    return known;
+  };
   const translateError = (error: unknown): BlockchainError =>
-    isReopening ? reopenedError() : asDatabaseError(error, dir);
+    isReopening && !damageIn(error) ? reopenedError() : report(error);
   const translated = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
@@ -84,24 +109,29 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
       throw translateError(error);
     }
   };
-  await translated(() => mkdir(dir, { recursive: true }));
-  const level = new ClassicLevel<Buffer, Buffer>(dir, levelOptions(options));
-  await translated(() => level.open());
+  const { level, durableEnd } = await translated(() => openLevel(options, startCheck));
+  const checked = (key: Buffer, stored: Buffer | undefined) => stored && checkedValue(key, stored);
+  const serially = createSerialQueue();
   return {
     dir,
-    get: (key) => translated(() => level.get(key)),
+    get: (key) => translated(async () => checked(key, await level.get(key))),
     getSync: (key) => {
       try {
-        return level.getSync(key);
+        return checked(key, level.getSync(key));
       } catch (error) {
         throw translateError(error);
       }
     },
     getMany: (keys) =>
-      translated(async () =>
-        keys.length <= FEW_KEYS ? keys.map((key) => level.getSync(key)) : level.getMany(keys as Buffer[]),
-      ),
-    write: (operations, { durable }) => translated(() => writeBatch(level, operations, durable)),
+      translated(async () => {
+        const rows =
+          keys.length <= FEW_KEYS ? keys.map((key) => level.getSync(key)) : await level.getMany(keys as Buffer[]);
+        return keys.map((key, i) => checked(key, rows[i]));
+      }),
+    write: (operations, { durable }) => {
+      const write = () => writeBatch(level, operations, durable);
+      return translated(() => serially(durable ? () => durableEnd.cover(write) : write));
+    },
     scan: (range) => {
       if (isReopening) throw reopenedError();
       const opened = openings;
@@ -110,16 +140,57 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
     sizeOf: ({ gte, lt }) => translated(() => level.approximateSize(gte, lt)),
     compact: ({ gte, lt }) => translated(() => level.compactRange(gte, lt)),
     freeBytes: () => translated(() => freeBytesOn(dir)),
+    scrub: async (pace) => {
+      if (isReopening) throw reopenedError();
+      const opened = openings;
+      try {
+        await scrubFiles(dir, durableEnd.position, partOf(pace, 0, 0.5));
+        await scrubRows(level, pace);
+      } catch (error) {
+        // Files that were replaced or moved meanwhile are not damaged.
+        if (opened !== openings) throw reopenedError();
+        throw level.status === "open" ? report(error) : closedError();
+      }
+    },
+    reportDamage: (problem) => report(damagedError(problem)),
     reopen: () =>
       translated(async () => {
         openings++;
         isReopening = true;
         await level.close();
+        await prepareFiles(dir, startCheck);
         await level.open();
         isReopening = false;
       }),
-    close: () => translated(() => level.close()),
+    close: () => translated(() => serially(() => level.close().finally(() => durableEnd.close()))),
   };
+}
+
+async function openLevel(options: DatabaseOptions, startCheck: StartCheck) {
+  const { dir } = options;
+  await mkdir(dir, { recursive: true });
+  await syncPath(dirname(dir));
+  await requireUnused(dir);
+  await prepareFiles(dir, startCheck);
+  const durableEnd = await DurableEnd.open(dir);
+  const level = new ClassicLevel<Buffer, Buffer>(dir, levelOptions(options));
+  try {
+    await level.open();
+    await durableEnd.syncAllLogs();
+    await addChecksums(level);
+    return { level, durableEnd };
+  } catch (error) {
+    await Promise.allSettled([level.close(), durableEnd.close()]);
+    throw error;
+  }
+}
+
+/** Rejects with `locked`. With these options, LevelDB tries its lock and then gives up, before it reads any data. */
+async function requireUnused(dir: string): Promise<void> {
+  await new ClassicLevel(dir, { createIfMissing: false, errorIfExists: true }).open().catch((error: unknown) => {
+    const known = asDatabaseError(error, dir);
+    if (known.code === "locked") throw known;
+  });
 }
 
 /**
@@ -133,7 +204,9 @@ async function writeBatch(
 ): Promise<void> {
   const batch = level.batch();
   await inSlices(
-    eachSteps(operations, (each) => (each.type === "put" ? batch.put(each.key, each.value) : batch.del(each.key))),
+    eachSteps(operations, (each) =>
+      each.type === "put" ? batch.put(each.key, withChecksum(each.key, each.value)) : batch.del(each.key),
+    ),
   );
   await batch.write({ sync: durable });
 }
@@ -150,6 +223,7 @@ function scan(
       for (;;) {
         const entries = await iterator.nextv(SCAN_BATCH);
         if (entries.length === 0) return;
+        for (const entry of entries) entry[1] = checkedValue(entry[0], entry[1]);
         yield entries;
       }
     } catch (error) {

@@ -41,6 +41,8 @@ export const TABLES = {
 export const META_KEYS = {
   tip: Buffer.from("!tip", "latin1"),
   format: Buffer.from("!format", "latin1"),
+  /** See `coins/sums.ts`. */
+  coinSums: Buffer.from("!sums", "latin1"),
   /** The snapshot that the node started from, until all blocks before it are checked. */
   snapshot: Buffer.from("!snapshot", "latin1"),
   /** The last of these blocks that was checked. */

@@ -10,7 +10,9 @@
  * After a failed write, all others are refused until the database is opened again. LevelDB itself would accept them but
  * lose them on reopening, because the torn record of the failed write hides them in its log.
  */
+
 import { createSerialQueue } from "@coracle/base/async";
+import type { Pace } from "@coracle/base/integrity";
 import { type PodClock, systemClock } from "@coracle/pod";
 import { BlockchainError } from "../../errors.ts";
 import { hashKey } from "../../primitives/hash.ts";
@@ -109,6 +111,14 @@ export class WriteBehind implements Database {
 
   freeBytes(): Promise<number> {
     return this.#inner.freeBytes();
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#inner.scrub(pace);
+  }
+
+  reportDamage(problem: string): BlockchainError {
+    return this.#inner.reportDamage(problem);
   }
 
   /** Also flushes the buffer, since a full disk may have prevented that. */

@@ -3,7 +3,9 @@
  * file that is incomplete, altered, of a later version or of another kind is refused with the reason and left
  * unchanged.
  */
+
 import { createHash } from "node:crypto";
+import { DamageError } from "@coracle/base/integrity";
 import { WalletError } from "../../wallet-error.ts";
 import type {
   PlainSecret,
@@ -45,27 +47,35 @@ export function encodeWallets(document: WalletDocument): string {
 }
 
 /** Throws `bad-file`. */
-export function decodeWallets(text: string): WalletDocument {
+export function decodeWallets(text: string, file = "wallets.dat"): WalletDocument {
+  const refused: Refusal = (why) => refusedFile(file, why);
   const end = text.indexOf("\n");
   const [name, version, length, sum] = text.slice(0, Math.max(0, end)).split(" ");
   const body = text.slice(end + 1);
   if (name !== NAME) throw refused("it does not begin as a wallet file does");
-  if (!isVersion(version)) throw refused(`it has version ${version}, and this program reads ${VERSIONS.join(" and ")}`);
+  if (!isVersion(version))
+    throw refused(`it has version ${version?.slice(0, 8)}, and this program reads ${VERSIONS.join(" and ")}`);
   const sizeBytes = Buffer.byteLength(body);
   if (String(sizeBytes) !== length)
-    throw refused(`it has ${sizeBytes} bytes where ${length} were written: it was cut short or altered`);
+    throw refused(`it has ${sizeBytes} bytes where ${Number(length)} were written: it was cut short or altered`);
   if (hashOf(version, body) !== sum) throw refused("its checksum does not fit: it was altered or the disk is failing");
-  return checked(parse(body), version === "1" ? recordV1 : recordV2);
+  return checked(parse(body, refused), version === "1" ? recordV1 : recordV2, refused);
 }
 
 const isVersion = (version: string | undefined): version is Version => VERSIONS.some((known) => known === version);
 
-const refused = (why: string, cause?: unknown): WalletError =>
-  new WalletError("bad-file", `The wallet file is refused, and was left as it is: ${why}. Put back a backup of it.`, {
-    cause,
-  });
+type Refusal = (why: string) => WalletError;
 
-function parse(body: string): unknown {
+const refusedFile = (file: string, problem: string): WalletError =>
+  new WalletError(
+    "bad-file",
+    `The wallet file is refused, and was left as it is: ${problem}. Put back a backup of ${file}.`,
+    {
+      cause: new DamageError({ file, problem }),
+    },
+  );
+
+function parse(body: string, refused: Refusal): unknown {
   try {
     return JSON.parse(body);
   } catch {
@@ -179,7 +189,7 @@ const recordV2 = shape<WalletRecord>({
   avoidReuse: maybe(flag),
 });
 
-function checked(value: unknown, wallet: Check): WalletDocument {
+function checked(value: unknown, wallet: Check, refused: Refusal): WalletDocument {
   if (!shape<WalletDocument>({ network: text, wallets: list(wallet) })(value))
     throw refused("a value in it is missing, unknown or out of range");
   const { wallets } = value as WalletDocument;

@@ -5,8 +5,8 @@
  * uses LevelDB's lock, which belongs to the operating system and is released however its process ends. Node.js itself
  * offers no such lock.
  */
-import { mkdir } from "node:fs/promises";
-import { dirname } from "node:path";
+import { mkdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { ClassicLevel } from "classic-level";
 import { messageOf } from "../../errors.ts";
 import { WalletError } from "../../wallet-error.ts";
@@ -14,6 +14,8 @@ import { WalletError } from "../../wallet-error.ts";
 /** Resolves with a function that releases the lock. Rejects with `bad-file` while another process holds it. */
 export async function lockFile(path: string): Promise<() => Promise<void>> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  // The database is empty. Without this file LevelDB starts it anew, so damage to it keeps nobody from the wallets.
+  await rm(join(`${path}.lock`, "CURRENT"), { force: true }).catch(() => undefined);
   const lock = new ClassicLevel(`${path}.lock`);
   try {
     await lock.open();

@@ -1,7 +1,9 @@
 /** Stores all wallets' records in one file. It is read once, and replaced whole for each change, one at a time. */
-import { readFile, realpath, stat } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readFile, realpath, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
+import { type Damage, DamageError, damageIn } from "@coracle/base/integrity";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletDocument, WalletRecord } from "./document.ts";
 import { removePartial, replaceFile } from "./durable.ts";
@@ -25,7 +27,9 @@ export class WalletFile {
     const release = await lockFile(path);
     try {
       await removePartial(path);
-      return new WalletFile(path, await readFor(network, path), release);
+      const document = await readFor(network, path);
+      await markInUse(path, document);
+      return new WalletFile(path, document, release);
     } catch (error) {
       await release();
       throw error;
@@ -50,6 +54,21 @@ export class WalletFile {
     if ((await realPathOf(path)) === (await realPathOf(this.#path)))
       throw new WalletError("bad-file", `Error: Wallet backup failed! ${path} is the wallet file itself.`);
     await replaceFile(path, encodeWallets({ network: this.#document.network, wallets: [record] }));
+    await readWallets(path);
+  }
+
+  /** The copy in memory may be the last intact one, so it replaces a damaged file at once. Returns the damage. */
+  scrub(): Promise<Damage | undefined> {
+    return this.#enqueue(async () => {
+      try {
+        await readOwnWallets(this.#path);
+        return undefined;
+      } catch (error) {
+        if (!damageIn(error)) throw error;
+        await replaceFile(this.#path, encodeWallets(this.#document));
+        return damageIn(error);
+      }
+    });
   }
 
   /** Waits for current writes, then releases the lock on the file. */
@@ -63,6 +82,7 @@ export class WalletFile {
       const document = { ...this.#document, wallets: change(this.#document.wallets) };
       await replaceFile(this.#path, encodeWallets(document));
       this.#document = document;
+      await markInUse(this.#path, document);
     });
   }
 }
@@ -74,11 +94,31 @@ async function realPathOf(path: string): Promise<string> {
 }
 
 async function readFor(network: string, path: string): Promise<WalletDocument> {
-  const document = (await readWallets(path)) ?? { network, wallets: [] };
+  const document = (await readOwnWallets(path)) ?? { network, wallets: [] };
   if (document.network === network) return document;
   throw new WalletError(
     "bad-file",
     `${path} holds wallets of the network ${document.network}, and this node is on ${network}. Give it another WALLET_FILE.`,
+  );
+}
+
+/** An empty file that tells a lost wallet file from one that never existed. */
+const markerOf = (path: string): string => join(`${path}.lock`, "has-wallets");
+
+async function markInUse(path: string, { wallets }: WalletDocument): Promise<void> {
+  if (wallets.length === 0 || existsSync(markerOf(path))) return;
+  // The wallets are saved, so a full disk must not make this look like a failure. The next change tries again.
+  await writeFile(markerOf(path), "", { mode: 0o600 }).catch(() => undefined);
+}
+
+/** As `readWallets`, but also rejects if the node has had wallets and their file is gone. */
+export async function readOwnWallets(path: string): Promise<WalletDocument | undefined> {
+  const document = await readWallets(path);
+  if (document || !existsSync(markerOf(path))) return document;
+  throw new WalletError(
+    "bad-file",
+    `The wallet file is missing. Put back a backup of ${path}. To start without its wallets, delete ${markerOf(path)}.`,
+    { cause: new DamageError({ file: path, problem: "it is missing" }) },
   );
 }
 
@@ -90,5 +130,5 @@ export async function readWallets(path: string): Promise<WalletDocument | undefi
   });
   if (!info) return undefined;
   if (info.size > MAX_FILE_BYTES) throw new WalletError("bad-file", `${path} is too large to be a wallet file`);
-  return decodeWallets(await readFile(path, "utf8"));
+  return decodeWallets(await readFile(path, "utf8"), path);
 }

@@ -1,4 +1,5 @@
 /** A database that fails when told to. */
+import type { Pace } from "@coracle/base/integrity";
 import type { Database, Operation } from "../../../src/chain/store/database.ts";
 
 export class FaultyDatabase implements Database {
@@ -56,6 +57,14 @@ export class FaultyDatabase implements Database {
 
   async freeBytes(): Promise<number> {
     return this.free ?? (await this.#inner.freeBytes());
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#inner.scrub(pace);
+  }
+
+  reportDamage(problem: string) {
+    return this.#inner.reportDamage(problem);
   }
 
   async reopen(): Promise<void> {

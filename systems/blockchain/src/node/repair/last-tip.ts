@@ -1,0 +1,42 @@
+/** Notes outside the database how far the chain has come, so that a repair never settles for a shorter one. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
+import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
+import type { Logger } from "@coracle/pod";
+import type { Chain, ChainEntry } from "../../chain/types.ts";
+
+const FILE = "last-tip.json";
+/** After a crash, the note may be this old. */
+const INTERVAL_MS = 10_000;
+
+export type LastTip = Pick<ChainEntry, "height" | "work">;
+
+/** Undefined if there is no readable note. */
+export async function readLastTip(dir: string): Promise<LastTip | undefined> {
+  try {
+    const { height, work } = parseCheckedJson(await readFile(join(dir, FILE), "utf8"), FILE);
+    return { height: Number(height), work: BigInt(String(work)) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns a function that writes the note a last time. */
+export function keepLastTip(dir: string, chain: Pick<Chain, "tip">, logger: Logger): () => Promise<void> {
+  let noted: ChainEntry | undefined;
+  let writing = Promise.resolve();
+  const write = (): Promise<void> => {
+    if (noted === chain.tip) return writing;
+    noted = chain.tip;
+    const text = checkedJson({ height: noted.height, work: String(noted.work) });
+    writing = replaceFile(join(dir, FILE), text).catch((error) => logger.warn("the tip could not be noted", { error }));
+    return writing;
+  };
+  void write();
+  const timer = setInterval(write, INTERVAL_MS);
+  return () => {
+    clearInterval(timer);
+    return write();
+  };
+}
