@@ -5,6 +5,7 @@
  * folder of its own, by a node that neither mines nor answers clients. The damaged database stays where it is until the
  * new one has at least as much work. No peer has the wallets, so they are never moved.
  */
+
 import { once } from "node:events";
 import { join, resolve, sep } from "node:path";
 import { codeOf } from "@coracle/base";
@@ -20,6 +21,7 @@ import {
 import { type IntegritySource, listenHost, privateFolder } from "@coracle/pod";
 import { lockFolder } from "@coracle/wal";
 import { closedError, damagedFileError, lockedError } from "../chain/errors.ts";
+import { openDatabase } from "../chain/store/database.ts";
 import { FILTERS_FOLDER } from "../indexes/open-filters.ts";
 import { readOwnWallets } from "../wallet/file/store.ts";
 import { WalletError } from "../wallet-error.ts";
@@ -27,6 +29,7 @@ import { type HostPort, hostPort, nodesToDial } from "./addresses.ts";
 import { CleanupStack } from "./cleanup-stack.ts";
 import { type BlockchainNode, checkDatabases, openNode, openReplacement } from "./open-node.ts";
 import { chainFolderOf, nodeDir, type OpenNodeOptions } from "./options.ts";
+import { type CountedRun, countRun } from "./repair/crash-loop.ts";
 import { keepLastTip, type LastTip, readLastTip } from "./repair/last-tip.ts";
 import { whileAnsweringProbes } from "./repair/probe-server.ts";
 import { repairProgress } from "./repair/progress.ts";
@@ -56,6 +59,7 @@ export class NodeSupervisor implements IntegritySource {
   #node: BlockchainNode | undefined;
   #cleanup: CleanupStack | undefined;
   #running: Promise<void> | undefined;
+  #countedRun: CountedRun | undefined;
   #walletDamage: Damage | undefined;
   #fetchedAtMs = Number.NEGATIVE_INFINITY;
   /** What the node knew when it stopped. A bad disk may have refused the note, and no setting names added peers. */
@@ -86,7 +90,9 @@ export class NodeSupervisor implements IntegritySource {
   /** Resolves once the node serves, or has damage that `run` will deal with. If it rejects, nothing is left open. */
   async start(): Promise<void> {
     try {
-      if (this.quarantine.phase === "damaged" && !this.#options.settings.ignoreDamage) await this.#checkAgain();
+      this.#countedRun = await countRun(this.#dir);
+      if (!this.#options.settings.ignoreDamage)
+        await this.#checkIfSuspect().catch((error: unknown) => this.#onOpenError(error));
       await this.#openNode();
       this.#requireRepairable();
     } catch (error) {
@@ -106,6 +112,7 @@ export class NodeSupervisor implements IntegritySource {
     this.#serving.abort();
     await this.#running?.catch(() => undefined);
     await this.#closeNode();
+    await this.#countedRun?.end();
     await this.#unlock();
   }
 
@@ -164,13 +171,15 @@ export class NodeSupervisor implements IntegritySource {
     }
   }
 
-  /** Since the last run, an operator may have put back a copy of the database, or removed it. */
-  async #checkAgain(): Promise<void> {
-    try {
+  async #checkIfSuspect(): Promise<void> {
+    if (this.quarantine.phase === "damaged") {
+      // Since the last run, an operator may have put back a copy of the database, or removed it.
       await whileAnsweringProbes(this.#probedAddresses(), NOT_SERVING, () => checkDatabases(this.#options));
       await this.quarantine.clear();
-    } catch (error) {
-      if (!damageIn(error)) throw error;
+    } else if (!this.quarantine.phase && this.#countedRun?.isCrashLoop) {
+      const dir = join(this.#dir, chainFolderOf(this.#options));
+      const check = async () => (await openDatabase({ dir, startCheck: "full" })).close();
+      await whileAnsweringProbes(this.#probedAddresses(), "This node checks its data.", check);
     }
   }
 

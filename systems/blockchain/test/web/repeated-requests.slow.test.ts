@@ -51,6 +51,15 @@ describe("a payment with an Idempotency-Key", { timeout: 60_000 }, () => {
     }
   });
 
+  it("is not paid again if a bit of its stored key has flipped", async () => {
+    const file = join(await newTempDir(), "keys.json");
+    const node = await richNode();
+    await (await serve(node, file)).post(path, payment, once("order 1"));
+    await writeFile(file, (await readFile(file, "utf8")).replace("order 1", "order 3"));
+    expect((await (await serve(node, file)).post(path, payment, once("order 1"))).status).toBe(503);
+    expect(node.pool.held.size).toBe(1);
+  });
+
   it("is refused if a different request used the key, until the key expires after a day", async () => {
     const node = await richNode();
     const web = await serve(node, join(await newTempDir(), "keys.json"));
