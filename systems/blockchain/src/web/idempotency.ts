@@ -170,7 +170,7 @@ async function readAnswers(path: string, logger: Logger): Promise<readonly Store
     if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
     throw new BlockchainError("malformed", "it has another format");
   } catch (error) {
-    if (codeOf(error) === "ENOENT") return [];
+    if (codeOf(error) === "ENOENT" || codeOf(error) === "ENOTDIR") return [];
     logger.error(
       "requests with an Idempotency-Key are refused; once no client repeats one, delete this file and restart",
       { path, error: messageOf(error) },
