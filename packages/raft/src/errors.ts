@@ -1,3 +1,5 @@
+import { type Damage, DamageError } from "@coracle/base/integrity";
+
 /**
  * What can go wrong, and what to do.
  *
@@ -10,7 +12,7 @@
  *
  * Proposals that may still take effect: `indeterminate` (read before you retry).
  *
- * Disks: `corrupt` (remove this member, empty its folder, and let it join under a new id), `wrong-cluster` (mount the
+ * Disks: `corrupt` (open the member again, and it copies from the others; if alone, restore a backup), `wrong-cluster` (mount the
  * right volume), `locked` (stop the other process), `failed` (an I/O error; restart on a working disk).
  */
 export type RaftErrorCode =
@@ -39,6 +41,14 @@ export class RaftError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+const NO_COPY_ADVICE = "Nothing was changed. Restore a backup, or have this member ignore the damage.";
+
+/** An error in which `damageIn` finds the damage. */
+export function corrupt(damage: Damage, advice = NO_COPY_ADVICE): RaftError {
+  const cause = new DamageError(damage);
+  return new RaftError("corrupt", `${cause.message} ${advice}`, { cause });
 }
 
 /** Throws if an invariant is broken. That is a defect in this package, never the user's mistake. */

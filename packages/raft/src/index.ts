@@ -10,7 +10,18 @@
  * ```
  */
 
+export { type FolderIdentity, readFolderIdentity } from "./driver/identity.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
 export { openRaft } from "./open.ts";
 export type { LogSink, RaftLimits, RaftMetrics, RaftOptions, RaftTiming } from "./options.ts";
-export type { Entry, Member, MemberChange, OpenRaft, Raft, RaftStatus, StateMachine } from "./types.ts";
+export type {
+  Entry,
+  Member,
+  MemberChange,
+  OpenRaft,
+  Raft,
+  RaftIntegrity,
+  RaftMember,
+  RaftStatus,
+  StateMachine,
+} from "./types.ts";

@@ -43,6 +43,12 @@ export interface RaftTiming {
    * to a voter that does better. A member whose event loop is blocked is waited for as long. Default: 10 000.
    */
   readonly maxStallMs: number;
+  /**
+   * After a start, a member asks all voters for the ends of their logs, since its own volume may be an old copy. It waits
+   * this long for those that are silent, before it helps to elect a leader without them. Default: 10 × `electionMs`, but
+   * at most 4000.
+   */
+  readonly startWaitMs?: number;
 }
 
 export interface RaftLimits {
@@ -120,6 +126,16 @@ export interface RaftOptions {
   readonly onRequest?:
     | ((from: string, method: string, payload: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>)
     | undefined;
+  /**
+   * For when no intact copy is left: opens what is readable of damaged files, and votes with that. Acknowledged writes
+   * may be lost. What is cut off is kept in folders named `salvaged-*`.
+   */
+  readonly ignoreDamage?: boolean | undefined;
+  /**
+   * Entries to apply without their command, named as in the error of a state machine that failed on them. Give all
+   * members the same list. Each records what it has skipped, and needs the option no longer.
+   */
+  readonly skipEntries?: readonly string[] | undefined;
   readonly timing?: Partial<RaftTiming> | undefined;
   readonly limits?: Partial<RaftLimits> | undefined;
   readonly wire?: Partial<WireLimits> | undefined;
@@ -168,7 +184,9 @@ export interface Settings {
   readonly tls: WireTls | false | undefined;
   readonly proof: WireProof | undefined;
   readonly onRequest: NonNullable<RaftOptions["onRequest"]>;
-  readonly timing: RaftTiming;
+  readonly ignoreDamage: boolean;
+  readonly skipEntries: readonly string[];
+  readonly timing: Required<RaftTiming>;
   readonly limits: RaftLimits;
   readonly wire: Partial<WireLimits>;
   readonly logger: LogSink;
@@ -195,7 +213,9 @@ export function resolveSettings(options: RaftOptions): Settings {
     proof,
     bootstrap: options.bootstrap && checkedBootstrap(options.bootstrap, id),
     onRequest: options.onRequest ?? ((_, method) => Promise.reject(invalid(`there is no method "${method}"`))),
-    timing: resolveNumbers(DEFAULT_TIMING, options.timing, "timing"),
+    ignoreDamage: options.ignoreDamage ?? false,
+    skipEntries: (options.skipEntries ?? []).map(checkedEntryName),
+    timing: resolveTiming(options.timing),
     limits: resolveNumbers(DEFAULT_LIMITS, options.limits, "limits"),
     wire: options.wire ?? {},
     logger: options.logger ?? silent,
@@ -207,6 +227,19 @@ export function resolveSettings(options: RaftOptions): Settings {
 const ID = /^[0-9a-f]{16}$/;
 
 const invalid = (message: string): RaftError => new RaftError("invalid", message);
+
+function checkedEntryName(name: string): string {
+  if (/^\d+-[0-9a-f]{8}$/.test(name)) return name;
+  throw invalid(`"${name}" names no entry to skip: copy INDEX-CHECKSUM from the error of the state machine`);
+}
+
+/** Less than the default of `requestMs`, so that calls outlast the wait. */
+const MAX_DEFAULT_START_WAIT_MS = 4000;
+
+function resolveTiming(given: Partial<RaftTiming> | undefined): Required<RaftTiming> {
+  const startWaitMs = Math.min(10 * (given?.electionMs ?? DEFAULT_TIMING.electionMs), MAX_DEFAULT_START_WAIT_MS);
+  return resolveNumbers<Required<RaftTiming>>({ ...DEFAULT_TIMING, startWaitMs }, given, "timing");
+}
 
 /** Sorts the members, so that every member writes an identical first entry. */
 function checkedBootstrap(members: readonly Omit<Member, "isLearner">[], id: string): readonly Member[] {

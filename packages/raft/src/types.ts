@@ -1,5 +1,6 @@
 /** The public interface of a Raft member: the state machine that a system supplies, and the API that it gets. */
 import type { Duplex } from "node:stream";
+import type { Damage, IntegrityProblem, MemberDigest, Pace, PartDigest, Repair } from "@coracle/base/integrity";
 import type { RaftError } from "./errors.ts";
 
 /** A member as the log records it. */
@@ -46,6 +47,12 @@ export interface StateMachine {
   snapshot(): { readonly index: number; readonly chunks: AsyncIterable<Uint8Array> };
   /** Replaces the whole state. */
   restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /**
+   * Digests a few milliseconds' worth of the logical content: the first part, or the one at `cursor`, which is the `next`
+   * of the leader's previous part. Entries may have been applied since. Members at the same index must give the same
+   * answer, whatever their version or their way there. Without this method, members are not compared.
+   */
+  digest?(cursor: string | undefined): PartDigest;
   /** Called when the members change: in log order, before later entries are applied, and after `restore`. */
   membersChanged?(members: readonly Member[], index: number): void;
 }
@@ -86,6 +93,10 @@ export interface RaftStatus {
   }[];
   readonly logBytes: number;
   readonly snapshotIndex: number;
+  /** Whether this member has yet to catch up with a leader after its start. It should not count as ready meanwhile. */
+  readonly isRecovering?: boolean;
+  /** What this member has skipped because of `skipEntries`. */
+  readonly skippedEntries?: readonly string[];
 }
 
 export interface Raft {
@@ -125,7 +136,7 @@ export interface Raft {
   /** The error with which `propose` would reject at once: this member is stopped, failed, removed or out of disk. */
   refusal(): RaftError | undefined;
   status(): RaftStatus;
-  /** Calls `listener` with the current state, and whenever role, term, leader or membership changes. */
+  /** Calls `listener` with the current state, whenever role, term, leader or membership changes, and at a failure. */
   subscribe(listener: (status: RaftStatus) => void): () => void;
 }
 
@@ -134,4 +145,28 @@ export interface OpenRaft extends Raft {
   readonly port: number;
   /** Closes without handing over or telling anyone, and leaves the disk as a crash would. */
   abandon(): Promise<void>;
+}
+
+export interface RaftMember extends OpenRaft {
+  readonly integrity: RaftIntegrity;
+}
+
+/** The checks and repairs of a member's data. It fits both `source` and `quarantine` of `monitorIntegrity`. */
+export interface RaftIntegrity {
+  /**
+   * Scrubs all files once. Rejects with an error that `damageIn` recognizes if one is damaged; pass that to `onDamage`.
+   * A leader then compares all members. One that is outvoted fails with `corrupt` (see `refusal`): open it again.
+   */
+  check(pace: Pace): Promise<void>;
+  /** Writes all files anew from memory. */
+  onDamage(damage: Damage): void;
+  problem(): IntegrityProblem | undefined;
+  /** Of this member's last comparison, by the members' names. */
+  digests(): readonly MemberDigest[];
+  /** False while the state machine is incomplete or wrong. Serve no stale read and no backup from it then. */
+  readonly isStateSound: boolean;
+  readonly repairs: number;
+  readonly lastRepair: Repair | undefined;
+  /** Counts the repair of a file that the system itself keeps on the same volume. */
+  countRepair(damage: Damage): Promise<void>;
 }

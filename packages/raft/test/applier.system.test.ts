@@ -36,6 +36,8 @@ function open(log: readonly LogEntry[]) {
   const failures: unknown[] = [];
   const core = {
     base: { index: 0 },
+    commit: 0,
+    last: 0,
     entries: (from: number, to: number) => log.slice(from - 1, to),
   } as unknown as Core;
   const applier = new Applier(core, machine.stateMachine, 0, {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
 import { holdWrites, until } from "@coracle/testing";
-import { createEndpoint } from "@coracle/wire";
+import { createEndpoint, WireError } from "@coracle/wire";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { decodeMessage, encodeMessage } from "../src/driver/codec.ts";
 import { SnapshotStore } from "../src/driver/snapshot-store.ts";
@@ -34,18 +34,21 @@ it("the driver grants a vote only once the disk has it", async () => {
   await group.crash(2);
   const [voter, { id, address }] = [await group.describe(1), await group.describe(2)];
   const heard: unknown[] = [];
+  // It answers surveys as a member of an earlier version does.
+  let surveys = 0;
+  const request = () => Promise.reject(new WireError("remote", `invalid: survey ${++surveys}`));
   const candidate = createEndpoint({
     protocol: "raft/1",
     cluster: "blue",
     id,
     host: "127.0.0.1",
     port: Number(address.split(":")[1]),
-    handlers: { message: (_, payload) => void heard.push(decodeMessage(payload)) },
+    handlers: { request, message: (_, payload) => void heard.push(decodeMessage(payload)) },
   });
   onTestFinished(() => candidate.stop());
   await candidate.start();
   candidate.setPeers([voter]);
-  await until(() => candidate.isConnected(voter.id), "the connection");
+  await until(() => surveys > 1, "the voter to have an answer");
 
   const held = holdWrites();
   onTestFinished(held.release);
@@ -63,7 +66,7 @@ it("the driver grants a vote only once the disk has it", async () => {
 it("a snapshot counts as received only once all of it is synced", async () => {
   const dir = await mkdtemp(join(tmpdir(), "raft-snapshot-"));
   onTestFinished(() => rm(dir, { recursive: true }));
-  const store = await SnapshotStore.open(dir, "blue");
+  const store = await new SnapshotStore(dir, "blue").load();
   const { path } = await store.incoming("1-1-5-aa", 100);
   await using folder = await open(dir);
   let syncedBytes = 0;

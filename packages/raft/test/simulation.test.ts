@@ -21,7 +21,7 @@ describe("Raft's guarantees hold under simulated faults", () => {
   it("for every seed", { timeout: 3_600_000 }, () => {
     const sum = { acknowledged: 0, reads: 0, terms: 0, memberships: 0, snapshots: 0 };
     for (const seed of seeds) {
-      const result = run({ seed, catchUpEntries: [0, 20, 1000][seed % 3] as number });
+      const result = run({ seed, catchUpEntries: [0, 20, 1000][seed % 3] as number, startWaitTicks: 8 });
       expectKept(seed, result);
       for (const key of Object.keys(sum) as (keyof typeof sum)[]) sum[key] += result[key];
     }

@@ -11,7 +11,7 @@ import { SnapshotStore } from "../src/driver/snapshot-store.ts";
 const dir = tempDir(beforeEach, afterEach);
 
 it("a snapshot that was received but is not needed leaves no file", async () => {
-  const store = await SnapshotStore.open(dir, "blue");
+  const store = await new SnapshotStore(dir, "blue").load();
   const { path, sizeBytes } = await store.write({ index: 5, term: 1, membership: EMPTY_MEMBERSHIP }, Readable.from([]));
   const hooks = { term: () => 1, now: () => 0, received: async () => {} };
   const exchange = new SnapshotExchange(store, hooks, {}, { debug: () => {} });

@@ -37,7 +37,7 @@ async function* chunksOf(...texts: string[]) {
 
 describe("a snapshot that can't be written", () => {
   it("leaves no partial file, and one left by a crash is removed on open", async () => {
-    const store = await SnapshotStore.open(dir, "blue");
+    const store = await new SnapshotStore(dir, "blue").load();
     await store.write(snapshotAt(1, 1), chunksOf("first"));
     async function* failing() {
       yield* chunksOf("half");
@@ -47,7 +47,7 @@ describe("a snapshot that can't be written", () => {
     const folder = join(dir, "snapshots");
     expect(await readdir(folder)).toEqual(["00000000000001.snapshot"]);
     await writeFile(join(folder, "00000000000003.snapshot.new"), "half");
-    expect((await SnapshotStore.open(dir, "blue")).newest?.meta.index).toBe(1);
+    expect((await new SnapshotStore(dir, "blue").load()).newest?.meta.index).toBe(1);
     expect(await readdir(folder)).toEqual(["00000000000001.snapshot"]);
   });
 });
@@ -89,7 +89,7 @@ describe("the log", () => {
 
 describe("a snapshot", () => {
   it("reads back intact, and corruption anywhere is reported with its position", async () => {
-    const store = await SnapshotStore.open(dir, "blue");
+    const store = await new SnapshotStore(dir, "blue").load();
     const stored = await store.write(snapshotAt(7, 2), chunksOf("hello ", "world"));
     const read = async () => {
       const parts: Uint8Array[] = [];
@@ -112,13 +112,13 @@ describe("a snapshot", () => {
   });
 
   it("of another cluster is refused", async () => {
-    const store = await SnapshotStore.open(dir, "blue");
+    const store = await new SnapshotStore(dir, "blue").load();
     await store.write(snapshotAt(7, 2), chunksOf("x"));
-    await expect(SnapshotStore.open(dir, "red")).rejects.toMatchObject({ code: "wrong-cluster" });
+    await expect(new SnapshotStore(dir, "red").load()).rejects.toMatchObject({ code: "wrong-cluster" });
   });
 
   it("that came in damaged is removed, so that the next attempt starts over", async () => {
-    const store = await SnapshotStore.open(dir, "blue");
+    const store = await new SnapshotStore(dir, "blue").load();
     const { path } = await store.incoming("1-1-5-aa", 100);
     await store.receive(path, chunksOf("wrong"));
     expect((await store.incoming("1-1-5-aa", 100)).sizeBytes).toBe(5);
@@ -159,7 +159,10 @@ describe("a member's folder", () => {
   it("that lost its log is refused: it may have voted", async () => {
     await written(1);
     await rm(join(dir, "log"), { recursive: true });
-    await expect(open()).rejects.toMatchObject({ code: "corrupt", message: expect.stringContaining("new id") });
+    await expect(open()).rejects.toMatchObject({
+      code: "corrupt",
+      message: expect.stringContaining("the log is missing"),
+    });
   });
 
   it("with a flipped bit in the middle of its log is refused, one with a torn tail is not", async () => {
@@ -191,6 +194,8 @@ describe("a member's folder", () => {
       await rm(copy, { recursive: true, force: true });
       await cp(join(dir, "member.json"), join(copy, "member.json"));
       await cp(join(dir, "log"), join(copy, "log"), { recursive: true });
+      // As after a power cut before any of it was acknowledged.
+      await rm(join(copy, "log", "durable-end"));
       await writeFile(join(copy, "log", name), whole.subarray(0, end));
       const storage = await Storage.open(copy, 1 << 20, () => {});
       const { entries } = await storage.recover(undefined);

@@ -9,9 +9,10 @@
  * Where to read on: `election.ts` decides who leads, `leader.ts` when an entry is committed, `replication.ts` how other
  * members' logs are made equal to the leader's, `follower.ts` what a follower accepts, `reads.ts` when a read is
  * linearizable, `change.ts` how the membership changes, `transfer.ts` how a leader leaves, `stall.ts` when it leaves
- * because its work hangs, `busy.ts` how long a busy member is waited for, and `compaction.ts` which entries may be
- * dropped.
+ * because its work hangs, `busy.ts` how long a busy member is waited for, `compaction.ts` which entries may be
+ * dropped, and `recovery.ts` what a member may do whose disk may have lost data.
  */
+import { assert } from "../errors.ts";
 import type { RaftStatus } from "../types.ts";
 import { onPeerBusy } from "./busy.ts";
 import { onChange } from "./change.ts";
@@ -35,17 +36,22 @@ import {
   send,
 } from "./node.ts";
 import { onRead } from "./reads.ts";
+import { isWithdrawn } from "./recovery.ts";
 import { onAppendReject, onPeerUp, onSnapshotSent } from "./replication.ts";
 import { isSlow, trackStall } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
+import { advanceRecovery, newRecovery, onReport, onSurvey, surveyContact, tickRecovery } from "./survey.ts";
 import { onTransfer } from "./transfer.ts";
 import type { Batch, CoreConfig, Input, LogEntry, Membership, RestoredState, SnapshotMeta } from "./types.ts";
 
 export class Core {
   readonly #node: Node;
 
-  constructor(config: CoreConfig, { hardState, base, entries, applied }: RestoredState) {
+  constructor(config: CoreConfig, restored: RestoredState) {
+    const { hardState, base, entries, applied, commit = applied, loss, hasDiverged = false } = restored;
     const log = new RaftLog(base, entries);
+    assert(applied <= commit && commit <= log.last, "the log holds what is committed");
+    const recovers = !hasDiverged && (loss !== undefined || config.startWaitTicks > 0);
     this.#node = {
       config,
       log,
@@ -53,7 +59,7 @@ export class Core {
       ...hardState,
       persisted: hardState,
       leader: undefined,
-      commit: applied,
+      commit,
       durable: log.last,
       applyRequested: applied,
       writes: [],
@@ -68,6 +74,11 @@ export class Core {
       ack: undefined,
       isRemovalReported: false,
       stall: { applied, steps: 0, ticks: 0, slowUntil: 0 },
+      recovery: recovers ? newRecovery(loss, log.last) : undefined,
+      abstainsThrough: 0,
+      hasAcknowledged: false,
+      hasDiverged,
+      repairTurn: undefined,
     };
     resetTimer(this.#node);
   }
@@ -79,6 +90,8 @@ export class Core {
     const { term, leader, log } = node;
     const { membershipIndex } = log;
     INPUT_HANDLERS[input.type](step, input as never);
+    if (node.recovery) advanceRecovery(step, node.recovery);
+    if (node.recovery && node.leader !== undefined && node.leader !== leader) step.out.surveys.push(node.leader);
     persist(step);
     step.out.isChanged =
       this.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
@@ -161,6 +174,10 @@ type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
 const INPUT_HANDLERS: Handlers<Input, []> = {
   tick: (step, { progress }) => {
     step.node.ticks++;
+    // At the first tick, these are the entries that were known to be committed before the start.
+    releaseCommitted(step);
+    if (step.node.recovery) tickRecovery(step, step.node.recovery);
+    if (isWithdrawn(step.node)) return;
     trackStall(step, progress ?? { applied: step.node.applyRequested, steps: 0 });
     if (step.node.leading) tickLeader(step, step.node.leading);
     else tickElection(step);
@@ -181,12 +198,17 @@ const INPUT_HANDLERS: Handlers<Input, []> = {
   durable: (step, { write }) => onDurable(step, write),
   "peer-up": (step, { id }) => {
     forgetReplies(step.node, id);
+    surveyContact(step, id);
     ifLeading(step, (leading) => onPeerUp(step, leading, id));
   },
   "peer-down": (step, { id }) => onPeerDown(step, id),
   "peer-busy": ({ node }, { id }) => onPeerBusy(node, id),
+  survey: (step, { from, hasLoss }) => onSurvey(step, from, hasLoss),
+  report: (step, { from, report }) => {
+    if (step.node.recovery) onReport(step, step.node.recovery, from, report);
+  },
   snapshot: (step, { from, term, meta }) => {
-    if (term < step.node.term) return;
+    if (term < step.node.term || isWithdrawn(step.node)) return;
     if (term > step.node.term) becomeFollower(step, term, from);
     onSnapshot(step, from, meta);
   },
@@ -205,7 +227,7 @@ const MESSAGE_HANDLERS: Handlers<Message, [from: string]> = {
   "heartbeat-reply": (step, { round }, from) =>
     ifLeading(step, (leading) => onHeartbeatReply(step, leading, from, round)),
   "timeout-now": (step) => {
-    if (mayCampaign(step.node) && !isSlow(step.node)) campaign(step, false, true);
+    if (mayCampaign(step.node) && !isSlow(step.node) && !step.node.recovery?.loss) campaign(step, false, true);
   },
   // Its only purpose is its later term, which `onMessage` has already adopted.
   stale: () => {},
@@ -227,6 +249,8 @@ function ifLeading({ node }: Step, task: (leading: LeaderState) => void): void {
  */
 function onMessage(step: Step, from: string, message: Message): void {
   const { node } = step;
+  surveyContact(step, from);
+  if (isWithdrawn(node)) return;
   if (message.type === "vote" && isRemovalCommitted(node, from)) {
     send(step, from, { type: "removed", term: node.term });
     return;
@@ -282,6 +306,8 @@ function onPeerDown({ node }: Step, id: string): void {
 function persist({ node, out }: Step): void {
   const { term, vote, persisted } = node;
   if (term === persisted.term && vote === persisted.vote) return;
+  // Damaged files are not written to. Such a member promises nothing, so its term can wait.
+  if (node.recovery?.loss === "damaged") return;
   node.persisted = { term, vote };
   out.hardState = node.persisted;
 }

@@ -12,6 +12,7 @@ import { becomeLeader } from "./leader.ts";
 import { hasQuorum, votersOf } from "./membership.ts";
 import type { Vote, VoteReply } from "./messages.ts";
 import { mayCampaign, type Node, type Step, send } from "./node.ts";
+import { mayLead, maySupport } from "./recovery.ts";
 import { campaignDelay } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
 
@@ -29,7 +30,8 @@ export function tickElection(step: Step): void {
   const { node } = step;
   node.elapsed++;
   const isDue = node.elapsed >= node.timeout + campaignDelay(node);
-  if (isDue && mayCampaign(node) && !node.isRemovalReported) campaign(step, true, false);
+  if (isDue && !mayLead(node)) node.leader = undefined;
+  else if (isDue && mayCampaign(node) && !node.isRemovalReported) campaign(step, true, false);
   else if (node.role === "pre-candidate" && node.elapsed === REPEAT_TICKS) requestVotes(step, true, false);
 }
 
@@ -45,11 +47,11 @@ export function campaign(step: Step, isPre: boolean, isTransfer: boolean): void 
   const { id } = node.config;
   resetTimer(node);
   node.leader = undefined;
-  node.ack = undefined;
   node.role = isPre ? "pre-candidate" : "candidate";
   if (!isPre) {
     node.term++;
     node.vote = id;
+    node.ack = undefined;
   }
   node.votes = new Map([[id, true]]);
   requestVotes(step, isPre, isTransfer);
@@ -78,12 +80,14 @@ export function isSticky({ role, leader, elapsed, hasLostLeader, config }: Node)
 export function onVote(step: Step, from: string, vote: Vote): void {
   const { node } = step;
   const { isPre, term } = vote;
+  if (!maySupport(node, { index: vote.lastIndex, term: vote.lastTerm })) return;
   if (isPre && isCompetingCandidate(node, from, vote)) {
     // Ask the competitor again instead of answering: it ignored the first request if it still had a leader then.
     requestVote(step, from, true, false);
     return;
   }
-  const canVote = node.vote === from || (node.vote === undefined && node.leader === undefined);
+  const hasNotVoted = node.vote === undefined && node.term > node.abstainsThrough;
+  const canVote = node.vote === from || (hasNotVoted && node.leader === undefined);
   const isGranted = (canVote || (isPre && term > node.term)) && isUpToDate(node, vote);
   if (isGranted && !isPre) {
     node.vote = from;

@@ -2,8 +2,9 @@
 import { assert } from "../errors.ts";
 import type { Append, Heartbeat } from "./messages.ts";
 import { appendEntries, commitTo, type Node, type Step, send } from "./node.ts";
+import { mayAcknowledge } from "./recovery.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
-import type { SnapshotMeta } from "./types.ts";
+import type { Position, SnapshotMeta } from "./types.ts";
 
 /** Handles any message of this term's leader. A term has only one. */
 function follow(step: Step, from: string): void {
@@ -19,14 +20,38 @@ function follow(step: Step, from: string): void {
 export function onHeartbeat(step: Step, from: string, { commit, round }: Heartbeat): void {
   const { node } = step;
   follow(step, from);
-  commitTo(step, Math.min(commit, node.log.last));
-  send(step, from, { type: "heartbeat-reply", term: node.term, round });
+  // The leader may remember a match that this disk has lost, so only one that was seen since the start counts.
+  commitTo(step, Math.min(commit, node.ack?.through ?? 0));
+  if (mayAcknowledge(node)) send(step, from, { type: "heartbeat-reply", term: node.term, round });
+}
+
+/**
+ * A leader can lack a committed entry only if a member that had lost it voted. This log may then be the better copy, so
+ * it is kept as it is. Returns whether the leader's entry at this position shows that.
+ */
+export function withdrawIfContradicted(step: Step, { index, term }: Position): boolean {
+  const { node, out } = step;
+  const { log } = node;
+  if (index > node.commit) return false;
+  if (index < log.base.index ? term <= log.base.term : term === log.termAt(index)) return false;
+  becomeFollower(step, node.term, undefined);
+  node.hasDiverged = true;
+  node.recovery = undefined;
+  out.recovery = { type: "diverged", index };
+  return true;
+}
+
+/** The append's last position that is committed here, if any. If the logs agree there, they agree before it. */
+function lastCommittedOf({ commit }: Node, { prevIndex, prevTerm, entries }: Append): Position {
+  const count = Math.min(commit - prevIndex, entries.length);
+  return count > 0 ? (entries[count - 1] as Position) : { index: prevIndex, term: prevTerm };
 }
 
 export function onAppend(step: Step, from: string, append: Append): void {
   const { node } = step;
   const { log } = node;
   follow(step, from);
+  if (withdrawIfContradicted(step, lastCommittedOf(node, append))) return;
   // Committed entries equal the leader's log, so start the comparison there. A late duplicate may begin earlier, even
   // before the log's base.
   const isBehind = append.prevIndex < node.commit;
@@ -72,6 +97,8 @@ export function acknowledge(step: Step, isAwaited: boolean): void {
   if (!ack || node.role !== "follower" || node.leader !== ack.to) return;
   const match = Math.min(ack.through, node.durable);
   if (isAwaited ? match < ack.through : match <= ack.sent) return;
+  if (!mayAcknowledge(node)) return;
+  node.hasAcknowledged = true;
   ack.sent = match;
   send(step, ack.to, { type: "append-reply", term: node.term, match });
 }
@@ -83,6 +110,7 @@ export function onSnapshot(step: Step, from: string, meta: SnapshotMeta): void {
   const { node, out } = step;
   const { log } = node;
   follow(step, from);
+  if (withdrawIfContradicted(step, meta)) return;
   if (meta.index > node.commit && log.termAt(meta.index) === meta.term) commitTo(step, meta.index);
   else if (meta.index > node.commit) {
     log.reset(meta);

@@ -34,6 +34,7 @@ export function checkInvariants(node: Node, before: MonotonicState): void {
   assert(!leading || node.leader === config.id, "4: a leader follows nobody");
   const isCampaigning = node.role === "candidate" || node.role === "pre-candidate";
   assert(!isCampaigning || mayCampaign(node), "5: who campaigns may vote");
+  assert(!node.recovery?.loss || node.role === "follower", "9: who has lost data only follows");
   if (leading) checkLeading(node, leading);
   const isCommitOfOwnTerm = node.commit === before.commit || log.termAt(node.commit) === node.term;
   assert(!leading || isCommitOfOwnTerm, "8: a leader commits by an entry of its own term");

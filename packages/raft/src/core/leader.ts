@@ -126,7 +126,7 @@ export function onHeartbeatReply(step: Step, leading: LeaderState, from: string,
   peer.round = Math.max(peer.round, round);
   peer.isWaiting = false;
   // An earlier append may have been lost unnoticed. An empty append finds out.
-  if (peer.match < step.node.log.last) replicate(step, leading, from, peer, true);
+  if (peer.match < step.node.log.last || peer.state === "probe") replicate(step, leading, from, peer, true);
   confirmReads(step, leading);
 }
 

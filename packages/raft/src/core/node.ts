@@ -1,10 +1,22 @@
 /** The state of one Raft member, and the batch of effects that one step of the core collects. */
 
+import { assert } from "../errors.ts";
 import type { RaftLog } from "./log.ts";
 import { isVoter } from "./membership.ts";
 import type { Message } from "./messages.ts";
 import type { Progress } from "./progress.ts";
-import type { Batch, CoreConfig, HardState, LogEntry, Membership, Position, Refusal, SnapshotMeta } from "./types.ts";
+import type {
+  Batch,
+  CoreConfig,
+  HardState,
+  LogEntry,
+  Loss,
+  Membership,
+  PeerReport,
+  Position,
+  Refusal,
+  SnapshotMeta,
+} from "./types.ts";
 
 export type CoreRole = "follower" | "pre-candidate" | "candidate" | "leader";
 
@@ -19,7 +31,8 @@ export type CoreRole = "follower" | "pre-candidate" | "candidate" | "leader";
  * (6) of the entries that a leader appended, at most one membership lies beyond `commit`;
  * (7) the leader's knowledge of others keeps the invariants of `progress.ts`, and no member is ahead of the leader's
  *     log;
- * (8) a leader moves `commit` only to entries of its own term.
+ * (8) a leader moves `commit` only to entries of its own term;
+ * (9) a member that knows of a loss is a follower.
  */
 export interface Node {
   readonly config: CoreConfig;
@@ -61,6 +74,29 @@ export interface Node {
   /** Whether another member said that this one was removed. */
   isRemovalReported: boolean;
   readonly stall: StallState;
+  /** Set from the start until this member can rely on its disk (`recovery.ts`). */
+  recovery: Recovery | undefined;
+  /** In terms up to this one, it may have cast a vote that its disk has forgotten. */
+  abstainsThrough: number;
+  /** Whether it has acknowledged entries since the start. */
+  hasAcknowledged: boolean;
+  /** Whether a leader has contradicted a committed entry. Only an operator can say which history counts. */
+  hasDiverged: boolean;
+  /** The member that this one, as a leader, lets repair itself, and until which tick. */
+  repairTurn: { readonly id: string; readonly until: number } | undefined;
+}
+
+export interface Recovery {
+  loss: Loss | undefined;
+  readonly lastAtStart: number;
+  readonly contacts: Set<string>;
+  /** The newest report of each member; undefined from a version that gives none. */
+  readonly reports: Map<string, PeerReport | undefined>;
+  /** The lowest end of its log that each intact member has reported. */
+  readonly logEnds: Map<string, Position>;
+  /** The end of the leader's log at its first report. A member that holds it has caught up. */
+  target: Position | undefined;
+  leaderlessTicks: number;
 }
 
 /** Detects a disk or state machine that hangs (`stall.ts`). */
@@ -95,11 +131,16 @@ export interface LeaderState {
 
 /** A batch under construction. */
 export class PendingEffects implements Batch {
+  recovery: Batch["recovery"] = undefined;
   hardState: HardState | undefined = undefined;
   install: SnapshotMeta | undefined = undefined;
   append: { readonly write: number; readonly entries: readonly LogEntry[] } | undefined = undefined;
   readonly sends: { readonly to: string; readonly message: Message }[] = [];
   readonly snapshots: string[] = [];
+  readonly surveys: string[] = [];
+  report: Batch["report"] = undefined;
+  shortened: Batch["shortened"] = undefined;
+  replaced: Batch["replaced"] = undefined;
   applyTo: number | undefined = undefined;
   accepted: Position | undefined = undefined;
   refused: Refusal | undefined = undefined;
@@ -142,7 +183,10 @@ export function appendEntries({ node, out }: Step, entries: readonly LogEntry[])
   const first = entries[0];
   if (!first) return;
   const { log } = node;
-  if (first.index <= log.last) truncateLog(node, first.index - 1);
+  if (first.index <= log.last) {
+    out.replaced = { from: first.index, to: log.last };
+    truncateLog(node, first.index - 1);
+  }
   log.append(entries);
   const write = node.nextWrite++;
   node.writes.push({ write, last: log.last });
@@ -151,12 +195,14 @@ export function appendEntries({ node, out }: Step, entries: readonly LogEntry[])
 
 /** Pending writes no longer count for the removed indexes, since other entries will take their place. */
 function truncateLog(node: Node, index: number): void {
+  assert(index >= node.commit, "no committed entry is removed");
   node.log.truncateAfter(index);
   node.durable = Math.min(node.durable, index);
   for (const write of node.writes) write.last = Math.min(write.last, index);
 }
 
 export function commitTo(step: Step, index: number): void {
+  assert(index <= step.node.log.last, "nothing is committed that is not held");
   step.node.commit = Math.max(step.node.commit, index);
   releaseCommitted(step);
 }

@@ -1,8 +1,8 @@
 /**
  * What the leader knows of one other member, and how much it may send it.
  *
- * Invariants: (1) `match < next`, and the member holds everything up to `match` durably; (2) `match` never goes down
- * within a term; (3) no more than the limits allow is in flight.
+ * Invariants: (1) `match < next`, and the member holds everything up to `match` durably; (2) `match` goes down only
+ * if the member has lost entries; (3) no more than the limits allow is in flight.
  */
 export type ProgressState =
   /** It is not known where the logs match. Appends are sent one at a time. */
@@ -19,6 +19,7 @@ interface InflightAppend {
 
 export class Progress {
   match = 0;
+  highestMatch = 0;
   next: number;
   state: ProgressState = "probe";
   /** In `probe`: whether an append is in flight. */
@@ -72,6 +73,7 @@ export class Progress {
     if (this.state === "probe") this.state = "replicate";
     if (match <= this.match) return false;
     this.match = match;
+    this.highestMatch = Math.max(this.highestMatch, match);
     return true;
   }
 
@@ -79,6 +81,8 @@ export class Progress {
   rejected(prevIndex: number, next: number): boolean {
     if (this.state === "snapshot") return false;
     if (this.state === "replicate" ? prevIndex <= this.match : prevIndex !== this.next - 1) return false;
+    // The member lacks an entry that it has acknowledged, so nothing that it said before counts.
+    if (prevIndex <= this.match) this.match = 0;
     this.probe();
     this.next = Math.max(this.match + 1, Math.min(next, prevIndex));
     return true;

@@ -76,7 +76,10 @@ export function onAppendReject(step: Step, leading: LeaderState, from: string, r
   const { index } = step.node.log.lastWithin(reject.hintIndex, reject.hintTerm);
   // If the hint is before this log's base, no append can match. This `next` then leads to a snapshot.
   const next = reject.hintIndex < step.node.log.base.index ? reject.hintIndex + 1 : index + 1;
-  if (peer.rejected(reject.prevIndex, next)) replicate(step, leading, from, peer, true);
+  const acknowledged = peer.match;
+  if (!peer.rejected(reject.prevIndex, next)) return;
+  if (peer.match < acknowledged) step.out.shortened = { member: from, acknowledged };
+  replicate(step, leading, from, peer, true);
 }
 
 export function onPeerUp(step: Step, leading: LeaderState, id: string): void {

@@ -49,6 +49,8 @@ export interface CoreConfig {
   readonly heartbeatTicks: number;
   /** A leader hands over once it has applied nothing for this many ticks, although committed entries wait. */
   readonly maxStallTicks: number;
+  /** How long a member that has started waits for silent voters (`recovery.ts`). With 0, it trusts its disk at once. */
+  readonly startWaitTicks: number;
   /** Returns a random number x, 0 <= x < 1. This is the only source of randomness. */
   readonly random: () => number;
   /** Bytes of entries in one append; a single larger entry is still sent. */
@@ -76,7 +78,45 @@ export interface RestoredState {
   readonly entries: readonly LogEntry[];
   /** Last index that is in the state machine, or will be without the core's help: the snapshot's. */
   readonly applied: number;
+  /** Entries up to here are known to be committed. Default: `applied`. */
+  readonly commit?: number;
+  readonly loss?: Loss | undefined;
+  /** Whether a leader has contradicted a committed entry of this log. */
+  readonly hasDiverged?: boolean;
 }
+
+/**
+ * - `damaged`: the member's files can't be used. They are still in place, and the core's log is empty.
+ * - `copying`: its log is sound, but lacks entries that it had acknowledged.
+ */
+export type Loss = "damaged" | "copying";
+
+/** A member's answer to a survey (`survey.ts`). */
+export interface PeerReport {
+  readonly term: number;
+  readonly last: Position;
+  readonly membership: Membership;
+  /** Whether it knows of no loss of its own. */
+  readonly isIntact: boolean;
+  readonly leading: LeaderReport | undefined;
+}
+
+interface LeaderReport {
+  readonly termStartIndex: number;
+  /** The highest index that the member which asks has acknowledged in this term. */
+  readonly acknowledged: number;
+  /** Whether that member may begin its repair. */
+  readonly isYourTurn: boolean;
+}
+
+export type RecoveryEvent =
+  /** Set the damaged files aside, and begin an empty log. The loss is `copying` from now on. */
+  | { readonly type: "start-anew" }
+  /** The log is shorter than the leader knew it. The loss is `copying` from now on. */
+  | { readonly type: "lost"; readonly held: number; readonly acknowledged: number }
+  | { readonly type: "caught-up" }
+  /** The leader has another entry at `index`, which is committed here. */
+  | { readonly type: "diverged"; readonly index: number };
 
 /** How far the state machine has come. */
 export interface ApplyProgress {
@@ -103,6 +143,10 @@ export type Input =
   | { readonly type: "peer-down"; readonly id: string }
   /** The peer's process runs, but its event loop is blocked. */
   | { readonly type: "peer-busy"; readonly id: string }
+  /** A member that has started asks for this one's state. Answered by the batch's `report`. */
+  | { readonly type: "survey"; readonly from: string; readonly hasLoss: boolean }
+  /** The answer to a survey that was sent since this start; undefined from a version that knows no surveys. */
+  | { readonly type: "report"; readonly from: string; readonly report: PeerReport | undefined }
   /** A snapshot from the leader of `term` is complete, checked and durable. The batch sets `install` to use it. */
   | { readonly type: "snapshot"; readonly from: string; readonly term: number; readonly meta: SnapshotMeta }
   /** How the sending of a snapshot ended. */
@@ -124,6 +168,8 @@ export interface Refusal {
  * hard state and entries together.
  */
 export interface Batch {
+  /** Must be durable before anything else is done. */
+  readonly recovery: RecoveryEvent | undefined;
   readonly hardState: HardState | undefined;
   /** Replace log and state with the received snapshot. The log then begins after it, without any earlier entry. */
   readonly install: SnapshotMeta | undefined;
@@ -132,6 +178,13 @@ export interface Batch {
   readonly sends: readonly { readonly to: string; readonly message: Message }[];
   /** Send the newest snapshot to these members. Answer with `snapshot-sent` for each. */
   readonly snapshots: readonly string[];
+  /** Survey these members. Answer with `report` for those that reply. */
+  readonly surveys: readonly string[];
+  readonly report: PeerReport | undefined;
+  /** A follower no longer holds what it had acknowledged. */
+  readonly shortened: { readonly member: string; readonly acknowledged: number } | undefined;
+  /** Entries that were replaced by the leader's. None of them was known to be committed. */
+  readonly replaced: { readonly from: number; readonly to: number } | undefined;
   /** Apply entries up to this index. They are committed, and durable here. */
   readonly applyTo: number | undefined;
   /** Position of the first entry that was proposed. */

@@ -1,8 +1,10 @@
 /** Passes committed entries and snapshots to the state machine, in order and without blocking the event loop. */
+import { DigestRequests, type PartDigest } from "@coracle/base/integrity";
 import type { Core } from "../core/core.ts";
 import type { ApplyProgress, LogEntry, SnapshotMeta } from "../core/types.ts";
 import type { Entry, StateMachine } from "../types.ts";
 import { commandOf } from "./proposals.ts";
+import { entryName } from "./skipping.ts";
 
 /** Entries applied per turn of the event loop, and their bytes. Their results are all in memory at once. */
 const TURN_ENTRIES = 2048;
@@ -11,7 +13,10 @@ const TURN_BYTES = 1 << 20;
 export interface ApplierHooks {
   applied(entries: readonly LogEntry[], results: readonly unknown[]): void;
   restored(meta: SnapshotMeta): void;
-  fail(error: unknown): void;
+  /** Called after `applied` for an entry whose command was left out. */
+  skipped(name: string): void;
+  /** `entries` are those that were being applied. */
+  fail(error: unknown, entries: readonly LogEntry[]): void;
 }
 
 interface PendingRestore {
@@ -20,10 +25,18 @@ interface PendingRestore {
 }
 
 export class Applier {
+  /** The entries up to here were applied without a failure before this start. */
+  readonly committedAtStart: number;
+  /** The entries after those, up to here, are applied one by one, so that a failure that repeats names its entry. */
+  readonly #singlyThrough: number;
+  readonly #skips: ReadonlySet<string>;
+  readonly #skipIndexes: ReadonlySet<number>;
+  readonly #digests = new DigestRequests();
   readonly #core: Core;
   readonly #stateMachine: StateMachine;
   readonly #hooks: ApplierHooks;
   #applied: number;
+  #applying: readonly LogEntry[] = [];
   #target: number;
   #restore: PendingRestore | undefined;
   #running: Promise<void> | undefined;
@@ -31,7 +44,17 @@ export class Applier {
   #isStopped = false;
   #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
 
-  constructor(core: Core, stateMachine: StateMachine, applied: number, hooks: ApplierHooks) {
+  constructor(
+    core: Core,
+    stateMachine: StateMachine,
+    applied: number,
+    hooks: ApplierHooks,
+    skips: readonly string[] = [],
+  ) {
+    this.committedAtStart = core.commit;
+    this.#singlyThrough = Math.min(core.last, core.commit + TURN_ENTRIES);
+    this.#skips = new Set(skips);
+    this.#skipIndexes = new Set(skips.map((name) => Number.parseInt(name, 10)));
     this.#core = core;
     this.#stateMachine = stateMachine;
     this.#applied = applied;
@@ -61,6 +84,7 @@ export class Applier {
 
   /** Replaces the state. Entries up to the snapshot's index that are not applied yet never will be. */
   restore(meta: SnapshotMeta, chunks: () => AsyncIterable<Uint8Array>): void {
+    this.#digests.cancel();
     this.#restore = { meta, chunks };
     this.#target = meta.index;
     this.#applyPending();
@@ -72,7 +96,22 @@ export class Applier {
     return new Promise((resolve) => this.#waiting.push({ index, resolve }));
   }
 
+  /** Digests a part of the state when it is at `index`. Undefined if it is past that, or does not get there in time. */
+  async digestAt(index: number, cursor: string | undefined, timeoutMs: number): Promise<PartDigest | undefined> {
+    if (this.#restore || this.#isStopped || index < (this.#applying.at(-1)?.index ?? 0)) return undefined;
+    const timer = setTimeout(() => this.#digests.cancel(), timeoutMs);
+    const digest = () => this.#stateMachine.digest?.(cursor);
+    return this.#digests.request(index, this.#applied, digest).finally(() => clearTimeout(timer));
+  }
+
+  /** The state may hold half an entry now, so nothing more is applied to it. */
+  #fail(error: unknown): void {
+    this.#isStopped = true;
+    this.#hooks.fail(error, this.#applying);
+  }
+
   async stop(): Promise<void> {
+    this.#digests.cancel();
     this.#isStopped = true;
     await this.#running;
   }
@@ -84,7 +123,7 @@ export class Applier {
       const pendingApply = this.#restore ? undefined : this.#applyBatch();
       if (pendingApply || this.#isBehind) this.#running = this.#run(pendingApply);
     } catch (error) {
-      this.#hooks.fail(error);
+      this.#fail(error);
     }
   }
 
@@ -101,7 +140,7 @@ export class Applier {
         await new Promise((resolve) => setImmediate(resolve));
       }
     } catch (error) {
-      this.#hooks.fail(error);
+      this.#fail(error);
     } finally {
       this.#running = undefined;
     }
@@ -129,21 +168,40 @@ export class Applier {
    */
   #applyBatch(): Promise<void> | undefined {
     const from = this.#applied + 1;
-    const to = Math.min(this.#target, this.#applied + TURN_ENTRIES);
+    const to = Math.min(this.#target, this.#batchEnd(from), this.#digests.stopIndex);
     // The log already begins after the entries needed here: the snapshot that it begins with is about to be restored.
     if (from > to || from <= this.#core.base.index) return undefined;
     const entries = upToMembership(this.#core.entries(from, to, TURN_BYTES));
-    const results = this.#stateMachine.apply(entries.map(toEntry));
+    this.#applying = entries;
+    const results = this.#stateMachine.apply(entries.map(this.#toEntry));
     if (results instanceof Promise) return results.then((settled) => this.#onApplied(entries, settled));
     this.#onApplied(entries, results);
     return undefined;
   }
 
+  #batchEnd(from: number): number {
+    const end = from + TURN_ENTRIES - 1;
+    if (from <= this.committedAtStart) return Math.min(end, this.committedAtStart);
+    return from <= this.#singlyThrough ? from : end;
+  }
+
+  readonly #isSkipped = (entry: LogEntry): boolean =>
+    this.#skipIndexes.has(entry.index) && this.#skips.has(entryName(entry));
+
+  readonly #toEntry = (entry: LogEntry): Entry => {
+    const { index, term } = entry;
+    return { index, term, command: commandOf(this.#isSkipped(entry) ? { index, term } : entry) };
+  };
+
   #onApplied(entries: readonly LogEntry[], results: readonly unknown[]): void {
     const { index, membership } = entries.at(-1) as LogEntry;
+    this.#applying = [];
     this.#setApplied(index);
     this.#hooks.applied(entries, results);
     if (membership) this.#stateMachine.membersChanged?.(membership.members, index);
+    if (this.#skips.size > 0)
+      for (const entry of entries.filter(this.#isSkipped)) this.#hooks.skipped(entryName(entry));
+    this.#digests.applied(index);
   }
 
   #setApplied(index: number): void {
@@ -159,8 +217,4 @@ export class Applier {
 function upToMembership(entries: readonly LogEntry[]): readonly LogEntry[] {
   const at = entries.findIndex(({ membership }) => membership !== undefined);
   return at < 0 ? entries : entries.slice(0, at + 1);
-}
-
-function toEntry(entry: LogEntry): Entry {
-  return { index: entry.index, term: entry.term, command: commandOf(entry) };
 }

@@ -5,10 +5,12 @@ import type { Core } from "../core/core.ts";
 import type { Batch, Input, LogEntry, SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
-import type { Member, MemberChange, OpenRaft, RaftStatus } from "../types.ts";
-import { Applier } from "./applier.ts";
-import { decodeMessage } from "./codec.ts";
+import type { Member, MemberChange, RaftMember, RaftStatus } from "../types.ts";
+import { Applier, type ApplierHooks } from "./applier.ts";
+import { answerDigest } from "./comparison.ts";
+import type { Folder } from "./folder.ts";
 import { Forwarder } from "./forwarder.ts";
+import { Integrity } from "./integrity.ts";
 import { LeaderCalls } from "./leader-calls.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
@@ -16,26 +18,21 @@ import { Proposals } from "./proposals.ts";
 import { ReadBarriers, unlessAborted } from "./reads.ts";
 import { fromWireError } from "./remote-errors.ts";
 import { APPLICATION_PREFIX, handleRequest } from "./requests.ts";
+import { applyFailure, recordSkip } from "./skipping.ts";
 import { SnapshotExchange } from "./snapshot-exchange.ts";
-import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
-import { warnOfStall } from "./stall-warning.ts";
+import { statusOf } from "./status.ts";
 import { Stepper } from "./stepper.ts";
-import type { Storage } from "./storage.ts";
-import { wireOptionsOf } from "./wire-options.ts";
+import { Surveys } from "./surveys.ts";
+import { logWarnings } from "./warnings.ts";
+import { coreHandlers, wireOptionsOf } from "./wire-options.ts";
 
-export interface DriverDependencies {
-  readonly settings: Settings;
-  readonly core: Core;
-  readonly storage: Storage;
-  readonly snapshots: SnapshotStore;
-}
-
-export class RaftDriver implements OpenRaft {
+export class RaftDriver implements RaftMember {
+  readonly integrity: Integrity;
   readonly #settings: Settings;
   readonly #core: Core;
-  readonly #storage: Storage;
-  readonly #snapshots: SnapshotStore;
+  readonly #folder: Folder;
+  readonly #surveys: Surveys;
   readonly #stepper: Stepper;
   readonly #endpoint: WireEndpoint;
   readonly #outbox: Outbox;
@@ -57,11 +54,11 @@ export class RaftDriver implements OpenRaft {
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
-  constructor({ settings, core, storage, snapshots }: DriverDependencies) {
+  constructor(settings: Settings, core: Core, folder: Folder) {
     this.#settings = settings;
     this.#core = core;
-    this.#storage = storage;
-    this.#snapshots = snapshots;
+    this.#folder = folder;
+    folder.onFull = (isFull) => this.onFull(isFull);
     const { limits, timing, metrics, logger, random } = settings;
     const now = () => performance.now();
     this.#stepper = new Stepper(core, {
@@ -72,22 +69,16 @@ export class RaftDriver implements OpenRaft {
     this.#endpoint = this.#createEndpoint();
     this.#outbox = new Outbox(this.#endpoint);
     this.#peers = new Peers(settings.id, this.#endpoint);
-    this.#applier = new Applier(core, settings.stateMachine, settings.stateMachine.applied(), {
-      applied: (entries, results) => this.#onApplied(entries, results),
-      restored: (meta) => this.#proposals.giveUpThrough(meta.term),
-      fail: (error) =>
-        this.#fail(new RaftError("failed", `the state machine failed: ${String(error)}`, { cause: error })),
-    });
+    this.#applier = this.#createApplier();
     // The 48 random bits tell this process's proposals from all others in the log.
     this.#proposals = new Proposals(limits, Math.floor(random() * 2 ** 48));
     this.#forwarder = new Forwarder(
       { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint, outbox: this.#outbox },
       { maxBytes: limits.maxAppendBytes, timeoutMs: timing.requestMs, maxRequests: settings.wire.maxRequests },
     );
-    this.#calls = new LeaderCalls(
-      { core, stepper: this.#stepper, endpoint: this.#endpoint, applier: this.#applier },
-      timing.requestMs,
-    );
+    const parts = { core, stepper: this.#stepper, endpoint: this.#endpoint, applier: this.#applier };
+    this.#calls = new LeaderCalls(parts, timing.requestMs);
+    this.#surveys = new Surveys(parts);
     this.#reads = new ReadBarriers(
       {
         now,
@@ -100,12 +91,32 @@ export class RaftDriver implements OpenRaft {
       limits.maxReads,
     );
     this.#exchange = new SnapshotExchange(
-      snapshots,
+      folder.snapshots,
       { now, term: () => core.term, received: (...args) => this.#onSnapshotReceived(...args) },
       metrics,
       logger,
     );
-    this.#snapshotter = new Snapshotter(core, snapshots, settings, (index) => this.#compact(index));
+    this.#snapshotter = new Snapshotter(core, folder.snapshots, settings, (index) => this.#compact(index));
+    this.integrity = new Integrity({
+      ...parts,
+      settings,
+      folder,
+      calls: this.#calls,
+      snapshotter: this.#snapshotter,
+      fail: (error) => this.#fail(error),
+    });
+  }
+
+  #createApplier(): Applier {
+    const { stateMachine, skipEntries, logger } = this.#settings;
+    const hooks: ApplierHooks = {
+      applied: (entries, results) => this.#onApplied(entries, results),
+      restored: (meta) => this.#proposals.giveUpThrough(meta.term),
+      skipped: (entry) => recordSkip(this.#folder, this.#snapshotter, logger, entry),
+      fail: (error, entries) => this.#fail(applyFailure(error, entries)),
+    };
+    const skips = [...skipEntries, ...this.#folder.skipped];
+    return new Applier(this.#core, stateMachine, stateMachine.applied(), hooks, skips);
   }
 
   get port(): number {
@@ -150,9 +161,9 @@ export class RaftDriver implements OpenRaft {
     // Not awaited yet: the running step may be waiting for disk space, and only closing the storage ends that wait.
     const halted = this.#stepper.halt();
     await this.#applier.stop();
-    await this.#storage.close();
-    await this.#snapshotter.stop();
-    await halted;
+    this.integrity.markCommitted();
+    await Promise.all([this.integrity.stop(), this.#folder.closeLog(), this.#snapshotter.stop(), halted]);
+    await this.#folder.close();
   }
 
   async propose(command: Uint8Array, signal?: AbortSignal): Promise<unknown> {
@@ -200,24 +211,7 @@ export class RaftDriver implements OpenRaft {
   }
 
   status(): RaftStatus {
-    const core = this.#core;
-    const { id, clusterId } = this.#settings;
-    return {
-      id,
-      clusterId,
-      role: core.role,
-      term: core.term,
-      leader: core.leader,
-      firstIndex: core.base.index + 1,
-      lastIndex: core.last,
-      commitIndex: core.commit,
-      appliedIndex: this.#applier.applied,
-      members: core.membership.members,
-      committed: core.committedMembership,
-      progress: core.progress(),
-      logBytes: core.logBytes,
-      snapshotIndex: this.#snapshots.newest?.meta.index ?? 0,
-    };
+    return statusOf(this.#settings, this.#core, this.#folder, this.#applier.applied);
   }
 
   subscribe(listener: (status: RaftStatus) => void): () => void {
@@ -240,22 +234,13 @@ export class RaftDriver implements OpenRaft {
     return createEndpoint({
       ...wireOptionsOf(this.#settings),
       handlers: {
-        message: (from, payload) => this.#submit({ type: "message", from, message: decodeMessage(payload) }),
+        ...coreHandlers((input) => this.#submit(input), logger),
         request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
         stream: (from, header, chunks) => this.#exchange.receive(from, header, chunks),
         up: (peer) => {
           this.#submit({ type: "peer-up", id: peer });
           this.#forwarder.schedule();
         },
-        down: (peer, reason) => {
-          logger.debug({ peer, reason: reason.message }, "no connection to a member");
-          this.#submit({ type: "peer-down", id: peer });
-        },
-        busy: (peer) => this.#submit({ type: "peer-busy", id: peer }),
-        busyFailed: (error) =>
-          logger.warn({ error: error.message }, "members are no longer told when this one is busy, and may replace it"),
-        refused: (address, reason) =>
-          logger.warn({ address, reason: reason.message }, "refused a connection that is not from a member"),
       },
     });
   }
@@ -266,6 +251,9 @@ export class RaftDriver implements OpenRaft {
     change: (change: MemberChange) => this.#calls.changeAsLeader(change),
     transfer: (to: string | undefined) => this.#calls.transferAsLeader(to),
     snapshotOffer: (payload: Buffer) => this.#exchange.answerOffer(payload),
+    survey: (from: string, payload: Buffer) => this.#surveys.answer(from, payload),
+    digest: (payload: Buffer) => answerDigest(this.#applier, payload, this.#settings.timing.requestMs),
+    outvoted: () => this.integrity.onOutvoted(),
     application: (from: string, method: string, payload: Buffer, signal: AbortSignal) =>
       this.#settings.onRequest(from, method, payload, signal),
   };
@@ -277,6 +265,7 @@ export class RaftDriver implements OpenRaft {
   #tick(): void {
     this.#endpoint.expectTurn(this.#settings.timing.tickMs);
     this.#submit({ type: "tick", progress: this.#applier.progress });
+    this.integrity.markCommitted();
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
   }
 
@@ -287,27 +276,31 @@ export class RaftDriver implements OpenRaft {
   }
 
   /** A new term, vote or snapshot must be durable before the batch is performed. Entries alone need not be. */
-  #persist({ hardState, install, append }: Batch): Promise<void> | undefined {
+  #persist({ recovery, hardState, install, append }: Batch): Promise<void> | undefined {
     if (hardState?.vote === this.#settings.id) this.#settings.metrics.campaigned?.(hardState.term);
-    if (!hardState && !install) return undefined;
-    return this.#install(install).then(() => this.#storage.append(hardState, install, append?.entries ?? []));
+    if (!recovery && !hardState && !install) return undefined;
+    return Promise.resolve(recovery && this.integrity.onRecovery(recovery))
+      .then(() => this.#install(install))
+      .then(() => this.#folder.storage.append(hardState, install, append?.entries ?? []));
   }
 
   /** The snapshot is moved into place before the log records it. The next start notices a crash in between. */
   async #install(meta: SnapshotMeta | undefined): Promise<void> {
-    if (meta && this.#incomingSnapshotPath !== undefined) await this.#snapshots.adopt(this.#incomingSnapshotPath, meta);
+    if (meta && this.#incomingSnapshotPath !== undefined)
+      await this.#folder.snapshots.adopt(this.#incomingSnapshotPath, meta);
   }
 
   #perform(batch: Batch): void {
-    const { hardState, install, append, sends, applyTo, reads, lostReads, transferFailed } = batch;
-    if (append) this.#append(append, hardState !== undefined || install !== undefined);
+    const { recovery, hardState, install, append, sends, applyTo, reads, lostReads, transferFailed } = batch;
+    if (append) this.#append(append, (recovery ?? hardState ?? install) !== undefined);
     for (const { to, message } of sends) this.#outbox.send(to, message);
     for (const to of batch.snapshots) void this.#sendSnapshot(to);
+    for (const id of batch.surveys) void this.#surveys.ask(id);
     if (install) this.#restore(install);
     if (applyTo !== undefined) this.#apply(applyTo);
     if (reads.length > 0 || lostReads.length > 0) this.#calls.settleReads(reads, lostReads);
     if (transferFailed !== undefined) this.#calls.transferFailed(transferFailed);
-    if (batch.stalled) warnOfStall(this.#settings, batch.stalled, this.status());
+    if (batch.stalled || batch.shortened || batch.replaced) logWarnings(this.#settings, batch, this.status());
     if (batch.isChanged) this.#onStatusChanged();
   }
 
@@ -325,7 +318,7 @@ export class RaftDriver implements OpenRaft {
       return;
     }
     const startedAt = performance.now();
-    this.#storage.append(undefined, undefined, entries).then(
+    this.#folder.storage.append(undefined, undefined, entries).then(
       () => {
         this.#settings.metrics.appended?.(entries.length, performance.now() - startedAt);
         this.#submit({ type: "durable", write });
@@ -336,6 +329,7 @@ export class RaftDriver implements OpenRaft {
 
   async #sendSnapshot(to: string): Promise<void> {
     const index = await this.#exchange.send(this.#endpoint, to);
+    if (index === undefined) await this.integrity.checkSnapshot();
     this.#submit({ type: "snapshot-sent", to, index: index ?? 0, isInstalled: index !== undefined });
   }
 
@@ -350,19 +344,21 @@ export class RaftDriver implements OpenRaft {
   }
 
   #restore(meta: SnapshotMeta): void {
-    const snapshot = this.#snapshots.newest;
-    if (snapshot?.meta.index === meta.index) this.#applier.restore(meta, () => this.#snapshots.chunks(snapshot));
+    const snapshot = this.#folder.snapshots.newest;
+    if (snapshot?.meta.index === meta.index) this.#applier.restore(meta, () => this.#folder.snapshots.chunks(snapshot));
   }
 
   async #compact(index: number): Promise<void> {
     const performed = new Promise<void>((resolve) => this.#submit({ type: "compact", index }, () => resolve()));
     await this.#calls.unlessEnded(performed);
     const { term, vote } = this.#core.state.persisted;
-    await this.#storage.compact(this.#core.base.index, { term, vote });
+    await this.#folder.storage.compact(this.#core.base.index, { term, vote });
   }
 
   #onApplied(entries: readonly LogEntry[], results: readonly unknown[]): void {
     const { metrics } = this.#settings;
+    // One member should know of a commit before its client does. For the others, each tick is often enough.
+    if (this.#core.isLeading) this.integrity.markCommitted();
     const { count, since } = this.#proposals.applied(entries, results);
     if (count > 0) metrics.proposed?.(count, performance.now() - since);
     metrics.applied?.(entries.length);
@@ -384,6 +380,8 @@ export class RaftDriver implements OpenRaft {
     this.#rejectPending(error);
     void this.#stepper.halt();
     void this.#endpoint.stop();
+    void this.#snapshotter.stop();
+    for (const listener of [...this.#listeners]) listener(this.status());
   }
 
   #rejectPending(error: RaftError): void {

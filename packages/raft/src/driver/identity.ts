@@ -6,49 +6,68 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { codeOf } from "@coracle/base";
 import { replaceFile } from "@coracle/base/files";
-import { RaftError } from "../errors.ts";
+import { checkedJson, damageIn, parseCheckedJson } from "@coracle/base/integrity";
+import { corrupt, RaftError } from "../errors.ts";
 
-interface Identity {
+export const IDENTITY_FILE = "member.json";
+const VERSION = 1;
+/** While the log lacks acknowledged entries. Releases that would vote with such a log refuse this version. */
+const COPYING_VERSION = 2;
+
+export interface FolderIdentity {
   readonly id: string;
   readonly clusterId: string;
+  /** The entries that this member has skipped for an operator (`skipEntries`). */
+  readonly skipped: readonly string[];
 }
 
-const VERSION = 1;
-
-/**
- * Whether the folder already belongs to this member; false if it belongs to nobody. Throws RaftError `wrong-cluster` or
- * `corrupt`.
- */
-export async function isOwnFolder(dir: string, { id, clusterId }: Identity): Promise<boolean> {
-  const path = join(dir, "member.json");
-  const found = await readIdentity(path);
-  if (!found) return false;
-  if (found.clusterId !== clusterId)
-    throw new RaftError(
-      "wrong-cluster",
-      `${dir} holds data of cluster ${found.clusterId}, not of ${clusterId}: mount the right volume`,
-    );
-  if (found.id !== id)
-    throw new RaftError(
-      "wrong-cluster",
-      `${dir} holds the data of member ${found.id}, not of ${id}: mount the right volume`,
-    );
-  return true;
+/** Whose data `dir` holds; undefined if nobody's. Rejects with RaftError `corrupt` or `failed`. */
+export async function readFolderIdentity(dir: string): Promise<FolderIdentity | undefined> {
+  const file = join(dir, IDENTITY_FILE);
+  const fields = await readFields(file);
+  if (!fields) return undefined;
+  const { version, id, clusterId, skipped = [] } = fields;
+  if (typeof version === "number" && version > COPYING_VERSION)
+    throw new RaftError("corrupt", `${file} was written by a later version. Nothing was changed.`);
+  if (version && typeof id === "string" && typeof clusterId === "string" && Array.isArray(skipped))
+    return { id, clusterId, skipped };
+  throw corrupt({ file, problem: "it names no member" });
 }
 
-/** Call this last, once log and membership are durable: a folder without this file is treated as empty. */
-export async function claimFolder(dir: string, { id, clusterId }: Identity): Promise<void> {
-  const text = `${JSON.stringify({ version: VERSION, id, clusterId })}\n`;
-  await replaceFile(join(dir, "member.json"), text);
-}
-
-async function readIdentity(path: string): Promise<Identity | undefined> {
+async function readFields(file: string): Promise<Record<string, unknown> | undefined> {
   try {
-    const { version, id, clusterId } = JSON.parse(await readFile(path, "utf8")) as Record<string, unknown>;
-    if (version === VERSION && typeof id === "string" && typeof clusterId === "string") return { id, clusterId };
+    return parseCheckedJson(await readFile(file, "utf8"), file);
   } catch (cause) {
     if (codeOf(cause) === "ENOENT") return undefined;
-    throw new RaftError("corrupt", `${path} can't be read`, { cause });
+    const damage = damageIn(cause);
+    throw damage ? corrupt(damage) : new RaftError("failed", `${file} can't be read`, { cause });
   }
-  throw new RaftError("corrupt", `${path} is corrupt`);
+}
+
+/** Throws RaftError `wrong-cluster`. */
+export function checkOwner(dir: string, found: FolderIdentity, own: Omit<FolderIdentity, "skipped">): void {
+  if (found.clusterId !== own.clusterId)
+    throw new RaftError(
+      "wrong-cluster",
+      `${dir} holds data of cluster ${found.clusterId}, not of ${own.clusterId}: mount the right volume`,
+    );
+  if (found.id !== own.id)
+    throw new RaftError(
+      "wrong-cluster",
+      `${dir} holds the data of member ${found.id}, not of ${own.id}: mount the right volume`,
+    );
+}
+
+/**
+ * Writes the file unless it is as it should be. In a new folder, call this last, once log and membership are durable: a
+ * folder without this file is treated as empty.
+ */
+export async function claimFolder(
+  dir: string,
+  { id, clusterId, skipped }: FolderIdentity,
+  isCopying: boolean,
+): Promise<void> {
+  const file = join(dir, IDENTITY_FILE);
+  const text = `${checkedJson({ version: isCopying ? COPYING_VERSION : VERSION, id, clusterId, skipped })}\n`;
+  if ((await readFile(file, "utf8").catch(() => "")) !== text) await replaceFile(file, text);
 }

@@ -148,7 +148,8 @@ export class LeaderCalls {
 
   /** Settles like `promise`, or rejects if this member stops first. */
   async unlessEnded<T>(promise: Promise<T>): Promise<T> {
-    if (this.#endError) throw this.#endError;
+    // Through the race, a later rejection of `promise` counts as handled.
+    if (this.#endError) return Promise.race([Promise.reject(this.#endError), promise]);
     let onEnd: (error: RaftError) => void = () => {};
     const ended = new Promise<never>((_, reject) => {
       onEnd = reject;

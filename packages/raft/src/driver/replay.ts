@@ -1,6 +1,5 @@
 /** Rebuilds the log from its records, oldest first. The simulator's disks use this, too. */
 import type { HardState, LogEntry, RestoredState, SnapshotMeta } from "../core/types.ts";
-import { RaftError } from "../errors.ts";
 
 /** Holds exactly one of the three. Entries replace everything from their first index on; a base replaces everything. */
 export interface LogRecord {
@@ -8,8 +7,6 @@ export interface LogRecord {
   readonly entries?: readonly LogEntry[];
   readonly base?: SnapshotMeta;
 }
-
-export const CORRUPT_ADVICE = "Remove this member, empty its folder, and let it join under a new id.";
 
 export class LogReplay {
   #hardState: HardState = { term: 0, vote: undefined };
@@ -38,13 +35,12 @@ export class LogReplay {
   /**
    * Returns the log after `snapshot`, which is the current state. If the log does not contain the snapshot's position,
    * the snapshot was installed but the log's record of that did not reach the disk. The whole log is then discarded, as
-   * in figure 13 of the Raft paper. Throws RaftError `corrupt` if entries between snapshot and log are missing.
+   * in figure 13 of the Raft paper. Throws RangeError if entries between snapshot and log are missing.
    */
   result(snapshot: SnapshotMeta): RestoredState & { readonly isLogDiscarded: boolean } {
     const { index, term } = snapshot;
     const first = this.#entries[0]?.index ?? (this.#base?.index ?? index) + 1;
-    if (first > index + 1)
-      throw new RaftError("corrupt", `the log begins at ${first}, the snapshot ends at ${index}. ${CORRUPT_ADVICE}`);
+    if (first > index + 1) throw new RangeError(`the log begins at ${first}, but the snapshot ends at ${index}`);
     const termInLog = this.#termAt(index, first);
     // If the beginning of the log was dropped, the term right before it is unknown. That is fine: it was dropped
     // because the snapshot covers it.

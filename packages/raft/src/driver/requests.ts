@@ -11,6 +11,9 @@ export interface RequestHandlers {
   change(change: MemberChange): Promise<number>;
   transfer(to: string | undefined): Promise<void>;
   snapshotOffer(payload: Buffer): Promise<Uint8Array>;
+  survey(from: string, payload: Buffer): Promise<Uint8Array>;
+  digest(payload: Buffer): Promise<Uint8Array>;
+  outvoted(): Promise<void>;
   application(from: string, method: string, payload: Buffer, signal: AbortSignal): Promise<Uint8Array>;
 }
 
@@ -27,6 +30,9 @@ const METHODS: Readonly<
     return NOTHING;
   },
   "snapshot-offer": (handlers, payload) => handlers.snapshotOffer(payload),
+  survey: (handlers, payload, from) => handlers.survey(from, payload),
+  digest: (handlers, payload) => handlers.digest(payload),
+  outvoted: (handlers) => handlers.outvoted().then(() => NOTHING),
 };
 
 export async function handleRequest(
@@ -55,8 +61,12 @@ function encodeIndex(index: number): Buffer {
 
 export const decodeIndex = (bytes: Buffer): number => bytes.readUIntBE(0, 6);
 
+export const encodeJson = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
+
+export const decodeJson = <T>(bytes: Buffer): T => JSON.parse(bytes.toString("utf8")) as T;
+
 function readChange(payload: Buffer): MemberChange {
-  const change = JSON.parse(payload.toString("utf8")) as MemberChange;
+  const change = decodeJson<MemberChange>(payload);
   checkChange(change);
   return change;
 }

@@ -4,6 +4,7 @@
  * both sides, and how long a heartbeat may have to wait.
  */
 import { open, rm } from "node:fs/promises";
+import { damageIn } from "@coracle/base/integrity";
 import type { WireEndpoint } from "@coracle/wire";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
@@ -96,7 +97,11 @@ export class SnapshotExchange {
     const part = await this.#store.incoming(name, sizeBytes);
     const received = await this.#store.receive(part.path, chunks);
     this.#logger.debug({ from, received, sizeBytes }, "a snapshot came in");
-    const meta = await this.#store.check(part.path);
+    const meta = await this.#store.check(part.path).catch((error: unknown) => {
+      // The sender shows this message, in which the name of this member's file would point at the wrong disk.
+      const damage = damageIn(error);
+      throw damage ? new RaftError("failed", `the snapshot arrived damaged: ${damage.problem}`) : error;
+    });
     await this.#hooks.received(from, term, meta, part.path);
     // The file is still there if the snapshot was not needed.
     await rm(part.path, { force: true });

@@ -10,6 +10,7 @@
  */
 import { type FileHandle, open } from "node:fs/promises";
 import { crc32 } from "node:zlib";
+import { DamageError } from "@coracle/base/integrity";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import { syncPiecewise } from "./files.ts";
@@ -148,6 +149,9 @@ class Reader {
   }
 
   #corruptError(problem: string): RaftError {
-    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#offset}: ${problem}`);
+    const cause = new DamageError({ file: this.#path, problem: `before byte ${this.#offset}, ${problem}` });
+    return new RaftError("corrupt", `the snapshot ${this.#path} is damaged before byte ${this.#offset}: ${problem}`, {
+      cause,
+    });
   }
 }

@@ -4,11 +4,13 @@ import { join } from "node:path";
 import { codeOf } from "@coracle/base";
 import { diskSpace } from "@coracle/base/disk";
 import { renameDurably, replaceFile } from "@coracle/base/files";
+import type { Pace } from "@coracle/base/integrity";
 import type { SnapshotMeta } from "../core/types.ts";
-import { RaftError } from "../errors.ts";
+import { corrupt, RaftError } from "../errors.ts";
 import { syncPiecewise } from "./files.ts";
 import { checkSnapshot, readChunks, readHead, type SnapshotHead, writeSnapshot } from "./snapshot-file.ts";
 
+export const SNAPSHOTS_FOLDER = "snapshots";
 const NAME = /^([0-9a-f]{14})\.snapshot$/;
 const nameOf = (index: number): string => `${index.toString(16).padStart(14, "0")}.snapshot`;
 
@@ -25,21 +27,42 @@ export class SnapshotStore {
   readonly #clusterId: string;
   #newest: StoredSnapshot | undefined;
 
-  private constructor(dir: string, clusterId: string) {
-    this.#dir = dir;
+  /** It knows of no snapshot until `load`. */
+  constructor(dir: string, clusterId: string) {
+    this.#dir = join(dir, SNAPSHOTS_FOLDER);
     this.#clusterId = clusterId;
   }
 
   /** Finds the newest snapshot. Rejects with RaftError `corrupt` or `wrong-cluster`. */
-  static async open(dir: string, clusterId: string): Promise<SnapshotStore> {
-    const store = new SnapshotStore(join(dir, "snapshots"), clusterId);
-    await mkdir(store.#dir, { recursive: true, mode: 0o700 });
+  async load(): Promise<this> {
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
     // Remove files that a crash left half written.
-    for (const name of await readdir(store.#dir)) if (name.endsWith(".new")) await rm(join(store.#dir, name));
-    const names = await store.#names();
-    const newest = names.at(-1);
-    if (newest !== undefined) store.#newest = await store.#describe(join(store.#dir, newest));
-    return store;
+    for (const name of await readdir(this.#dir)) if (name.endsWith(".new")) await rm(join(this.#dir, name));
+    const newest = (await this.#names()).at(-1);
+    if (newest !== undefined) this.#newest = await this.#describe(join(this.#dir, newest));
+    return this;
+  }
+
+  forget(): void {
+    this.#newest = undefined;
+  }
+
+  /** Reads the newest snapshot again, unless another replaces it meanwhile. Rejects with RaftError `corrupt`. */
+  async scrub(pace: Pace): Promise<void> {
+    const snapshot = this.#newest;
+    if (!snapshot) return;
+    let readBytes = 0;
+    try {
+      for await (const chunk of readChunks(snapshot.path)) {
+        readBytes += chunk.length;
+        await pace(readBytes / snapshot.sizeBytes);
+        if (this.#newest !== snapshot) return;
+      }
+    } catch (error) {
+      if (this.#newest !== snapshot) return;
+      if (codeOf(error) === "ENOENT") throw corrupt({ file: snapshot.path, problem: "the file is missing" });
+      throw codeOf(error) === "EIO" ? corrupt({ file: snapshot.path, problem: "the disk can't read it" }) : error;
+    }
   }
 
   get newest(): StoredSnapshot | undefined {
@@ -54,6 +77,7 @@ export class SnapshotStore {
   /** Writes a snapshot and removes older ones. Resolves once it is durable. */
   async write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<StoredSnapshot> {
     const path = join(this.#dir, nameOf(meta.index));
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
     await replaceFile(path, (file) =>
       writeSnapshot(file, { clusterId: this.#clusterId, ...meta }, checkingFreeSpace(this.#dir, chunks)),
     );

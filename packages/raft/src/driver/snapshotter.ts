@@ -30,7 +30,8 @@ export class Snapshotter {
   #jitter: number;
   #retryTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
-  #running: Promise<void> | undefined;
+  #running: Promise<boolean> | undefined;
+  #waitingCallers = 0;
 
   constructor(core: Core, store: SnapshotStore, settings: Settings, compact: (index: number) => Promise<void>) {
     this.#core = core;
@@ -57,10 +58,24 @@ export class Snapshotter {
     const isDue =
       this.#bytesSinceSnapshot >= snapshotBytes * factor || this.#entriesSinceSnapshot >= snapshotEntries * factor;
     if (this.#running || this.#retryTimer || this.#isStopped || !isDue) return;
-    this.#running = this.#write().then(() => {
+    void this.#begin(this.#settings.limits.retainEntries);
+  }
+
+  /** Writes a snapshot although none is due, after the one that is under way. Rejects if it can't. */
+  async writeNow(retainEntries = this.#settings.limits.retainEntries): Promise<void> {
+    this.#waitingCallers++;
+    while (this.#running) await this.#running;
+    this.#waitingCallers--;
+    if (this.#isStopped || !(await this.#begin(retainEntries)))
+      throw new RaftError("failed", "no snapshot could be written");
+  }
+
+  #begin(retainEntries: number): Promise<boolean> {
+    this.#running = this.#write(retainEntries).finally(() => {
       this.#running = undefined;
-      this.#snapshotIfDue();
+      if (this.#waitingCallers === 0) this.#snapshotIfDue();
     });
+    return this.#running;
   }
 
   async stop(): Promise<void> {
@@ -69,7 +84,7 @@ export class Snapshotter {
     clearTimeout(this.#retryTimer);
   }
 
-  async #write(): Promise<void> {
+  async #write(retainEntries: number): Promise<boolean> {
     const { stateMachine, logger, metrics, limits } = this.#settings;
     const startedAt = performance.now();
     this.#bytesSinceSnapshot = 0;
@@ -77,20 +92,25 @@ export class Snapshotter {
     this.#jitter = this.#drawJitter();
     try {
       const { index, chunks } = stateMachine.snapshot();
-      const meta = { index, term: this.#core.termAt(index) as number, membership: this.#core.membershipAt(index) };
+      const term = this.#core.termAt(index);
+      // The leader's snapshot is about to replace this state.
+      if (term === undefined) return false;
+      const meta = { index, term, membership: this.#core.membershipAt(index) };
       const { sizeBytes } = await this.#store.write(meta, chunks);
-      await this.#compact(this.#tailBefore(index, limits.retainEntries, limits.snapshotBytes));
+      await this.#compact(this.#tailBefore(index, retainEntries, limits.snapshotBytes));
       metrics.snapshotWritten?.(index, sizeBytes, performance.now() - startedAt);
       logger.info({ index, sizeBytes }, "wrote a snapshot");
+      return true;
     } catch (error) {
-      if (error instanceof RaftError && error.code === "stopped") return;
+      if (error instanceof RaftError && error.code === "stopped") return false;
       this.#bytesSinceSnapshot = Infinity; // stays due
       // Retry without waiting for a write: on a full disk there may be none until the snapshot has made room.
-      this.#retryTimer = setTimeout(() => {
+      this.#retryTimer ??= setTimeout(() => {
         this.#retryTimer = undefined;
         this.#snapshotIfDue();
       }, RETRY_MS).unref();
       logger.warn({ error: String(error) }, "no snapshot could be written; the log grows until one can");
+      return false;
     }
   }
 

@@ -9,34 +9,45 @@
  */
 import { join } from "node:path";
 import { messageOf } from "@coracle/base";
-import { openWal, type Wal, WalError } from "@coracle/wal";
+import type { Pace } from "@coracle/base/integrity";
+import { type OpenWal, openWal, WalError } from "@coracle/wal";
+import { sizeOf } from "../core/log.ts";
 import { EMPTY_MEMBERSHIP } from "../core/membership.ts";
 import type { HardState, LogEntry, RestoredState, SnapshotMeta } from "../core/types.ts";
-import { RaftError } from "../errors.ts";
+import { corrupt, RaftError } from "../errors.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
-import { CORRUPT_ADVICE, type LogRecord, LogReplay } from "./replay.ts";
+import { type LogRecord, LogReplay } from "./replay.ts";
 
+export const LOG_FOLDER = "log";
 const HARD_STATE_KIND = 1;
 const ENTRIES_KIND = 2;
 const BASE_KIND = 3;
 const ENTRIES_HEAD_BYTES = 7;
 const READ_BYTES = 4 << 20;
+const REWRITTEN_RECORD_BYTES = 1 << 20;
 
 export class Storage {
-  readonly #wal: Wal;
+  readonly #wal: OpenWal;
+  readonly #dir: string;
   /** Which record holds the entries from `first` on; oldest first. */
   #positions: { readonly first: number; readonly record: number }[] = [];
 
-  private constructor(wal: Wal) {
+  private constructor(wal: OpenWal, dir: string) {
+    this.#dir = dir;
     this.#wal = wal;
   }
 
-  static async open(dir: string, segmentBytes: number, onFull: (isFull: boolean) => void): Promise<Storage> {
-    const options = { dir: join(dir, "log"), segmentBytes, onFull };
+  static async open(
+    dir: string,
+    segmentBytes: number,
+    onFull: (isFull: boolean) => void,
+    onTornTail: (file: string, lastRecord: number) => void = () => {},
+  ): Promise<Storage> {
+    const options = { dir: join(dir, LOG_FOLDER), segmentBytes, onFull, onTornTail };
     const wal = await openWal(options).catch((error: unknown) => {
       throw storageFailure(error);
     });
-    return new Storage(wal);
+    return new Storage(wal, options.dir);
   }
 
   get isEmpty(): boolean {
@@ -56,7 +67,11 @@ export class Storage {
       });
       for (const bytes of records) this.#replay(replay, record++, bytes);
     }
-    return replay.result(snapshot ?? { index: 0, term: 0, membership: EMPTY_MEMBERSHIP });
+    try {
+      return replay.result(snapshot ?? { index: 0, term: 0, membership: EMPTY_MEMBERSHIP });
+    } catch (error) {
+      throw corrupt({ file: this.#dir, problem: messageOf(error) });
+    }
   }
 
   #replay(replay: LogReplay, record: number, bytes: Uint8Array): void {
@@ -66,9 +81,7 @@ export class Storage {
       const first = decoded.entries?.[0]?.index;
       if (first !== undefined) this.#recordPosition(first, record);
     } catch (cause) {
-      throw new RaftError("corrupt", `record ${record} of the log is corrupt: ${String(cause)}. ${CORRUPT_ADVICE}`, {
-        cause,
-      });
+      throw corrupt({ file: this.#dir, problem: `record ${record} does not fit: ${messageOf(cause)}` });
     }
   }
 
@@ -107,8 +120,32 @@ export class Storage {
     this.#positions = this.#positions.filter((position) => position.record >= firstKept.record);
   }
 
+  /** Writes the whole log into a new segment, and drops all others. Later appends come after it. */
+  async rewrite(hardState: HardState, base: SnapshotMeta, entries: readonly LogEntry[]): Promise<void> {
+    const first = this.#wal.lastIndex + 1;
+    this.#positions = [];
+    await Promise.all([
+      this.#wal.roll(),
+      this.append(hardState, base, []),
+      ...Array.from(inRecords(entries), (part) => this.append(undefined, undefined, part)),
+    ]);
+    await this.#wal.dropBefore(first);
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#wal.scrub(pace);
+  }
+
   close(): Promise<void> {
     return this.#wal.close();
+  }
+}
+
+function* inRecords(entries: readonly LogEntry[]): Iterable<readonly LogEntry[]> {
+  for (let start = 0, end = 0; start < entries.length; start = end) {
+    for (let bytes = 0; end < entries.length && bytes < REWRITTEN_RECORD_BYTES; end++)
+      bytes += sizeOf(entries[end] as LogEntry);
+    yield entries.slice(start, end);
   }
 }
 
@@ -125,7 +162,7 @@ function decodeRecord(record: Buffer): LogRecord {
   throw new RangeError(`an unknown kind ${kind}`);
 }
 
-function storageFailure(error: unknown): RaftError {
+export function storageFailure(error: unknown): RaftError {
   if (error instanceof RaftError) return error;
   const code =
     error instanceof WalError && (error.code === "corrupt" || error.code === "locked") ? error.code : "failed";

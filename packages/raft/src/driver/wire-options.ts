@@ -1,5 +1,7 @@
-import type { WireOptions } from "@coracle/wire";
-import type { Settings } from "../options.ts";
+import type { WireHandlers, WireOptions } from "@coracle/wire";
+import type { Input } from "../core/types.ts";
+import type { LogSink, Settings } from "../options.ts";
+import { decodeMessage } from "./codec.ts";
 
 /** How a member with these settings connects to the others. */
 export function wireOptionsOf(settings: Settings): Omit<WireOptions, "handlers"> {
@@ -18,5 +20,21 @@ export function wireOptionsOf(settings: Settings): Omit<WireOptions, "handlers">
     random,
     flush: "turn",
     limits: { ...wire, maxFrameBytes: wire.maxFrameBytes ?? limits.maxCommandBytes + limits.maxAppendBytes + 65_536 },
+  };
+}
+
+/** The handlers of those events on connections that concern only the core and the log. */
+export function coreHandlers(submit: (input: Input) => void, logger: LogSink): WireHandlers {
+  return {
+    message: (from, payload) => submit({ type: "message", from, message: decodeMessage(payload) }),
+    down: (peer, reason) => {
+      logger.debug({ peer, reason: reason.message }, "no connection to a member");
+      submit({ type: "peer-down", id: peer });
+    },
+    busy: (peer) => submit({ type: "peer-busy", id: peer }),
+    busyFailed: (error) =>
+      logger.warn({ error: error.message }, "members are no longer told when this one is busy, and may replace it"),
+    refused: (address, reason) =>
+      logger.warn({ address, reason: reason.message }, "refused a connection that is not from a member"),
   };
 }

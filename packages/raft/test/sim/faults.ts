@@ -1,6 +1,8 @@
 /** Faults of a simulated group, drawn from a seed, and their end. */
 import type { Network, NetworkFaults, Random, Scheduler } from "@coracle/sim";
+import { votersOf } from "../../src/core/membership.ts";
 import type { MemberChange } from "../../src/types.ts";
+import type { MemberDisk } from "./disk.ts";
 import type { Part, SimNode } from "./node.ts";
 
 export const ORDINARY_NETWORK: NetworkFaults = { loss: 0.01, duplicate: 0.02, minDelayMs: 0.2, maxDelayMs: 12 };
@@ -15,6 +17,7 @@ export interface Faulty {
   /** Every member that has ever existed. */
   readonly ids: readonly string[];
   node(id: string): SimNode | undefined;
+  disk(id: string): MemberDisk;
   crash(id: string): void;
   /** Does nothing if the member is running. */
   boot(id: string): void;
@@ -28,9 +31,13 @@ export class Faults {
   readonly #group: Faulty;
   readonly #random: Random;
   readonly #hasHangs: boolean;
+  readonly #hasStorageFaults: boolean;
+  /** The last member whose disk has lost data. */
+  #victim: string | undefined;
   #isHealed = false;
 
-  constructor(group: Faulty, random: Random, hasHangs: boolean) {
+  constructor(group: Faulty, random: Random, { hasHangs = false, hasStorageFaults = false }) {
+    this.#hasStorageFaults = hasStorageFaults;
     this.#hasHangs = hasHangs;
     this.#group = group;
     this.#random = random;
@@ -41,7 +48,7 @@ export class Faults {
   }
 
   #next(): void {
-    const [name, fault] = this.#random.pick(this.#hasHangs && this.#random.chance(0.4) ? this.#hangs : this.#table);
+    const [name, fault] = this.#random.pick(this.#drawTable());
     const id = this.#random.pick(this.#group.ids);
     this.log.push(
       `${Math.round(this.#group.scheduler.now)} ${name} ${id} (${this.#leaders().map((each) => each.id)} lead)`,
@@ -50,6 +57,67 @@ export class Faults {
     // Some faults come in bursts. The second fault often matters most, while the group recovers from the first.
     if (this.#random.chance(0.5)) this.#later(2, 250, () => this.#next());
     else this.#later(100, 600, () => this.#next());
+  }
+
+  #drawTable() {
+    if (this.#hasHangs && this.#random.chance(0.4)) return this.#hangs;
+    if (!this.#hasStorageFaults) return this.#table;
+    if (this.#random.chance(0.35)) return this.#storage;
+    // A lone voter would hold the last copy.
+    const maySpareOne = this.#leaders().every(({ core }) => votersOf(core.membership).length > 3);
+    return maySpareOne ? this.#table : this.#table.filter(([name]) => !/remove|two changes/.test(name));
+  }
+
+  readonly #storage: readonly (readonly [string, (id: string) => void])[] = [
+    ["bit-flip", (id) => this.#damage(id, () => Object.assign(this.#group.disk(id), { hasFlippedBit: true }))],
+    ["lost-tail", (id) => this.#damage(id, () => this.#group.disk(id).loseTail(1 + this.#random.int(30)))],
+    ["old-volume", (id) => this.#damage(id, this.#group.disk(id).save())],
+    ["power-loss", () => this.#powerLoss()],
+    ["all disks are unreadable for a while", () => this.#damageAll()],
+  ];
+
+  /** A loss matters most if another member has missed the same entries, and if an election follows. */
+  #damage(id: string, lose: () => void): void {
+    const { network } = this.#group;
+    const lagging = this.#random.pick(this.#except(id));
+    if (this.#random.chance(0.5)) network.isolate(lagging, this.#except(lagging));
+    this.#later(100, 600, () => {
+      if (!this.#isRepaired()) return;
+      this.#victim = id;
+      this.#crash(id, 200);
+      lose();
+      network.heal();
+      if (this.#random.chance(0.5)) this.#onLeader((leader) => this.#crash(leader.id, 1000));
+    });
+  }
+
+  #isRepaired(): boolean {
+    if (this.#victim === undefined) return true;
+    const node = this.#group.node(this.#victim);
+    return node !== undefined && node.core.state.recovery === undefined;
+  }
+
+  /** Drops unsynced records as every crash does, and the marks too. A mark that shows a loss was synced long ago. */
+  #powerLoss(): void {
+    this.#all((id) => {
+      this.#crash(id, 300);
+      const disk = this.#group.disk(id);
+      if (!disk.isDamaged) disk.marks = { durableEnd: 0, commit: 0 };
+    });
+  }
+
+  /** No intact copy exists until an operator puts the files back, so nobody may have given its own up. */
+  #damageAll(): void {
+    if (!this.#isRepaired()) return;
+    const { ids, scheduler } = this.#group;
+    const restartAll = (hasFlippedBit: boolean) => {
+      for (const id of ids) this.#group.crash(id);
+      for (const id of ids) this.#group.disk(id).hasFlippedBit = hasFlippedBit;
+      for (const id of ids) this.#group.boot(id);
+    };
+    this.#victim = ids[0];
+    restartAll(true);
+    scheduler.after(200, () => restartAll(false));
   }
 
   readonly #table: readonly (readonly [string, (id: string) => void])[] = [

@@ -2,8 +2,6 @@
  * One simulated member: the real core with a simulated disk, network and clock. It performs batches as the driver does.
  */
 import {
-  CellDisk,
-  LogDisk,
   type Network,
   NodeClock,
   type Random,
@@ -13,26 +11,12 @@ import {
 } from "@coracle/sim";
 import { Core } from "../../src/core/core.ts";
 import { checkInvariants, monotonicStateOf } from "../../src/core/invariants.ts";
-import { EMPTY_MEMBERSHIP } from "../../src/core/membership.ts";
 import type { Message } from "../../src/core/messages.ts";
-import type { Batch, CoreConfig, Input, LogEntry, SnapshotMeta } from "../../src/core/types.ts";
+import type { Batch, CoreConfig, Input, LogEntry, PeerReport, RecoveryEvent } from "../../src/core/types.ts";
 import { type Proposal, Proposals } from "../../src/driver/proposals.ts";
-import { type LogRecord, LogReplay } from "../../src/driver/replay.ts";
 import type { RaftError } from "../../src/errors.ts";
 import type { MemberChange } from "../../src/types.ts";
-
-export interface State {
-  readonly meta: SnapshotMeta;
-  readonly values: ReadonlyMap<string, string>;
-}
-
-const EMPTY: State = { meta: { index: 0, term: 0, membership: EMPTY_MEMBERSHIP }, values: new Map() };
-
-/** What survives a crash. */
-export class MemberDisk {
-  readonly log = new LogDisk<LogRecord>();
-  readonly snapshot = new CellDisk<State>(EMPTY);
-}
+import { EMPTY, type MemberDisk, type State } from "./disk.ts";
 
 export interface World {
   readonly scheduler: Scheduler;
@@ -45,6 +29,7 @@ export interface World {
   transferMs(): number;
   node(id: string): SimNode | undefined;
   stepped(node: SimNode): void;
+  recovered(node: SimNode, event: RecoveryEvent): void;
   /** The write that an entry contains. */
   writeOf(entry: LogEntry): RegisterWrite | undefined;
   applied(node: SimNode, entry: LogEntry): void;
@@ -92,10 +77,10 @@ export class SimNode {
     this.disk = disk;
     this.clock = new NodeClock(world.scheduler, world.random, 0.1);
     this.#proposals = new Proposals(LIMITS, world.random.bits());
-    const state = disk.snapshot.value;
+    const state = disk.isDamaged ? EMPTY : disk.snapshot.value;
     this.values = new Map(state.values);
     this.applied = state.meta.index;
-    this.core = new Core(config, recover(disk, state.meta));
+    this.core = new Core(config, disk.recover());
     this.#every(50, () => {
       this.submit({ type: "tick", progress: { applied: this.applied, steps: this.applySteps } });
       this.#proposals.expire(this.clock.now() - REQUEST_MS);
@@ -222,6 +207,10 @@ export class SimNode {
       const batch = this.core.step(input);
       checkInvariants(this.core.state, past);
       this.#world.stepped(this);
+      if (batch.recovery) {
+        this.#world.recovered(this, batch.recovery);
+        this.disk.record(batch.recovery);
+      }
       const finish = () => {
         this.#perform(batch);
         done?.(batch);
@@ -265,11 +254,21 @@ export class SimNode {
       this.#world.network.send(this.id, to, () => this.#world.node(to)?.receive(this.id, message));
     }
     for (const to of snapshots) this.#sendSnapshot(to);
+    for (const to of batch.surveys) this.#survey(to);
     if (install) this.#restore(this.#incoming as State);
     if (applyTo !== undefined) this.#unlessHung("apply", () => this.#apply(applyTo));
     for (const { id, index } of reads) this.#answerRead(id, index);
     for (const id of lostReads) this.#answerRead(id, undefined);
     if (batch.isChanged) this.#pump();
+  }
+
+  #survey(to: string): void {
+    const survey = { type: "survey", from: this.id, hasLoss: this.core.state.recovery?.loss !== undefined } as const;
+    this.#ask<PeerReport | undefined>(
+      to,
+      (node, reply) => node.submit(survey, ({ report }) => reply(report)),
+      (report) => this.submit({ type: "report", from: to, report }),
+    );
   }
 
   #append({ write, entries }: NonNullable<Batch["append"]>, isDurable: boolean): void {
@@ -284,7 +283,7 @@ export class SimNode {
   #sync(done: () => void): void {
     const through = this.disk.log.lastIndex;
     this.#operation(() => {
-      this.disk.log.synced(through);
+      this.disk.synced(through);
       done();
     });
   }
@@ -333,6 +332,7 @@ export class SimNode {
 
   #appliedTo(index: number): void {
     this.applied = index;
+    this.disk.marks.commit = index;
     const due = this.#waiting.filter((each) => each.index <= index);
     this.#waiting = this.#waiting.filter((each) => each.index > index);
     for (const { done } of due) done();
@@ -473,15 +473,4 @@ function once(task: () => void): () => void {
     if (!isDone) task();
     isDone = true;
   };
-}
-
-function recover(disk: MemberDisk, snapshot: SnapshotMeta) {
-  const replay = new LogReplay();
-  for (const record of disk.log.slice(disk.log.firstIndex, disk.log.lastIndex)) replay.add(record);
-  const { isLogDiscarded, ...restored } = replay.result(snapshot);
-  if (isLogDiscarded) {
-    disk.log.append([{ base: restored.base }, { hardState: restored.hardState }]);
-    disk.log.synced(disk.log.lastIndex);
-  }
-  return restored;
 }

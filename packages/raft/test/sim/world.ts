@@ -13,10 +13,11 @@ import {
   Scheduler,
 } from "@coracle/sim";
 import { memberOf } from "../../src/core/membership.ts";
-import type { CoreConfig, LogEntry } from "../../src/core/types.ts";
+import type { CoreConfig, LogEntry, RecoveryEvent } from "../../src/core/types.ts";
 import { commandOf } from "../../src/driver/proposals.ts";
+import { MemberDisk } from "./disk.ts";
 import { Faults, type Faulty, ORDINARY_NETWORK } from "./faults.ts";
-import { MemberDisk, SimNode, type World } from "./node.ts";
+import { SimNode, type World } from "./node.ts";
 
 export interface RunOptions {
   readonly seed: number;
@@ -30,6 +31,10 @@ export interface RunOptions {
   readonly transferMs?: number;
   /** Whether disks, state machines and event loops hang too, among the other faults. */
   readonly hasHangs?: boolean;
+  /** Whether disks lose data too. */
+  readonly hasStorageFaults?: boolean;
+  /** Default: 0. */
+  readonly startWaitTicks?: number;
   /** Default: the driver's 10 s. */
   readonly maxStallTicks?: number;
   /** How many members there are at first. Default: 3 to 5. */
@@ -50,6 +55,7 @@ export interface RunResult {
   readonly terms: number;
   readonly memberships: number;
   readonly snapshots: number;
+  readonly repairs: number;
   readonly faults: readonly string[];
   /** Empty if every promise was kept. */
   readonly problems: readonly string[];
@@ -102,6 +108,7 @@ class Run implements World, Faulty {
   readonly #clients: RegisterClients<SimNode>;
   readonly #faults: Faults;
   #memberships = 0;
+  #repairs = 0;
   #snapshotsSent = 0;
   #longestLog = 0;
   /** A member that clients don't ask, so that they go on writing while it lags. */
@@ -114,7 +121,7 @@ class Run implements World, Faulty {
     this.retainEntries = this.random.pick([0, 5, 30]);
     this.network = new Network(this.scheduler, this.random.fork(), ORDINARY_NETWORK);
     this.#clients = new RegisterClients(this.scheduler, this.random.fork(), this.#service(), CLIENTS);
-    this.#faults = new Faults(this, this.random.fork(), options.hasHangs ?? false);
+    this.#faults = new Faults(this, this.random.fork(), options);
     this.#form(options.size ?? this.random.pick([3, 3, 4, 5]));
   }
 
@@ -128,8 +135,9 @@ class Run implements World, Faulty {
       this.#clients.start(4);
       if (script) script(this);
       else this.#drawFaults();
-      const faultyMs = this.scheduler.now;
       this.#faults.heal();
+      // A repair can only begin after an election.
+      const faultyMs = this.scheduler.now + (this.#options.hasStorageFaults ? 1500 : 0);
       this.scheduler.runUntil(faultyMs + 1500);
       this.#clients.stop();
       this.scheduler.runUntil(faultyMs + 2300);
@@ -145,6 +153,7 @@ class Run implements World, Faulty {
       terms: this.#leaders.size,
       memberships: this.#memberships,
       snapshots: [...this.#disks.values()].filter((disk) => disk.snapshot.value.meta.index > 0).length,
+      repairs: this.#repairs,
       faults: this.#faults.log,
       problems: this.#problems,
     };
@@ -206,6 +215,17 @@ class Run implements World, Faulty {
     return this.#nodes.get(id);
   }
 
+  disk(id: string): MemberDisk {
+    return this.#disks.get(id) as MemberDisk;
+  }
+
+  recovered({ id }: SimNode, { type }: RecoveryEvent): void {
+    if (type === "caught-up") this.#repairs++;
+    if (type === "diverged") this.#problem(`${id} has diverged`);
+    if (type === "start-anew" && this.ids.every((each) => this.disk(each).isDamaged))
+      this.#problem(`${id} set its files aside, although no intact copy exists`);
+  }
+
   crash(id: string): void {
     this.#nodes.get(id)?.crash();
     this.#nodes.delete(id);
@@ -216,7 +236,7 @@ class Run implements World, Faulty {
 
   boot(id: string): void {
     if (this.#nodes.has(id)) return;
-    const node = new SimNode(this, this.#config(id), this.#disks.get(id) as MemberDisk);
+    const node = new SimNode(this, this.#config(id), this.disk(id));
     this.#nodes.set(id, node);
     for (const other of this.ids) this.#nodes.get(other)?.connection(id, true);
   }
@@ -228,6 +248,7 @@ class Run implements World, Faulty {
       electionTicks: 6,
       heartbeatTicks: 2,
       maxStallTicks: this.#options.maxStallTicks ?? 200,
+      startWaitTicks: this.#options.startWaitTicks ?? 0,
       random: () => random.next(),
       maxAppendBytes: 400,
       maxInflight: 4,
@@ -331,7 +352,8 @@ class Run implements World, Faulty {
       return;
     }
     for (const node of this.#nodes.values()) {
-      if (!memberOf(leader.core.membership, node.id) || node.applied === leader.applied) continue;
+      const isWhole = node.applied === leader.applied && !node.core.state.recovery;
+      if (!memberOf(leader.core.membership, node.id) || isWhole) continue;
       this.#problem(`after healing: ${describe(leader)}; ${describe(node)}; ${JSON.stringify(leader.core.progress())}`);
     }
     const last = Math.max(0, ...[...this.#clients.acknowledged].map((id) => this.#indexOf.get(id) ?? 0));

@@ -45,6 +45,7 @@ export class Cores {
       electionTicks: 10,
       heartbeatTicks: 2,
       maxStallTicks: 200,
+      startWaitTicks: 0,
       random: () => 0,
       maxAppendBytes: 1000,
       maxInflight: 4,

@@ -2,12 +2,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort, memoryTmpdir, until } from "@coracle/testing";
-import { type OpenRaft, openRaft, type RaftOptions } from "../../src/index.ts";
+import { openRaft, type RaftMember, type RaftOptions } from "../../src/index.ts";
 import { ListMachine } from "./machine.ts";
 
 export interface GroupMember {
   readonly id: string;
-  readonly raft: OpenRaft;
+  readonly raft: RaftMember;
   readonly machine: ListMachine;
 }
 
@@ -67,7 +67,7 @@ export class Group {
     const { id } = await this.describe(number);
     const isFirst = this.#bootstrap.includes(number);
     const bootstrap = isFirst ? await Promise.all(this.#bootstrap.map((each) => this.describe(each))) : undefined;
-    const machine = new ListMachine();
+    const machine = options.stateMachine instanceof ListMachine ? options.stateMachine : new ListMachine();
     const raft = await openRaft({
       id,
       clusterId: "blue",

@@ -34,6 +34,11 @@ export class ListMachine implements StateMachine {
     this.#applied = index;
   }
 
+  digest(cursor = "0") {
+    const end = Number(cursor) + 10;
+    return { digest: this.list.slice(end - 10, end).join(), next: end < this.list.length ? String(end) : undefined };
+  }
+
   membersChanged(members: readonly Member[]): void {
     this.members = members;
   }
