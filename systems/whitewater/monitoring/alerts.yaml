@@ -61,3 +61,22 @@ groups:
         annotations:
           summary: "Less than 256 MiB is free at {{ $labels.instance }}; below DISK_RESERVE_MIB it takes no writes and gives up leadership."
           action: "Grow the claim."
+      - alert: WhitewaterDataDamaged
+        expr: max by (instance) (whitewater_data_damaged) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The data of {{ $labels.instance }} is corrupt or incomplete, and not repaired yet."
+          action: "coracle verify whitewater names the file. A repair needs a majority of intact voters that are up."
+      - alert: WhitewaterDataDiverged
+        expr: max(whitewater_data_diverged) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Members hold different data, and nothing says which one is right.
+          action: "coracle verify whitewater names them. Save a snapshot of each, then replace the disks of the wrong ones."
+      - alert: WhitewaterDataRepaired
+        expr: delta(whitewater_data_repairs_total[1d]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has repaired its data; its disk is suspect."
+          action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."

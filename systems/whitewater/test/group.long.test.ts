@@ -1,7 +1,7 @@
 /** Real processes on loopback: first boot in any order, restarts, lost disks, foreign disks. */
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pathsOpenToOthers, tempDir } from "@coracle/testing";
+import { pathsOpenToOthers, tempDir, until } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { requestJson, sendRequest, type Target } from "../src/cli/client.ts";
 import { restore, save } from "../src/cli/snapshot.ts";
@@ -110,7 +110,7 @@ it("a member refuses to start with a disk of another cluster, and names both clu
   expect(foreign.output()).toMatch(/belongs to cluster \w+, but the peers form cluster \w+\. Nothing was changed\./);
 }, 60_000);
 
-it("a member reports where its log is corrupt; with an empty disk the pod rejoins as a new member", async () => {
+it("a member reports where its log is corrupt and repairs it; with an empty disk the pod rejoins as a new member", async () => {
   const group = groupIn("a");
   await group.startAll();
   const victim = group.members.find(({ name }) => name === "w-2");
@@ -128,9 +128,9 @@ it("a member reports where its log is corrupt; with an empty disk the pod rejoin
   bytes[middle] = (bytes[middle] as number) ^ 1;
   await writeFile(join(folder, segment), bytes);
   const damaged = await group.start("w-2");
-  const code = await new Promise((resolve) => damaged.child.once("exit", resolve));
-  expect(code).not.toBe(0);
+  await until(() => damaged.output().includes("this member's data is repaired"));
   expect(damaged.output()).toContain(segment);
+  await damaged.kill("SIGKILL");
   await group.wipe("w-2");
   await group.start("w-2");
   const { members } = await group.until(

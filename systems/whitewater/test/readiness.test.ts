@@ -29,6 +29,7 @@ const learner = { role: "learner", committed: { members: [member(true)], removed
 it("a member is ready if it has a leader and almost all committed entries", () => {
   expect(reasonFor({})).toBeUndefined();
   expect(reasonFor({ leader: undefined })).toMatch(/no leader/);
+  expect(reasonFor({ isRecovering: true })).toMatch(/not caught up/);
   expect(reasonFor({ appliedIndex: 4 })).toMatch(/6 committed entries/);
   expect(reasonFor({ role: "removed" })).toMatch(/removed/);
 });

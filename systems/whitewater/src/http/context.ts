@@ -1,9 +1,11 @@
 /** The dependencies of the HTTP routes. */
+import type { Damage } from "@coracle/base/integrity";
 import type { HealthServer } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
 import type { RequiredAccess } from "../auth/required-access.ts";
+import { WhitewaterError } from "../errors.ts";
 import type { Kv } from "../kv/types.ts";
 import type { BootstrapRequest, PodReport } from "../membership/types.ts";
 import type { MessageMacs } from "./message-macs.ts";
@@ -13,6 +15,8 @@ export interface RunningMember {
   readonly raft: Raft;
   readonly kv: Kv;
   readonly auth: Auth;
+  /** Why the store is incomplete or wrong, if it is. */
+  damage?(): Damage | undefined;
 }
 
 export interface HttpContext {
@@ -40,6 +44,13 @@ export async function contextForCaller(
 ): Promise<HttpContext> {
   const member = context.member();
   if (member === undefined) return context;
+  // The users are part of the store, so nobody's permissions can be checked either.
+  const damage = access === "open" ? undefined : member.damage?.();
+  if (damage)
+    throw new WhitewaterError(
+      "not-formed",
+      `This pod takes no part until ${damage.file} is repaired: ${damage.problem}.`,
+    );
   const { kv } = await member.auth.servicesFor(access, caller);
   return { ...context, member: () => ({ ...member, kv }) };
 }

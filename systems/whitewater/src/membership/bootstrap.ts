@@ -109,6 +109,13 @@ export async function isRemoved(options: BootstrapOptions, signal: AbortSignal):
   return decision.kind === "rejoin";
 }
 
+/** Another pod whose disk has the same id, because one of the two volumes is a copy of the other. */
+export async function podWithSameDisk(options: BootstrapOptions, signal: AbortSignal): Promise<string | undefined> {
+  const { id, name } = options.memberRecord.identity;
+  const reports = await pollPods(options, STATUS_ONLY, signal);
+  return [...reports.values()].find(({ self }) => self.id === id && self.name !== name)?.self.name;
+}
+
 /** Waits briefly for discovery's first answer, but goes on without one: all members may be starting at once. */
 async function waitForContacts({ locations }: BootstrapOptions, signal: AbortSignal): Promise<void> {
   for (let triesLeft = MAX_FIRST_ANSWER_MS / PAUSE_MS; triesLeft > 0 && locations.contacts().length === 0; triesLeft--)

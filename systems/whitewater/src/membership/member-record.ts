@@ -3,9 +3,10 @@
  * Changes are made one after the other, and each is on the disk before anyone hears of it.
  */
 import { createSerialQueue } from "@coracle/base/async";
+import type { Damage } from "@coracle/base/integrity";
 import { applyAction } from "./acceptor.ts";
 import type { PodLocations } from "./pod-locations.ts";
-import { newDiskId, readRecord, writeRecord } from "./record-file.ts";
+import { type LoadedRecord, newDiskId, readRecord, scrubRecord, writeRecord } from "./record-file.ts";
 import {
   type BootstrapAction,
   type BootstrapRequest,
@@ -36,10 +37,12 @@ export interface MemberRecordOptions {
 export class MemberRecord {
   readonly #options: MemberRecordOptions;
   #record: BootstrapState;
+  #repairedAtStart: Damage | undefined;
   #cluster: ClusterView | undefined;
   readonly #enqueue = createSerialQueue();
 
-  private constructor(options: MemberRecordOptions, record: BootstrapState) {
+  private constructor(options: MemberRecordOptions, { record, repaired }: LoadedRecord) {
+    this.#repairedAtStart = repaired;
     this.#options = options;
     this.#record = record;
   }
@@ -76,6 +79,13 @@ export class MemberRecord {
 
   recordCluster(cluster: InitialCluster): Promise<void> {
     return this.#change((record) => (record.cluster ? record : { ...record, cluster }));
+  }
+
+  /** Checks the file, and writes it anew if need be. Resolves with what was repaired since the last call. */
+  async scrub(): Promise<Damage | undefined> {
+    const earlier = this.#repairedAtStart;
+    this.#repairedAtStart = undefined;
+    return (await this.#enqueue(() => scrubRecord(this.#options.dir, this.#record))) ?? earlier;
   }
 
   /** Gives the disk a new id after it has been emptied. */

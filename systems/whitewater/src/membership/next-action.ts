@@ -121,8 +121,14 @@ function handOver(view: ReconcileView): Action | undefined {
 function moveAddress(view: ReconcileView): Action | undefined {
   for (const { id, name, address } of view.joinRequests) {
     const member = view.members.find((candidate) => candidate.id === id);
-    if (member && (member.address !== address || member.name !== name))
+    if (!member || (member.address === address && member.name === name)) continue;
+    const holder = view.members.find((other) => other.name === name && other.id !== id);
+    if (!holder)
       return { kind: "change", change: { kind: "update", id, name, address }, reason: `${name} is at ${address} now` };
+    // Swapped volumes want each other's names, and no two members may share one. So one steps aside first.
+    if (!view.joinRequests.some((request) => request.id === holder.id && request.name !== name)) continue;
+    const change = { kind: "update", id: holder.id, name: `${name}.moved`, address: holder.address } as const;
+    return { kind: "change", change, reason: `the volume of ${name} is in another pod now` };
   }
   return undefined;
 }

@@ -7,7 +7,7 @@
 import { isIP } from "node:net";
 import { joinHostPort } from "@coracle/base/address";
 import type { Peer } from "@coracle/pod";
-import type { PodLocation } from "./types.ts";
+import type { MemberIdentity, PodLocation } from "./types.ts";
 
 /** Peers report these, so their number is limited. Those that were heard longest ago are dropped first. */
 const MAX_REPORTED_PODS = 256;
@@ -18,6 +18,8 @@ export class PodLocations {
   /** An address at which some member answers, no matter which. */
   readonly #rendezvous: string | undefined;
   readonly #reported = new Map<string, PodLocation>();
+  /** The id of each pod's disk, as the pod itself has reported it. */
+  readonly #disks = new Map<string, string>();
 
   constructor(self: PodLocation, peers: () => readonly Peer[], rendezvous?: string) {
     this.#self = locationOf(self);
@@ -30,13 +32,22 @@ export class PodLocations {
   }
 
   /** Notes what a pod said about itself. */
-  noteDirect(location: PodLocation): void {
-    const { name } = location;
+  noteDirect(location: PodLocation & { readonly id?: string }): void {
+    const { name, id } = location;
     if (name === this.#self.name) return;
     this.#reported.delete(name);
     this.#reported.set(name, locationOf(location));
+    if (id !== undefined) this.#disks.set(name, id);
     const [oldest] = this.#reported.keys();
-    if (this.#reported.size > MAX_REPORTED_PODS && oldest !== undefined) this.#reported.delete(oldest);
+    if (this.#reported.size <= MAX_REPORTED_PODS || oldest === undefined) return;
+    this.#reported.delete(oldest);
+    this.#disks.delete(oldest);
+  }
+
+  /** The pod that has a member's disk now. It is another one than the log says if volumes were swapped. */
+  podOf({ id, name }: Pick<MemberIdentity, "id" | "name">): string {
+    if (this.#disks.get(name) === id) return name;
+    return [...this.#disks].find(([, disk]) => disk === id)?.[0] ?? name;
   }
 
   /** Notes a location heard at second hand, unless one is already known for that pod. */

@@ -31,9 +31,10 @@ export function readiness({ member, waitsFor, maxLagEntries, isVoter, now }: Rea
   return () => {
     const raft = member()?.raft;
     if (!raft) return waitsFor();
-    const { id, role, leader, committed, commitIndex, appliedIndex } = raft.status();
+    const { id, role, leader, committed, commitIndex, appliedIndex, isRecovering } = raft.status();
     if (role === "removed") return "the cluster has removed this member";
     if (leader === undefined) return "no leader is known";
+    if (isRecovering) return "it has not caught up with the leader since its start";
     const self = committed.members.find((each) => each.id === id);
     learnerSince = self?.isLearner === true ? (learnerSince ?? now()) : undefined;
     const hasPromotionTimedOut = learnerSince !== undefined && now() - learnerSince >= PROMOTION_MS;

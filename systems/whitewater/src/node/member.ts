@@ -1,11 +1,10 @@
 /** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
 
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost, logSink } from "@coracle/pod";
-import { type Member, openRaft, type Raft, type RaftMetrics, type RaftOptions } from "@coracle/raft";
+import { type Member, openRaft, type Raft, type RaftMember, type RaftMetrics, type RaftOptions } from "@coracle/raft";
 import { type Auth, createAuth } from "../auth/auth.ts";
 import type { Tokens } from "../auth/tokens.ts";
 import { type EtcdServer, type ServeEtcdOptions, serveEtcd } from "../etcd/serve.ts";
@@ -23,11 +22,12 @@ import { membershipStatusOf } from "../membership/membership-status.ts";
 import { parseMemberIdentity } from "../membership/parse.ts";
 import type { PodLocations } from "../membership/pod-locations.ts";
 import { Reconciler, type ReconcilerOptions } from "../membership/reconciler.ts";
+import { raftDir } from "../membership/record-file.ts";
 import type { InitialCluster, MemberIdentity } from "../membership/types.ts";
 import { refuse } from "../refusals.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
-import { catchUp } from "./catch-up.ts";
+import { catchUp, untilStateIsSound } from "./catch-up.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
@@ -58,6 +58,8 @@ export interface MemberOptions {
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
   readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "callStats">>;
+  /** Called once the files are read. If it rejects, the member does not start. */
+  readonly onOpened: (raft: RaftMember) => Promise<void>;
   readonly logger: Logger;
 }
 
@@ -79,14 +81,12 @@ const IS_CLUSTER_COMPLETE = "is-whole";
 /** Maximum time for which connections of etcd's clients are held while this member catches up. */
 const CATCH_UP_MS = 60_000;
 
-export const raftDir = (dataDir: string): string => join(dataDir, "raft");
-
 export async function startMember(options: MemberOptions): Promise<WhitewaterMember> {
   const { settings, clientTls, peerAuth, discovery, desiredReplicas, disk, logger } = options;
   const memory = memoryLimits(processMemory(mibToBytes(settings.memoryLimitMib)));
   const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
   let ownPort = settings.etcdPort;
-  const raft: Raft = await openRaft({
+  const raft: RaftMember = await openRaft({
     ...raftOptions(options, store, { raft: () => raft, reconciler: () => reconciler, etcdPort: () => ownPort }),
     limits: memory.log,
   });
@@ -105,7 +105,12 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     logger,
     now: () => performance.now(),
   });
+  await options.onOpened(raft).catch(async (error: unknown) => {
+    await raft.abandon();
+    throw error;
+  });
   await raft.start();
+  const stopped = new AbortController();
   const kv = createKv({
     raft: disk.guarded(raft),
     store,
@@ -141,7 +146,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     ],
     ...options.web,
     // After the timeout it serves even without a leader, so that its data can still be backed up.
-    ready: catchUp(raft, AbortSignal.timeout(CATCH_UP_MS)),
+    ready: catchUp(raft, AbortSignal.timeout(CATCH_UP_MS)).then(() => untilStateIsSound(raft, stopped.signal)),
     onFault: (error) => logger.error("an etcd call failed unexpectedly", { error }),
     clientCertAuth: settings.clientCertAuth,
     ...(clientTls && { tls: clientTls.adapt(readTls(clientTls.files)) }),
@@ -156,13 +161,14 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     raft,
     kv,
     auth,
+    damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
     hasLeader: () => raft.status().leader !== undefined,
     isClusterComplete: () => askIfClusterComplete(raft, reconciler),
     membershipStatusOf: (id) => membershipStatusOf(raft, id),
     requestJoin: (identity) => forwardJoinRequest(raft, reconciler, identity, logger),
     stop: async () => {
-      peerAuth?.stop();
+      stopped.abort();
       reconciler.stop();
       disk.stop();
       ports.stop();
@@ -204,7 +210,13 @@ const raftOptions = (
     },
     proof: peerAuth?.proof ?? NO_PROOF,
     tls: settings.membersTls ? undefined : false,
-    timing: { electionMs: settings.electionMs, heartbeatMs: settings.heartbeatMs },
+    timing: {
+      electionMs: settings.electionMs,
+      heartbeatMs: settings.heartbeatMs,
+      startWaitMs: Math.max(1, settings.startWait),
+    },
+    ignoreDamage: settings.ignoreDamage,
+    skipEntries: settings.skipEntries?.match(/[^\s,]+/g) ?? [],
     logger: logSink(logger.child({ part: "raft" })),
     ...(options.metrics && { metrics: options.metrics }),
   };
@@ -278,7 +290,7 @@ async function dial(
   tls: TlsFiles | undefined,
   signal: AbortSignal,
 ): ReturnType<typeof dialRaft> {
-  const addresses = new Set([...(member ? locations.addressesOf(member.name) : []), recordedAddress]);
+  const addresses = new Set([...(member ? locations.addressesOf(locations.podOf(member)) : []), recordedAddress]);
   let failure: unknown;
   for (const address of addresses) {
     try {

@@ -130,6 +130,8 @@ export function registerMetrics(registry: Registry): Metrics {
           const value = read(member);
           if (Number.isFinite(value)) this.set(value);
         };
+        // A repair may open the member a second time.
+        registry.removeSingleMetric(name);
         new Gauge({ name, help, registers, collect });
       }
     },

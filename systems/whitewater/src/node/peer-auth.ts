@@ -79,6 +79,7 @@ export class PeerAuth {
   };
 
   follow(raft: Pick<Raft, "status">): void {
+    clearInterval(this.#timer);
     this.#timer = setInterval(() => void this.check(raft), POLL_MS);
     this.#timer.unref();
   }

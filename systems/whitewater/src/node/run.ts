@@ -1,9 +1,11 @@
 /**
  * `whitewater server`: opens the HTTP port, finds its peers, forms or joins the cluster, and runs this pod's member
- * until the pod stops or the cluster removes it. An ordinal is a pod's number in its StatefulSet.
+ * until the pod stops or the cluster removes it.
  */
+import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { damageIn } from "@coracle/base/integrity";
 import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
 import {
   createHealth,
@@ -12,6 +14,7 @@ import {
   type HealthServer,
   type Logger,
   loadConfig,
+  monitorIntegrity,
   type PodRuntime,
   privateFolder,
   requestGuard,
@@ -24,22 +27,26 @@ import { messageOf } from "../errors.ts";
 import { askMembership } from "../http/dial.ts";
 import { type HttpServer, serveHttp } from "../http/server.ts";
 import { tlsFiles } from "../http/tls.ts";
-import { type BootstrapOptions, bootstrap, isRemoved } from "../membership/bootstrap.ts";
+import { type BootstrapOptions, bootstrap } from "../membership/bootstrap.ts";
 import { type DesiredReplicas, unknownReplicas, watchDesiredReplicas } from "../membership/desired-replicas.ts";
 import { MemberRecord } from "../membership/member-record.ts";
 import { addressOf, PodLocations } from "../membership/pod-locations.ts";
+import { raftDir } from "../membership/record-file.ts";
 import { announcePeers, announceRoles } from "./announce.ts";
 import { clientTls } from "./client-tls.ts";
 import { createDiskGuard } from "./disk-guard.ts";
 import { liveness, readiness } from "./health.ts";
-import { clusterIdOf, hostsOf, type OwnPod, ordinalIn, ownPodOf, podsFrom } from "./identity.ts";
+import { clusterIdOf, hostsOf, type OwnPod, ownPodOf } from "./identity.ts";
+import { VolumeIntegrity } from "./integrity.ts";
 import { leaveIfScaledDown, waitForOthers } from "./leaving.ts";
-import { type MemberOptions, raftDir, startMember, type WhitewaterMember } from "./member.ts";
+import { type MemberOptions, startMember, type WhitewaterMember } from "./member.ts";
 import { membersSecret } from "./members-secret.ts";
 import { registerMetrics } from "./metrics.ts";
+import { Ordinals } from "./ordinals.ts";
 import { PeerAuth } from "./peer-auth.ts";
 import { startDiscovery } from "./peers.ts";
 import { mibToBytes, SETTINGS, type ServerSettings } from "./settings.ts";
+import { formerPodOfVolume, untilMemberEnds } from "./supervise.ts";
 
 /** Discovery for a pod without peers. */
 const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
@@ -48,8 +55,6 @@ const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
   source: "file",
 };
 
-/** How often a member without a leader asks whether it has been removed. */
-const REMOVAL_POLL_MS = 1000;
 /** If readiness was not asked for in this time, the pod is taken to have no readiness probe. */
 const MAX_PROBE_AGE_MS = 120_000;
 
@@ -69,6 +74,7 @@ interface ProcessResources extends Pick<MemberOptions, "host" | "tls" | "peerAut
   readonly discovery: Discovery | undefined;
   readonly source: MemberOptions["discovery"] & Pick<Discovery, "peers">;
   readonly memberRecord: MemberRecord;
+  readonly integrity: VolumeIntegrity;
   readonly guard: ReturnType<typeof requestGuard>;
 }
 
@@ -76,6 +82,7 @@ class Server {
   readonly #settings: ServerSettings;
   readonly #self: OwnPod;
   readonly #logger: Logger;
+  readonly #ordinals: Ordinals;
   #http: HttpServer | undefined;
   #member: WhitewaterMember | undefined;
   /** What the pod waits for until it is a member. Shown in the readiness probe and in refusals. */
@@ -87,13 +94,23 @@ class Server {
     this.#settings = settings;
     this.#self = self;
     this.#logger = logger;
+    this.#ordinals = new Ordinals(self, settings, () => this.#desiredReplicas);
   }
 
   async run(): Promise<PodRuntime> {
     const resources = await this.#open();
+    const { health, integrity } = resources;
+    const monitor = monitorIntegrity({
+      source: integrity,
+      quarantine: integrity,
+      health,
+      logger: this.#logger,
+      member: this.#self.name,
+      prefix: "whitewater",
+    });
     return runPod({
       logger: this.#logger,
-      health: resources.health,
+      health,
       phases: [
         {
           name: "http",
@@ -105,12 +122,14 @@ class Server {
         },
         { name: "discovery", stop: () => resources.discovery?.stop() },
         { name: "wanted", stop: () => this.#desiredReplicas.stop() },
+        { name: "peer-auth", stop: () => resources.peerAuth?.stop() },
         {
           name: "member",
           start: (pod) =>
             pod.supervise("member", (signal) => this.#runMember(resources, pod, signal).catch(ignoreAbort(signal))),
           stop: (signal) => this.#leave(signal),
         },
+        { name: "integrity", start: () => monitor.start(), stop: () => monitor.stop() },
       ],
     });
   }
@@ -150,7 +169,7 @@ class Server {
         },
         waitsFor: () => this.#waitsFor,
         maxLagEntries: readyLagEntries,
-        isVoter: () => this.#isVoter(),
+        isVoter: () => this.#ordinals.isVoter(),
         now: () => performance.now(),
       }),
     );
@@ -166,6 +185,7 @@ class Server {
       source,
       locations,
       memberRecord,
+      integrity: new VolumeIntegrity(memberRecord, logger),
       peerAuth,
       disk,
       host,
@@ -207,9 +227,33 @@ class Server {
 
   /** Forms or joins the cluster, and runs this member until the cluster removes it. */
   async #runMember(resources: ProcessResources, pod: PodRuntime, signal: AbortSignal): Promise<void> {
-    const { memberRecord, metrics, disk, health, guard } = resources;
-    const bootstrapOptions = this.#bootstrapOptions(resources);
-    const initialCluster = await bootstrap(bootstrapOptions, signal);
+    const options = this.#bootstrapOptions(resources);
+    while (!signal.aborted) {
+      const member = await this.#startMember(resources, options, signal).catch(async (error: unknown) => {
+        const damage = damageIn(error);
+        if (!damage) throw error;
+        // A restart would not help, and a pod that runs can say what is wrong.
+        resources.integrity.giveUp(damage);
+        this.#waitsFor = `${damage.file} is damaged: ${damage.problem}`;
+        if (!signal.aborted) await once(signal, "abort");
+      });
+      if (!member) return;
+      const end = await untilMemberEnds(member, options, () => this.#ordinals.isScaledDown(), signal);
+      if (signal.aborted) return;
+      if (end === "removed") return this.#rejoinWithEmptyDisk(member, resources.memberRecord, pod);
+      this.#member = undefined;
+      this.#waitsFor = "repairs its data";
+      await member.stop();
+    }
+  }
+
+  async #startMember(
+    resources: ProcessResources,
+    options: BootstrapOptions,
+    signal: AbortSignal,
+  ): Promise<WhitewaterMember> {
+    const { memberRecord, metrics, disk, health, guard, integrity } = resources;
+    const initialCluster = await bootstrap(options, signal);
     const { identity } = memberRecord;
     const member = await startMember({
       ...resources,
@@ -219,11 +263,17 @@ class Server {
       initialCluster,
       settings: this.#settings,
       desiredReplicas: this.#desiredReplicas,
-      relativeOrdinalOf: (name) => this.#relativeOrdinalOf(name),
+      relativeOrdinalOf: (name) => this.#ordinals.relativeOrdinalOf(name),
       web: { guard, metrics: () => health.metrics.metrics(), callStats: metrics.callStats },
       logger: this.#logger,
       discovery: resources.source,
       metrics: metrics.raft,
+      onOpened: async (raft) => {
+        await integrity.attach(raft.integrity);
+        const formerPod = await formerPodOfVolume(raft, options, signal);
+        if (formerPod)
+          this.#logger.warn("this volume belonged to another pod; its member takes this pod's name", { formerPod });
+      },
     });
     this.#logger.info("takes part", {
       cluster: initialCluster.clusterId,
@@ -234,12 +284,11 @@ class Server {
     memberRecord.attachCluster(member);
     metrics.observe({ ...member, disk, requests: () => this.#http?.requests() ?? 0 });
     announceRoles(member.raft, this.#logger);
-    await this.#untilRemoved(member, bootstrapOptions, signal);
-    if (!signal.aborted) await this.#rejoinWithEmptyDisk(member, memberRecord, pod);
+    return member;
   }
 
   #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
-    const founderNames = (): readonly string[] => this.#foundingPods();
+    const founderNames = (): readonly string[] => this.#ordinals.foundingPods();
     return {
       memberRecord,
       locations,
@@ -248,7 +297,7 @@ class Server {
       get founderNames() {
         return founderNames();
       },
-      others: () => this.#otherPods(source),
+      others: () => this.#ordinals.otherPods(source),
       ask: (address, request, signal) => askMembership(address, request, tls, signal, peerAuth?.macs),
       clusterIdOf,
       wipeData: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),
@@ -283,66 +332,10 @@ class Server {
     });
   }
 
-  /** The discovered pods besides the founders. None if discovery reads a file, which may list pods that are gone. */
-  #otherPods(discovery: Pick<Discovery, "peers" | "source">): readonly string[] {
-    if (discovery.source === "file") return [];
-    const { name } = this.#self;
-    const founderNames = this.#foundingPods();
-    return discovery
-      .peers()
-      .filter(({ id, terminating }) => terminating !== true && id !== name && !founderNames.includes(id))
-      .map(({ id }) => id);
-  }
-
   #leaderAddress(locations: PodLocations): string | undefined {
     const status = this.#member?.raft.status();
     const leader = status?.members.find(({ id }) => id === status.leader);
     return leader && (locations.publicAddressOf(leader.name) ?? leader.address);
-  }
-
-  /**
-   * Resolves once this member is removed. One that was removed while away has no leader, and must ask its peers.
-   * Rejects if Raft has failed, as after a write error: only a restart lets the member take part again.
-   */
-  async #untilRemoved(
-    member: WhitewaterMember,
-    bootstrapOptions: BootstrapOptions,
-    signal: AbortSignal,
-  ): Promise<void> {
-    while (!signal.aborted) {
-      await delay(REMOVAL_POLL_MS, undefined, { signal }).catch(() => undefined);
-      const refusal = member.raft.refusal();
-      if (refusal && refusal.code !== "disk-full" && refusal.code !== "removed") throw refusal;
-      const { role } = member.raft.status();
-      const isGone = role === "removed" || (!member.hasLeader() && (await isRemoved(bootstrapOptions, signal)));
-      if (isGone && !this.#isScaledDown()) return;
-    }
-  }
-
-  #isScaledDown(): boolean {
-    const [ordinal, replicas] = [this.#relativeOrdinalOf(this.#self.name), this.#desiredReplicas.replicas()];
-    return ordinal !== undefined && replicas !== undefined && (ordinal >= replicas || ordinal < 0);
-  }
-
-  #isVoter(): boolean {
-    const ordinal = this.#relativeOrdinalOf(this.#self.name);
-    return ordinal !== undefined && ordinal < this.#settings.maxVoters;
-  }
-
-  #firstOrdinal(): number {
-    return this.#desiredReplicas.start() ?? this.#settings.firstOrdinal;
-  }
-
-  /** The pods that form the first cluster. */
-  #foundingPods(): readonly string[] {
-    const { set, founderNames } = this.#self;
-    return set === undefined ? founderNames : podsFrom(set, this.#firstOrdinal(), founderNames.length);
-  }
-
-  /** A pod's ordinal, counted from the first one that the set wants. */
-  #relativeOrdinalOf(name: string): number | undefined {
-    const ordinal = ordinalIn(this.#self.set)(name);
-    return ordinal === undefined ? undefined : ordinal - this.#firstOrdinal();
   }
 
   /** The cluster took this member for lost, but its pod is still wanted. So it restarts with an empty disk. */
@@ -360,7 +353,7 @@ class Server {
     if (!member) return;
     await leaveIfScaledDown(
       member.raft,
-      () => this.#relativeOrdinalOf(this.#self.name),
+      () => this.#ordinals.relativeOrdinalOf(this.#self.name),
       this.#desiredReplicas,
       this.#logger,
       signal,

@@ -57,6 +57,17 @@ export const SETTINGS = {
     min: 10,
     max: 10_000,
   }),
+  startWait: setting.durationMs({
+    help: "after a start, how long to wait for silent voters before electing a leader without them; raise it to restore volume snapshots",
+    default: 4000,
+  }),
+  ignoreDamage: setting.boolean({
+    help: "serve what is readable of damaged files, if no intact copy is left; acknowledged writes may be lost",
+    default: false,
+  }),
+  skipEntries: setting.string({
+    help: "log entries that stop every member, as their errors name them, such as 17-0badf00d,19-5ca1ab1e; must be the same on each member",
+  }),
   readyLagEntries: setting.integer({
     help: "a member that lacks more committed entries than this is not ready",
     default: 10_000,

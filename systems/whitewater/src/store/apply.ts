@@ -179,9 +179,9 @@ export function applyCommand(state: State, command: Uint8Array, events: Events, 
     const outcome = authorization
       ? runAfter(authorization, () => applier(state, request, events, allowance))
       : applier(state, request, events, allowance);
-    return isSteps(outcome) ? catchingRefusals(outcome) : outcome;
+    return isSteps(outcome) ? catchingRefusals(state, outcome) : outcome;
   } catch (error) {
-    return refusalOf(error);
+    return refusalOf(state, error);
   }
 }
 
@@ -191,18 +191,23 @@ function* runAfter(authorization: Steps<void>, run: () => unknown): Steps<unknow
   return isSteps(outcome) ? yield* outcome : outcome;
 }
 
-function* catchingRefusals(steps: Steps<unknown>): Steps<unknown> {
+function* catchingRefusals(state: State, steps: Steps<unknown>): Steps<unknown> {
   try {
     return yield* steps;
   } catch (error) {
-    return refusalOf(error);
+    return refusalOf(state, error);
   }
 }
 
-function refusalOf(error: unknown): Refused {
-  if (error instanceof Refused) return error;
-  if (error instanceof WhitewaterError && error.code === "malformed") return new Refused("malformed");
-  throw error;
+/**
+ * Only a refusal that every member computes alike, before any change, is a reply. Everything else is thrown, which stops
+ * this member before the open revision becomes visible. `answer-left-out` says that all changes were made.
+ */
+function refusalOf({ keys }: State, error: unknown): Refused {
+  const refused = error instanceof WhitewaterError && error.code === "malformed" ? new Refused("malformed") : error;
+  if (!(refused instanceof Refused)) throw error;
+  if (keys.openRevision === keys.revision || refused.refusal === "answer-left-out") return refused;
+  throw new WhitewaterError("internal", `a command was refused (${refused.refusal}) after it had changed keys`);
 }
 
 export const isSteps = (outcome: unknown): outcome is Steps<unknown> =>

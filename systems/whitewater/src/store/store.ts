@@ -1,10 +1,12 @@
 /** Raft's state machine: applies log entries, serves reads, writes and loads snapshots, and notifies listeners. */
+import type { PartDigest } from "@coracle/base/integrity";
 import type { Entry } from "@coracle/raft";
 import type { AccountEvents } from "../accounts/changes.ts";
 import type { RangeRequest, TxnRequest } from "../proto/kv.ts";
 import { Refused } from "../refused.ts";
 import { RowAllowance } from "./allowance.ts";
 import { applyCommand, type Events, isSteps } from "./apply.ts";
+import { digestPart } from "./digest.ts";
 import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
 import { hashOf } from "./hash.ts";
 import { Keyspace } from "./keyspace.ts";
@@ -147,6 +149,10 @@ class ReplicatedStore implements Store {
     this.#events.signedOut();
     this.#events.permissionsChanged();
     this.#options.onApplied?.(index);
+  }
+
+  digest(cursor: string | undefined): PartDigest {
+    return digestPart(this.#loadedState, cursor);
   }
 
   backup(): AsyncIterable<Uint8Array> {
