@@ -75,3 +75,15 @@ it("the counter loses no acknowledged increment when its leader is killed or par
   expect(value).toBeGreaterThanOrEqual(told.acknowledged);
   expect(value).toBeLessThanOrEqual(told.acknowledged + told.unknown);
 });
+
+it("a leader with a flipped bit in its meta file repairs itself", { timeout: 60_000 }, async () => {
+  const pod = (name: string) => cluster.registry.get("pods", "default", name);
+  const lease = () => cluster.registry.get("leases.coordination.k8s.io", "default", "counter-leader");
+  const inSync = () => JSON.parse(lease()?.metadata.annotations?.["coracle.dev/in-sync"] ?? "{}").members;
+  await expect.poll(inSync, { timeout: 20_000 }).toHaveLength(3);
+  const name = leader();
+  await cluster.faults.add({ kind: "bit-flip", seed: 7, namespace: "default", pods: [name], files: ["meta.json"] });
+  const report = async () => (await fetch(`http://${pod(name)?.status?.podIP}:8080/integrity`)).json();
+  await expect.poll(report, { timeout: 30_000 }).toMatchObject({ repairs: 1 });
+  expect(await poll(read, (answer) => answer !== undefined)).toBeGreaterThanOrEqual(told.acknowledged);
+});

@@ -26,6 +26,7 @@ export type {
   Entry,
   LeaderElection,
   LeaderTerm,
+  LeaseRef,
   LogStatus,
   LongEntryPreparer,
   ObservedLease,

@@ -36,7 +36,11 @@ function createCore(settings: Settings, restored: ConstructorParameters<typeof C
   const { id, mode, minInSync, failsafe, fastFailover, annotation, commandsVersion, timing, limits, clock } = settings;
   const { replicaWindowBytes, maxLagEntries } = limits;
   const group = { id, mode, minInSync, failsafe, fastFailover, annotation, commandsVersion };
-  return new Core({ ...group, timing, replicaWindowBytes, maxLagEntries }, restored, clock.now());
+  return new Core(
+    { ...group, leaseRef: settings.election.leaseRef, timing, replicaWindowBytes, maxLagEntries },
+    restored,
+    clock.now(),
+  );
 }
 
 /** 128 random bits. */

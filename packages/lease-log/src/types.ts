@@ -100,6 +100,11 @@ export interface ObservedLease {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
+export interface LeaseRef {
+  readonly name: string;
+  readonly namespace?: string | undefined;
+}
+
 /** Whether a member may take the Lease: with these annotations and an epoch above this one, or why it abstains. */
 export type Candidacy =
   | { readonly annotations?: Readonly<Record<string, string | null>>; readonly epochAbove?: number }
@@ -125,6 +130,8 @@ export interface EarlyTakeoverRules {
 export interface LeaderElection {
   readonly observed: ObservedLease | undefined;
   readonly term: LeaderTerm | undefined;
+  /** Which Lease this is, for the kubectl commands in messages. */
+  readonly leaseRef?: LeaseRef | undefined;
   /** The clock that terms are measured by, in milliseconds. The log then uses it, too. */
   now?(): number;
   stepDown(reason: string, handTo?: string): Promise<void>;

@@ -64,6 +64,12 @@ describe("old volumes", () => {
     expect((await group.holds(ALL))[0]).toBe(intact);
   });
 
+  it("a write-off that was not needed is removed before it can give up writes", async () => {
+    const [primary] = await startGroup(1);
+    group.annotate(WITHOUT, primary.id);
+    await expect.poll(() => group.lease.record?.annotations[WITHOUT]).toBeUndefined();
+  });
+
   async function stopOneByOne(members: readonly GuardedMember[]) {
     for (const { log } of members.toReversed()) await log?.stop();
     await group.cutPower();
@@ -113,6 +119,18 @@ describe("damage", () => {
       expect(repairs(members)).toEqual([1, 0, 0]);
     },
   );
+
+  it("that is found while the member takes the Lease makes it release the Lease", async () => {
+    const [primary, { election, guard, id }] = await startGroup(2);
+    const { candidacy } = election;
+    election.candidacy = (record) => {
+      const answer = candidacy(record);
+      if (!("abstain" in answer)) guard.onDamage({ file: STATE_FILE, problem: "a row is wrong" });
+      return answer;
+    };
+    await expect(primary.log?.switchover(id)).rejects.toThrow();
+    expect(repairs(await group.holds(FIRST))).toEqual([0, 1]);
+  });
 
   it("that apply throws is repaired", async () => {
     const members = await startGroup(2);

@@ -25,7 +25,7 @@ import { type RunOptions, run, SHORT } from "./sim/world.ts";
 const COUNT = seedCount(2000);
 const FROM = Number(process.env.SIM_FROM ?? 1);
 const ONLY = process.env.SIM_SEED;
-const FAILED_SEEDS = [4_000_291, 30_002_345];
+const FAILED_SEEDS = [5285, 5729, 5810, 4_000_291, 30_002_345];
 
 describe("the log's guarantees hold under simulated faults", () => {
   it.each(KINDS)("$name", { timeout: 3_600_000 }, (kind) => {

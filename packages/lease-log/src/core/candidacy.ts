@@ -9,6 +9,7 @@ import type { Candidacy, ObservedLease } from "../types.ts";
 import { isHeldByBusyPrimary } from "./busy.ts";
 import { formatRecord, type InSyncRecord, isNewer, readRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
 import { isRolledBack, observeLease } from "./lease-rollback.ts";
+import { comparePositions } from "./log-index.ts";
 import { candidacyAfterLoss, candidacyAfterStart, type Evidence, writeOffCommand } from "./lost-entries.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
 import { isWhole, type NodeState } from "./node.ts";
@@ -201,11 +202,13 @@ function recoveryCandidacy(
   // The operator can write off a lost member by this annotation. It still counts if it returns with its data.
   const isRequired = (id: string): boolean =>
     !writtenOff.includes(id) || id === config.id || holdsData(node, reports.get(id));
-  const requiredSet = { ...newestSet, members: newestSet.members.filter(isRequired) };
+  const remaining = newestSet.members.filter(isRequired);
+  const holders = [config.id, ...[...reports.keys()].filter((id) => holdsData(node, reports.get(id)))];
+  const requiredSet = { ...newestSet, members: remaining.length > 0 ? remaining : holders };
   if (!requiredSet.members.includes(config.id))
     return { abstain: `${why}, and last in sync were ${requiredSet.members.join(", ")}` };
   const remedy = (member: string): string =>
-    `give up what only it may hold: kubectl annotate lease NAME ${writtenOffKey}=${[...writtenOff, member].join()}`;
+    `give up what only it may hold: ${writeOffCommand(node, [...writtenOff, member])}`;
   const waitFor = (member: string, verb: string): Candidacy => ({
     abstain: `${why}, and ${member}, which ${verb} in sync, does not answer: start it. If its disk is lost for good, ${remedy(member)}`,
     retryMs: REPORT_RETRY_MS,
@@ -219,14 +222,18 @@ function recoveryCandidacy(
     if (isFresher(report, node)) return { abstain: `${why}, and ${member} holds more` };
   }
   // A written-off member may have added in-sync members that this disk never heard of. So all peers must answer.
-  const hasGap = requiredSet.members.length < newestSet.members.length;
+  const hasGap = remaining.length < newestSet.members.length;
   const others = hasGap ? [...node.peers, ...(readRecord(observed, config.annotation)?.members ?? [])] : [];
   const silent = others.find((id) => id !== config.id && !writtenOff.includes(id) && !reports.has(id));
   if (silent !== undefined) return waitFor(silent, "may have been");
+  // It may also have removed members, which then lack acknowledged writes.
+  const { lastPosition } = node.log;
+  const isLevel = (id: string) => comparePositions(reports.get(id)?.last ?? lastPosition, lastPosition) === 0;
+  const members = hasGap ? requiredSet.members.filter(isLevel) : requiredSet.members;
   return {
     epochAbove: epochAbove(node, reports),
     annotations: {
-      ...rebuiltAnnotations(node, meta.dataId ?? meta.freshDataId, requiredSet),
+      ...rebuiltAnnotations(node, meta.dataId ?? meta.freshDataId, { ...requiredSet, members }),
       ...(writtenOff.length > 0 && { [writtenOffKey]: null }),
     },
   };

@@ -1,5 +1,5 @@
 /** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
-import type { ObservedLease, Position, ReplicationMode } from "../types.ts";
+import type { LeaseRef, ObservedLease, Position, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
 
 /** What the record says about commits, in `sync` mode, so that a loss of entries shows. Earlier versions drop it. */
@@ -37,6 +37,11 @@ export const writeOffKey = (annotation: string): string => `${annotation}-withou
 
 export const writtenOffIn = (observed: ObservedLease | undefined, annotation: string): readonly string[] =>
   observed?.annotations[writeOffKey(annotation)]?.split(",") ?? [];
+
+export function annotateCommand(lease: LeaseRef | undefined, key: string, value: string): string {
+  const namespace = lease?.namespace ? ` -n ${lease.namespace}` : "";
+  return `kubectl annotate --overwrite${namespace} lease ${lease?.name ?? "NAME"} ${key}=${value}`;
+}
 
 /** Caches the last parsed record: it is read many times a second, and hardly ever changes. */
 let cached: { readonly text: string; readonly record: InSyncRecord | undefined } = { text: "", record: undefined };

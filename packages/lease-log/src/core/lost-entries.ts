@@ -6,7 +6,7 @@
  * with the commit position in the record, and with the logs of the others. Members that kept running skip all this.
  */
 import type { Candidacy, ObservedLease, Position } from "../types.ts";
-import { formatRecord, type InSyncRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
+import { annotateCommand, formatRecord, type InSyncRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
 import { comparePositions } from "./log-index.ts";
 import type { StatusReport } from "./messages.ts";
 import type { NodeState } from "./node.ts";
@@ -22,7 +22,7 @@ const reaches = (last: Position, committed: Position | undefined): boolean =>
   committed === undefined || comparePositions(last, committed) >= 0;
 
 export const writeOffCommand = ({ config }: NodeState, members: readonly string[]): string =>
-  `kubectl annotate --overwrite lease NAME ${writeOffKey(config.annotation)}=${[...new Set(members)].join()}`;
+  annotateCommand(config.leaseRef, writeOffKey(config.annotation), [...new Set(members)].join());
 
 /** For a member that the record names. Undefined if nothing speaks against its disk. */
 export function candidacyAfterStart(node: NodeState, evidence: Evidence, now: number): Candidacy | undefined {

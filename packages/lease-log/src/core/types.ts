@@ -1,5 +1,5 @@
 /** The inputs, effects and configuration of the protocol's state machine (core.ts). */
-import type { LeaderElection, Position, ReplicationMode } from "../types.ts";
+import type { LeaderElection, LeaseRef, Position, ReplicationMode } from "../types.ts";
 import type { CommitProof, LeaseVersion } from "./in-sync-record.ts";
 import type { InSyncSet, Message } from "./messages.ts";
 
@@ -51,6 +51,7 @@ export interface CoreConfig {
   /** A silent primary is replaced before its Lease ends. In `sync` only; default: false. */
   readonly fastFailover?: boolean;
   readonly annotation: string;
+  readonly leaseRef?: LeaseRef | undefined;
   readonly timing: CoreTiming;
   readonly replicaWindowBytes: number;
   readonly maxLagEntries: number;

@@ -11,7 +11,7 @@ import {
 import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import { answerWhileHalted, grantsRepair } from "../core/halted.ts";
-import { readRecord, writtenOffIn } from "../core/in-sync-record.ts";
+import { annotateCommand, readRecord, writtenOffIn } from "../core/in-sync-record.ts";
 import type { Message } from "../core/messages.ts";
 import type { Input } from "../core/types.ts";
 import { corrupt, type LeaseLogError } from "../errors.ts";
@@ -24,6 +24,7 @@ import { describeFailure, formatEntry, WatchedApply } from "../integrity/watched
 import type { LogStatus, Position } from "../types.ts";
 import type { MetaWriter } from "./meta-writer.ts";
 import type { Settings } from "./settings.ts";
+import { staleAnnotationRemover } from "./stale-annotations.ts";
 import type { Storage } from "./storage.ts";
 import { sendMessage } from "./transport.ts";
 
@@ -49,6 +50,7 @@ export class Integrity {
   readonly #parts: Parts;
   readonly #skips: Skips;
   readonly #readers = new Readers();
+  readonly #removeStaleAnnotations: (isServing: boolean) => void;
   #isHalted = false;
   #isStopped = false;
   #repairId: number | undefined;
@@ -65,6 +67,7 @@ export class Integrity {
   constructor(settings: Settings, parts: Parts) {
     this.#settings = settings;
     this.#parts = parts;
+    this.#removeStaleAnnotations = staleAnnotationRemover(settings);
     const { core, endpoint, status } = parts;
     const common = { ...settings, call: callsOver(endpoint), isSkipped: (entry: Position) => core.isSkipped(entry) };
     this.clock = new ClusterClock({ ...common, others: () => this.#others });
@@ -103,6 +106,7 @@ export class Integrity {
   tick(): void {
     const { core } = this.#parts;
     this.clock.tick();
+    this.#removeStaleAnnotations(!this.#isHalted && core.isEpochCommitted);
     if (this.#isHalted) this.#skipIfRequested();
     else if (core.needsScrub) void this.#scrubForRepair();
     if (!this.#isHalted) this.#settings.guard?.onTick(core);
@@ -178,7 +182,7 @@ export class Integrity {
     if (!entry) return "restart this member to find out which";
     if (this.#skips.obstacle !== undefined) return `it is not skipped, because ${this.#skips.obstacle}`;
     return this.#settings.listen
-      ? `if it stops all members, skip it: kubectl annotate --overwrite lease NAME ${SKIP_ANNOTATION}=${formatEntry(entry)}`
+      ? `if it stops all members, skip it: ${annotateCommand(this.#settings.election.leaseRef, SKIP_ANNOTATION, formatEntry(entry))}`
       : `to skip it, start with SKIP_ENTRY=${formatEntry(entry)}`;
   }
 

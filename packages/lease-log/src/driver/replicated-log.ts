@@ -267,7 +267,10 @@ export class LogDriver implements MemberLog {
   }
 
   #onElection(observed: LeaderElection["observed"], termEpoch: number | undefined): void {
+    const isNewTerm = termEpoch !== undefined && termEpoch !== this.#termEpoch;
     this.#termEpoch = termEpoch;
+    // The write that takes the Lease may have been on its way when the log failed.
+    if (isNewTerm && this.#requests.failure) void this.#stepDown(this.#requests.failure.message);
     this.#stepper.submit({ type: "election", observed, termEpoch });
   }
 

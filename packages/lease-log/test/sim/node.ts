@@ -524,6 +524,7 @@ export class SimNode {
   #tick(): void {
     if (this.core.needsScrub) this.scrub();
     if (this.core.isWhole) this.disk.hasLostEntries = false;
+    if (this.#halted && this.#elector.termEpoch !== undefined) this.#elector.stepDown(undefined);
     this.#elector.tick();
     this.#primary.check();
     this.submit({ type: "tick" });

@@ -95,8 +95,8 @@ export const SHORT: Pace = {
 /** After this time, a healed group must work, and its replicas must have caught up if nothing more is written. */
 const RECOVERY_MS = 20_000;
 const CATCH_UP_MS = 5000;
-/** What the long entries that a replica has left to prepare may add. */
-const PREPARING_MS = 25_000;
+/** What the long entries that a replica has left to prepare may add. Each one that hangs takes ten seconds. */
+const PREPARING_MS = 60_000;
 
 const NODES = ["n0", "n1", "n2"];
 const ANNOTATION = "in-sync";
