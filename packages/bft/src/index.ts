@@ -21,8 +21,10 @@ export {
   type EquivocationMonitorOptions,
   watchValidators,
 } from "./driver/equivocation-monitor.ts";
+export { type ChainSource, findSource, type SourceQuery } from "./driver/find-source.ts";
 export { createKey, nodeIdOf } from "./driver/keys.ts";
 export type { Bft, BftStatus } from "./driver/node.ts";
+export { lastSignedHeight } from "./driver/sign-state.ts";
 export { BftError, type BftErrorCode } from "./errors.ts";
 export { openBft } from "./open.ts";
 export type { BftConnections, BftLimits, BftLogger, BftOptions, BftTiming, Genesis, StateSync } from "./options.ts";

@@ -1,14 +1,16 @@
 /** Creates a BFT node from the blocks and the last-signed state on its disk. */
+
 import { mkdir } from "node:fs/promises";
 import { dirname, join, resolve as resolvePath } from "node:path";
 import { lockFolder } from "@coracle/wal";
 import { Core, extend } from "./core/core.ts";
-import type { ChainState, DurableState } from "./core/types.ts";
+import type { ChainState } from "./core/types.ts";
 import { createValidators } from "./core/validators.ts";
 import { ApplicationCalls } from "./driver/application.ts";
 import { BlockStore } from "./driver/block-store.ts";
 import { crypto } from "./driver/keys.ts";
 import { type Bft, BftNode } from "./driver/node.ts";
+import { otherPeers } from "./driver/peers.ts";
 import { readSignState } from "./driver/sign-state.ts";
 import { syncState } from "./driver/state-sync.ts";
 import { type BftOptions, coreConfigOf, type Genesis, resolve } from "./options.ts";
@@ -24,20 +26,22 @@ export async function openBft(options: BftOptions): Promise<Bft> {
   const signStateFile = resolvePath(options.signStateFile ?? join(options.dir, "priv_validator_state.json"));
   await mkdir(dirname(signStateFile), { recursive: true, mode: 0o700 });
   // Lock the folder: two processes with the same sign state would sign twice.
-  const unlock = await lockFolder(dirname(signStateFile));
+  const unlock = options.holdsLock ? async () => {} : await lockFolder(dirname(signStateFile));
   let store: BlockStore | undefined;
   try {
+    const key = options.validatorKey;
+    const durable = key && (await readSignState(signStateFile, options.genesis.chainId));
     const genesis = chainAt(options.genesis);
     store = await BlockStore.open(options.dir, genesis.height + 1, settings.limits.retainedBlocks);
-    const config = coreConfigOf(settings, crypto);
+    store.onDamage = options.onDamage;
+    const config = { ...coreConfigOf(settings, crypto), knownPeers: otherPeers(settings).map(({ id }) => id) };
     await syncState(settings, config, genesis, store);
     const applicationCalls = new ApplicationCalls(settings);
     const [last] = await store.read(store.lastHeight, 0);
     const chain = await replay(last, applicationCalls, genesis);
-    const key = options.validatorKey;
     const core = new Core(config, {
       chain,
-      durable: key && ofThisChain(await readSignState(signStateFile), options.genesis.chainId),
+      durable,
       lastSeenSigning: key ? await store.lastSignedBy(key.publicKey, settings.watchedHeights) : -1,
     });
     return new BftNode({ settings, core, store, applicationCalls, signStateFile, unlock });
@@ -46,15 +50,6 @@ export async function openBft(options: BftOptions): Promise<Bft> {
     await unlock();
     throw error;
   }
-}
-
-/**
- * Ignores a sign state of another chain, because its signatures can't be contradicted in this one. Texts in another
- * program's format count as this chain's, because their chain is unknown.
- */
-function ofThisChain(durable: DurableState | undefined, chainId: string): DurableState | undefined {
-  const [, signedFor = chainId] = /^([\w.-]+)\n(?:proposal|prevote|precommit)\n/.exec(durable?.signed.text ?? "") ?? [];
-  return signedFor === chainId ? durable : undefined;
 }
 
 function chainAt({ validators, appHash = new Uint8Array(0), initialHeight = 1 }: Genesis): ChainState {

@@ -1,4 +1,5 @@
 /** A node's options and limits. */
+import type { Damage } from "@coracle/base/integrity";
 import type { WireLimits } from "@coracle/wire";
 import type { CoreConfig, Evidence } from "./core/types.ts";
 import type { Validator } from "./core/validators.ts";
@@ -90,6 +91,8 @@ export interface BftOptions {
   readonly validatorKey?: Key | undefined;
   /** Default: `priv_validator_state.json` in `dir`. */
   readonly signStateFile?: string | undefined;
+  /** Set this if the caller has locked the sign state's folder with `lockFolder`, to guard its own files as well. */
+  readonly holdsLock?: boolean | undefined;
   readonly listen: { readonly host: string; readonly port: number };
   /** False turns encryption off. By default nodes use TLS, except with peers that don't support it. */
   readonly tls?: false | undefined;
@@ -115,6 +118,8 @@ export interface BftOptions {
   readonly logger?: BftLogger | undefined;
   /** Called for each block once the application has committed it. Must not throw. */
   readonly onBlock?: ((decided: StoredBlock) => void) | undefined;
+  /** Called when a stored block turns out to be damaged, whoever has asked for it. */
+  readonly onDamage?: ((damage: Damage) => void) | undefined;
   /** Called when a validator voted twice. */
   readonly onEvidence?: ((evidence: Evidence) => void) | undefined;
 }

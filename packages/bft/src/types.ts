@@ -56,6 +56,11 @@ export interface Snapshots {
    */
   latest(): Promise<{ readonly height: bigint; readonly chunks: AsyncIterable<Uint8Array> } | undefined>;
   /**
+   * Called when a damaged peer looks for a snapshot. Returns the height of the newest one if that is at least `minHeight`.
+   * Otherwise it may begin to make one: the peer asks again.
+   */
+  prepare?(minHeight: bigint): Promise<bigint | undefined>;
+  /**
    * Replaces the whole state by this snapshot and returns the hash of the new state. The next `commit` is for `height +
    * 1`. The chunks' boundaries may differ from those of `latest`. Don't trust the data before its hash equals
    * `appHash`, which validators have signed. The node compares the hash as well. If it differs, or if this rejects, the

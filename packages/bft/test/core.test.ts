@@ -174,6 +174,16 @@ describe("a validator's lock on a block", () => {
     ]);
   });
 
+  it("holds after the blocks before it were lost and fetched again", () => {
+    const signed = { height: 2, round: 1, step: 3, text: "", signature: "" };
+    const trial = new Trial({ durable: { signed, votes: [], locked: { round: 1, hash: "ab" }, valid: undefined } });
+    const proposed = blockOf(0, 1);
+    trial.hear(proposalOf(0, proposed));
+    for (const other of others) trial.hear({ type: "vote", vote: voteOf(other, "precommit", 0, proposed.hash) });
+    trial.step({ type: "committed", height: 1, appHash: "", updates: [] });
+    expect(trial.core.heightState).toMatchObject({ height: 2, round: 1, step: "precommit", locked: "ab" });
+  });
+
   it("does not hold in a mutant core that ignores locks, so these tests can detect that bug", async () => {
     const { Core: forgetful } = await loadBroken<typeof import("../src/core/core.ts")>(
       new URL("../src/core/core.ts", import.meta.url),
@@ -277,6 +287,23 @@ describe("a validator whose last-signed state may be outdated", () => {
     const maySign = (lastSeenSigning: number) =>
       new Trial({ chain, durable, lastSeenSigning }, { watchedHeights: 3 }).listen().core.maySign;
     expect([maySign(9), maySign(7), maySign(6)]).toEqual([false, false, true]);
+  });
+
+  it.each([
+    ["waits if only one of three named peers is heard", { a: 1, stranger: 1 }, 10, false],
+    ["signs once two are heard", { a: 1, b: 1 }, 3, true],
+    ["does not wait for silent peers for ever", { a: 1 }, 60, true],
+    ["does not sign while two are ahead and send no blocks", { a: 9, b: 9, c: 1 }, 200, false],
+    ["is not held back for ever by one of them and strangers", { a: 9, stranger: 9, b: 1 }, 70, true],
+  ])("%s", (_, heights, ticks, maySign) => {
+    const trial = new Trial({}, { knownPeers: ["a", "b", "c"] });
+    const status = { type: "status", round: -1, blocks: [], prevotes: "", precommits: "" };
+    for (let tick = 0; tick < ticks; tick++) {
+      for (const [from, height] of Object.entries(heights))
+        trial.step({ type: "message", from, message: { ...status, height } });
+      trial.step({ type: "tick" });
+    }
+    expect(trial.core.maySign).toBe(maySign);
   });
 
   it("stops signing when a vote by its own key arrives from a peer", () => {

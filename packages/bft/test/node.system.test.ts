@@ -1,7 +1,9 @@
 /** Runs real nodes on loopback, with real disks and keys. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { damageIn, unpaced } from "@coracle/base/integrity";
 import { memoryTmpdir, poll, tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BlockStore } from "../src/driver/block-store.ts";
@@ -296,7 +298,7 @@ describe("a single validator", () => {
     const { height } = before.node.status();
     const old = JSON.parse(await readFile(file, "utf8"));
     expect(Number(old.height)).toBeGreaterThanOrEqual(height);
-    await writeFile(file, JSON.stringify({ ...old, height: "0", round: 0, step: 0 }));
+    await writeFile(file, JSON.stringify({ height: "0", round: 0, step: 0 }));
 
     const warnings: string[] = [];
     const logger = { info: () => {}, warn: (_: object, message: string) => warnings.push(message) };
@@ -308,6 +310,26 @@ describe("a single validator", () => {
     expect(found.maySign).toBe(false);
     after.node.allowSigning();
     await reach(after.node, found.height + 2);
+  });
+
+  it.each([
+    ["a changed lock", (state) => ({ ...state, locked: { ...state.locked, round: 7 } })],
+    ["a lower height, in a file without a checksum", (state) => ({ ...state, checksum: undefined, height: "1" })],
+  ])("names a sign state with %s, at a scrub and at a start", async (_, damage) => {
+    const file = join(dir, "0", "priv_validator_state.json");
+    const { node } = await start(0, [], { ...alone, halt: { height: 3 } });
+    await reach(node, 3);
+    await node.scrub(unpaced);
+    await writeFile(file, JSON.stringify(damage(JSON.parse(await readFile(file, "utf8")))));
+    expect(await node.scrub(unpaced).catch(damageIn)).toMatchObject({ file });
+    await node.stop();
+    expect(await start(0, [], alone).catch(damageIn)).toMatchObject({ file });
+  });
+
+  it("makes a follower stop whose application computes another hash", async () => {
+    const application = Object.assign(new Ledger(), { commit: async () => ({ appHash: Buffer.of(0xff) }) });
+    const { node } = await start(1, [(await start(0, [], alone)).address], { ...alone, application });
+    expect((await node.ended)?.message).toContain("application hash is ff, but the validators have committed 31");
   });
 
   it("stops, and says why, when the application fails", async () => {

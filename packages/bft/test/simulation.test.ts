@@ -57,6 +57,17 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
   it.each<[string, number, Mutation[]]>([
     ["votes against its lock", 1900, [FORGETS_LOCK]],
+    [
+      "forgets its lock and votes when it has lost blocks",
+      1,
+      [change("core.ts", "if (!resume(node)) pause", "if (true) pause")],
+    ],
+    [
+      "goes on with a state that differs from the committed one",
+      1,
+      [change("check.ts", "if (!difference) return", "return")],
+    ],
+    ["accepts any block time", 1, [change("rounds.ts", " && received.isTimely", "")]],
     ["signs before its sign state is on disk", 1, [change("signer.ts", "if (!node.signed) return;", "return;")]],
     [
       "counts validators instead of their power",

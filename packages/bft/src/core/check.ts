@@ -7,7 +7,7 @@ import {
   hashValidators,
   voteSignBytes,
 } from "./sign-bytes.ts";
-import type { Block, ChainState, Commit, CommitSignature, CoreConfig, Evidence, Vote } from "./types.ts";
+import type { Block, ChainState, Commit, CommitSignature, CoreConfig, Evidence, Header, Vote } from "./types.ts";
 import { hasOneThird, hasTwoThirds, powerOf, type ValidatorSet } from "./validators.ts";
 
 export type ValidationConfig = Pick<
@@ -129,6 +129,18 @@ export function blockProblem(rules: ValidationConfig, chain: ChainState, block: 
     ["its evidence proves nothing", () => hasValidEvidence(rules, chain, evidence)],
   ];
   return checks.find(([, isValid]) => !isValid())?.[0];
+}
+
+/** Compares `chain` with the next header, which two thirds have signed. A wrong body would only be the sender's fault. */
+export function divergenceFrom({ crypto }: ValidationConfig, chain: ChainState, header: Header): string | undefined {
+  const difference = [
+    ["block", chain.hash, header.previous],
+    ["application hash", chain.appHash, header.appHash],
+    ["validator set", hashValidators(crypto, chain.validators), header.validators],
+  ].find(([, own, committed]) => own !== committed);
+  if (!difference) return undefined;
+  const [name, own, committed] = difference;
+  return `At height ${chain.height}, this node's ${name} is ${own}, but the validators have committed ${committed}. Give it their genesis and version, and restore it.`;
 }
 
 function hasLastCommit(rules: ValidationConfig, chain: ChainState, commit: Commit | undefined): boolean {

@@ -49,11 +49,13 @@ export class Core {
       valid: undefined,
       deciding: undefined,
       signed,
+      resumable: durable,
       ownVotes: [],
       signingState: signingStateAtStart({ config, signed, chain }, lastSeenSigning),
       hasBegun: false,
       signingProgress: 0,
       peerProgress: undefined,
+      knownStatuses: new Map(),
       refusalReportedAt: -1,
       evidence: new Map(),
       committedEvidence: new Map(),
@@ -64,7 +66,7 @@ export class Core {
       heightStartTick: 0,
       lastRequest: undefined,
     };
-    if (durable && durable.signed.height === chain.height + 1) resume(this.#node, durable);
+    resume(this.#node);
   }
 
   /** `now` is in milliseconds since 1970. It only affects the times of blocks; safety does not depend on it. */
@@ -123,8 +125,14 @@ export class Core {
   }
 }
 
-/** Returns to the round in which this node last signed, and restores its votes for peers that lack them. */
-function resume(node: Node, { signed, votes, locked, valid }: NonNullable<RestoredState["durable"]>): void {
+/**
+ * If this node has signed at this height before its start, returns to that round with its lock, and restores its votes
+ * for peers that lack them. Returns whether it has.
+ */
+function resume(node: Node): boolean {
+  if (node.resumable?.signed.height !== node.chain.height + 1) return false;
+  const { signed, votes, locked, valid } = node.resumable;
+  node.resumable = undefined;
   node.round = signed.round;
   node.locked = locked;
   node.valid = valid;
@@ -132,6 +140,7 @@ function resume(node: Node, { signed, votes, locked, valid }: NonNullable<Restor
   if (valid) node.candidates.set(valid.hash, { block: valid.block, verdict: "accepted" });
   for (const vote of votes) votesOf(node, vote.round)[vote.type].add(vote);
   node.step = (["prevote", "precommit"] as const).find((type) => SIGN_STEPS[type] === signed.step) ?? "propose";
+  return true;
 }
 
 const INPUTS: {
@@ -219,6 +228,7 @@ function beginHeight(context: RuleContext): void {
   for (const height of node.fetchedBlocks.keys()) if (height <= node.chain.height) node.fetchedBlocks.delete(height);
   commitFetchedBlock(context);
   if (node.deciding) return;
-  pause(context);
+  if (!resume(node)) pause(context);
+  else if (node.hasBegun) begin(context);
   for (const { from, message } of nextHeightMessages) onMessage(context, from, message);
 }

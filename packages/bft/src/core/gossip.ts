@@ -6,6 +6,7 @@
  */
 import {
   blockProblem,
+  divergenceFrom,
   evidenceKey,
   isCommitted,
   isOneVoteTwice,
@@ -194,10 +195,10 @@ export function commitFetchedBlock(context: RuleContext): void {
   const hash = hashHeader(config.crypto, next.block.header);
   const isForBlock = next.commit.height === height && next.commit.hash === hash;
   const hasQuorum = isCommitted(config, chain.validators, next.commit);
-  if (isForBlock && hasQuorum) {
-    addCandidateBlock(node, hash, next.block);
-    commit(context, hash, next.commit, false);
-  }
+  if (!isForBlock || !hasQuorum) return;
+  context.out.divergence = divergenceFrom(config, chain, next.block.header);
+  addCandidateBlock(node, hash, next.block);
+  commit(context, hash, next.commit, false);
 }
 
 export function onTick(context: RuleContext): void {
@@ -228,6 +229,7 @@ function statusOf(node: Node): Status {
 
 function onStatus(context: RuleContext, status: Status, from: string): void {
   const { node } = context;
+  if (node.config.knownPeers?.includes(from)) node.knownStatuses.set(from, { height: status.height, tick: node.ticks });
   if (node.peerProgress !== "ahead") node.peerProgress = status.height > heightOf(node) ? "ahead" : "level";
   if (status.height > heightOf(node)) requestDecidedBlock(context, status.height, from);
   if (status.height !== heightOf(node)) return;

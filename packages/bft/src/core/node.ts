@@ -5,6 +5,7 @@ import type {
   ChainState,
   Commit,
   CoreConfig,
+  DurableState,
   Evidence,
   Hash,
   Message,
@@ -62,6 +63,8 @@ export interface Node {
   deciding: { readonly hash: Hash; readonly commit: Commit; readonly isLive: boolean } | undefined;
 
   signed: SignState | undefined;
+  /** The sign state at the start, until the chain reaches its height. That takes a while if blocks were lost. */
+  resumable: DurableState | undefined;
   ownVotes: readonly Vote[];
   /** `allowed`: may sign. `syncing`: catches up after a start. `stale`: its sign state may be old (`signer.ts`). */
   signingState: "allowed" | "syncing" | "stale";
@@ -71,6 +74,8 @@ export interface Node {
   signingProgress: number;
   /** What peers reported about their heights since the last tick. */
   peerProgress: "level" | "ahead" | undefined;
+  /** The last status of each of `config.knownPeers`. */
+  readonly knownStatuses: Map<string, { readonly height: number; readonly tick: number }>;
   /** The height for which a refusal to sign was last logged. */
   refusalReportedAt: number;
 
@@ -97,6 +102,7 @@ export interface RuleContext {
 }
 
 export class PendingEffects implements Batch {
+  divergence: string | undefined;
   save: Batch["save"];
   readonly sends: { readonly to: string | undefined; readonly message: Message }[] = [];
   readonly timers: { readonly timer: Timer; readonly ms: number }[] = [];

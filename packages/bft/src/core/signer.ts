@@ -5,7 +5,8 @@
  * The sign state (the last message signed, kept on disk) prevents this unless it is stale. It is stale after the disk
  * was lost or restored from a backup while the key was used elsewhere. So a validator may have to wait:
  * - `syncing`, after every start: until it has heard from peers for some ticks, and none is ahead. Peers send it what
- *   it lacks, which includes its own later votes.
+ *   it lacks, which includes its own later votes. One peer may be as far behind as this node, so it also waits a while
+ *   for more than a third of those that the operator has named, and for as long as so many are ahead.
  * - `stale`, once a signature of this key turns up that the sign state does not know. Such signatures can be at most
  *   one height beyond the last decided block. Once two more heights are decided by votes that this node heard, without
  *   its own among them, nothing that it signs can contradict an earlier signature. If the chain can't go on without
@@ -15,13 +16,14 @@
 import { heightOf, type Node, type RuleContext, send, votesOf } from "./node.ts";
 import { extensionSignBytes, proposalSignBytes, voteSignBytes } from "./sign-bytes.ts";
 import type { Commit, Proposal, SignState, Vote } from "./types.ts";
-import { hasTwoThirds, powerOf } from "./validators.ts";
+import { hasOneThird, hasTwoThirds, powerOf } from "./validators.ts";
 
 /** How many heights a `stale` validator must see decided before it signs again. */
 const WATCHED_HEIGHTS = 2;
 const CAUGHT_UP_TICKS = 3;
 /** The longest time that a peer can keep a validator syncing by claiming to be ahead without sending a block. */
 const MAX_AHEAD_CLAIM_TICKS = 60;
+const MAX_SILENT_TICKS = 60;
 export const SIGN_STEPS = { proposal: 1, prevote: 2, precommit: 3 };
 
 type SignPosition = Pick<SignState, "height" | "round" | "step">;
@@ -140,7 +142,16 @@ export function countSyncingTick(node: Node): void {
   node.peerProgress = undefined;
   if (peerProgress === "ahead" && node.ticks - node.heightStartTick < MAX_AHEAD_CLAIM_TICKS) node.signingProgress = 0;
   else if (peerProgress) node.signingProgress++;
-  if (node.signingProgress >= CAUGHT_UP_TICKS) node.signingState = "allowed";
+  if (node.signingProgress >= CAUGHT_UP_TICKS && !awaitsKnownPeers(node)) node.signingState = "allowed";
+}
+
+/** Named peers may be gone for good, so those that are silent hold a validator back only for a limited time. */
+function awaitsKnownPeers(node: Node): boolean {
+  const { config, knownStatuses, ticks } = node;
+  const known = config.knownPeers?.length ?? 0;
+  const heard = [...knownStatuses.values()].filter(({ tick }) => ticks - tick < MAX_SILENT_TICKS);
+  if (hasOneThird(heard.filter(({ height }) => height > heightOf(node)).length, known)) return true;
+  return known > 0 && !hasOneThird(heard.length, known) && ticks < MAX_SILENT_TICKS;
 }
 
 /** Casts nil votes, which are always safe, for this round's steps in which signing was refused. Peers may need them. */

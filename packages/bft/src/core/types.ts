@@ -192,6 +192,8 @@ export interface CoreConfig {
   readonly skipsPause?: boolean | undefined;
   /** The number of heights that a validator sits out if its key signed one of that many last blocks. */
   readonly watchedHeights?: number | undefined;
+  /** The peers that the operator has named. Unlike others, nobody can make up more of them. */
+  readonly knownPeers?: readonly string[] | undefined;
 }
 
 export interface RestoredState {
@@ -242,6 +244,8 @@ export interface PrepareRequest {
  * step is taken. `commit` must be durable in the block store before the application is told of it.
  */
 export interface Batch {
+  /** Set if two thirds have committed another result than this node has. It must stop, and do nothing of the rest. */
+  readonly divergence: string | undefined;
   readonly save: DurableState | undefined;
   /** Messages to send. If `to` is undefined, the message goes to every peer. */
   readonly sends: readonly { readonly to: string | undefined; readonly message: Message }[];

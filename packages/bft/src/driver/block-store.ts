@@ -1,6 +1,6 @@
-/** Stores decided blocks in a WAL indexed by height, each with its commit and the chain's state before it. */
 import { join } from "node:path";
-import { openWal, type Wal } from "@coracle/wal";
+import { type Damage, damageIn, type Pace } from "@coracle/base/integrity";
+import { type OpenWal, openWal } from "@coracle/wal";
 import type { StoredBlock } from "../types.ts";
 import { pack, unpack } from "./codec.ts";
 import { JoiningNodes } from "./joining-nodes.ts";
@@ -9,12 +9,14 @@ import { JoiningNodes } from "./joining-nodes.ts";
 const RECENT_BLOCKS = 100;
 
 export class BlockStore {
-  readonly #wal: Wal;
+  readonly #wal: OpenWal;
   readonly #retained: number;
   /** The blocks that joining nodes still need are kept beyond `retained`. */
   readonly joiningNodes = new JoiningNodes();
+  /** Called before a read rejects because of damage. */
+  onDamage: ((damage: Damage) => void) | undefined;
 
-  private constructor(wal: Wal, retained: number) {
+  private constructor(wal: OpenWal, retained: number) {
     this.#wal = wal;
     this.#retained = retained;
   }
@@ -51,8 +53,14 @@ export class BlockStore {
   /** Reads blocks from this height on: at least one, if there is any. */
   async read(height: number, maxBytes: number, maxBlocks?: number): Promise<readonly StoredBlock[]> {
     if (height < this.firstHeight || height > this.lastHeight) return [];
-    const records = (await this.#wal.read(height, maxBytes)).slice(0, maxBlocks);
-    return records.map((record) => unpack(Buffer.from(record.buffer, record.byteOffset, record.length)) as StoredBlock);
+    const records = await this.#wal.read(height, maxBytes).catch((error: unknown) => {
+      const damage = damageIn(error);
+      if (damage) this.onDamage?.(damage);
+      throw error;
+    });
+    return records
+      .slice(0, maxBlocks)
+      .map((record) => unpack(Buffer.from(record.buffer, record.byteOffset, record.length)) as StoredBlock);
   }
 
   /** The last height that this key signed, or -1. Searches the last `depth` blocks, and at least `RECENT_BLOCKS`. */
@@ -64,6 +72,10 @@ export class BlockStore {
         if (commit?.signatures.some(({ validator }) => validator === publicKey)) return commit.height;
     }
     return -1;
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#wal.scrub(pace);
   }
 
   close(): Promise<void> {

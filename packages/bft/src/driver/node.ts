@@ -3,6 +3,8 @@
  * and the application's answers are queued as inputs, and `#run` steps the core with one at a time. Each step returns a
  * batch of effects. Its `save` (what this validator signed) is made durable before `#perform` runs the others.
  */
+import assert from "node:assert/strict";
+import type { Pace } from "@coracle/base/integrity";
 import type { Core } from "../core/core.ts";
 import { MAX_FETCHED } from "../core/gossip.ts";
 import type { Batch, ChainState, DurableState, HeightState, Input, Message } from "../core/types.ts";
@@ -13,7 +15,7 @@ import type { ApplicationCalls } from "./application.ts";
 import type { BlockStore } from "./block-store.ts";
 import { failedRound } from "./failed-round.ts";
 import { Peers } from "./peers.ts";
-import { writeSignState } from "./sign-state.ts";
+import { readSignState, writeSignState } from "./sign-state.ts";
 import { SnapshotSource } from "./snapshots.ts";
 import { Timers } from "./timers.ts";
 
@@ -58,6 +60,8 @@ export interface Bft {
   tell(data: Uint8Array): void;
   /** Returns a decided block with its commit and the chain's state before it; undefined if this node lacks it. */
   block(height: number): Promise<StoredBlock | undefined>;
+  /** Checks the sign state and all stored blocks. If one is damaged, rejects with an error that `damageIn` recognizes. */
+  scrub(pace: Pace): Promise<void>;
   /** Call this when the application has something to decide. Ends the wait between blocks that `isIdle` extended. */
   wake(): void;
   /**
@@ -204,6 +208,12 @@ export class BftNode implements Bft {
     return (await this.#deps.store.read(height, 0))[0];
   }
 
+  async scrub(pace: Pace): Promise<void> {
+    const { settings, signStateFile, store } = this.#deps;
+    if (settings.validatorKey) await readSignState(signStateFile, settings.genesis.chainId);
+    await store.scrub(pace);
+  }
+
   wake(): void {
     this.#timers.wake();
   }
@@ -235,6 +245,7 @@ export class BftNode implements Bft {
           this.#serveOthers(batch);
           continue;
         }
+        if (batch.divergence) throw new BftError("corrupt", batch.divergence);
         if (core.chain.height === chain.height && core.round > round) this.#logFailedRound(round);
         if (batch.save) await this.#retryWhileDiskFull(() => writeSignState(signStateFile, batch.save as DurableState));
         if (!this.#hasEnded) this.#perform(batch);
@@ -311,6 +322,7 @@ export class BftNode implements Bft {
     const { core, store, applicationCalls, settings } = this.#deps;
     const before = core.chain;
     const { height } = block.header;
+    assert(height === store.lastHeight + 1 && block.header.previous === before.hash, "A block must extend the chain.");
     await store.append({ block, commit, before });
     this.#enqueue({ type: "committed", height, ...(await applicationCalls.commit(block, before)) });
     settings.logger.info({ height, round: commit.round, bytes: block.payload.length }, "block committed");

@@ -5,7 +5,7 @@
 import { createEndpoint, type WireEndpoint, WireError, type WirePeer } from "@coracle/wire";
 import type { Message, Status } from "../core/types.ts";
 import { BftError } from "../errors.ts";
-import type { Settings } from "../options.ts";
+import type { BftOptions, Settings } from "../options.ts";
 import type { Application } from "../types.ts";
 import { BroadcastBatcher, decodeBatch } from "./broadcast.ts";
 import { decodeMessage, encodeMessage } from "./codec.ts";
@@ -35,13 +35,11 @@ export class Peers {
     onMessage: (from: string, message: Message, sizeBytes: number) => void,
     onRequest: (from: string, method: string, payload: Buffer) => Promise<Uint8Array>,
   ) {
-    const ownId = nodeIdOf(nodeKey.publicKey);
-    // Skip this node itself, so that all validators can use the same list.
-    this.#dialled = peers.map(parsePeer).filter(({ id }) => id !== ownId);
+    this.#dialled = otherPeers({ peers, nodeKey });
     this.#endpoint = createEndpoint({
       protocol: PROTOCOL,
       cluster: genesis.chainId,
-      id: ownId,
+      id: nodeIdOf(nodeKey.publicKey),
       ...listen,
       tls,
       proof: identityOf(nodeKey),
@@ -162,6 +160,30 @@ export class Peers {
   #notifyAll(method: string, payload: Uint8Array): void {
     for (const peer of this.connected) this.#endpoint.request(peer, method, payload).catch(() => {});
   }
+}
+
+/** Skips this node itself, so that all validators can use the same list. */
+export const otherPeers = ({ peers = [], nodeKey }: Pick<BftOptions, "peers" | "nodeKey">): readonly WirePeer[] =>
+  peers.map(parsePeer).filter(({ id }) => id !== nodeIdOf(nodeKey.publicKey));
+
+/** Connects to the peers without listening, for a node that takes no part in consensus yet. */
+export function dialPeers(
+  options: Pick<BftOptions, "peers" | "nodeKey" | "tls"> & { readonly genesis: { readonly chainId: string } },
+  handlers: Parameters<typeof createEndpoint>[0]["handlers"],
+): WireEndpoint {
+  const { genesis, nodeKey, tls } = options;
+  const [id, proof, peers] = [nodeIdOf(nodeKey.publicKey), identityOf(nodeKey), otherPeers(options)];
+  const endpoint = createEndpoint({
+    protocol: PROTOCOL,
+    cluster: genesis.chainId,
+    id,
+    listen: false,
+    tls,
+    proof,
+    handlers,
+  });
+  endpoint.setPeers(peers);
+  return endpoint;
 }
 
 /** Whether the peer is down rather than cut off. In a network failure, attempts time out or find no route. */

@@ -110,12 +110,13 @@ export class SnapshotSource {
 
   /**
    * Answers the method `anchor` with the trusted block's header and validators, and `proof` with the whole block and
-   * its signers. Answers `snapshot` with a stream and an empty response. Rejects if this node does not have what was
-   * asked for.
+   * its signers. Answers `snapshot` with a stream and an empty response. `snapshot-height` only asks whether there
+   * is one. Rejects if this node does not have what was asked for.
    */
   async answer(from: string, method: string, payload: Buffer): Promise<Uint8Array> {
     if (method === "anchor") return this.#anchor(Number(payload.toString()));
     if (method === "proof") return this.#proof(Number(payload.toString()));
+    if (method === "snapshot-height") return this.#snapshotHeight();
     if (method !== "snapshot") throw new BftError("invalid", `there is no method ${method}`);
     if (this.#isSending) throw new BftError("invalid", "another node is copying a snapshot now: try again later");
     this.#isSending = true;
@@ -125,6 +126,12 @@ export class SnapshotSource {
       this.#isSending = false;
     }
     return EMPTY;
+  }
+
+  async #snapshotHeight(): Promise<Buffer> {
+    const height = await this.#application.snapshots?.prepare?.(BigInt(this.#store.firstHeight));
+    if (height === undefined) throw new BftError("invalid", "there is no snapshot here yet");
+    return Buffer.from(String(height));
   }
 
   async #anchor(height: number): Promise<Buffer> {

@@ -8,15 +8,14 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceFile } from "@coracle/wal";
-import { createEndpoint, type WireEndpoint } from "@coracle/wire";
+import type { WireEndpoint } from "@coracle/wire";
 import type { ValidationConfig } from "../core/check.ts";
 import type { ChainState } from "../core/types.ts";
 import type { ValidatorSet } from "../core/validators.ts";
 import { BftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { BlockStore } from "./block-store.ts";
-import { identityOf, nodeIdOf } from "./keys.ts";
-import { PROTOCOL, parsePeer } from "./peers.ts";
+import { dialPeers, otherPeers } from "./peers.ts";
 import { readOffer, readTrustedHeader, type SnapshotOffer } from "./snapshots.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -110,15 +109,15 @@ class StateSyncClient {
   async #askEachPeer(
     call: (endpoint: WireEndpoint, peer: string) => Promise<SnapshotOffer | undefined>,
   ): Promise<SnapshotOffer | undefined> {
-    const { peers = [], stateSync, logger } = this.#settings;
-    const parsedPeers = peers.map(parsePeer);
-    const endpoint = this.#createEndpoint();
-    endpoint.setPeers(parsedPeers);
+    const { stateSync, logger } = this.#settings;
+    const endpoint = dialPeers(this.#settings, {
+      stream: (from, header, chunks) => this.#restore(from, header, chunks),
+    });
     const timeoutMs = stateSync?.timeoutMs ?? stateSync?.patienceMs ?? TIMEOUT_MS; // Former name
     const end = performance.now() + timeoutMs;
     try {
       while (performance.now() < end) {
-        for (const { id } of parsedPeers) {
+        for (const { id } of otherPeers(this.#settings)) {
           if (!endpoint.isConnected(id)) continue;
           const offer = await call(endpoint, id).catch((error: unknown) =>
             logger.info({ peer: id, reason: String(error) }, "this peer could not help to join"),
@@ -131,19 +130,6 @@ class StateSyncClient {
     } finally {
       await endpoint.stop();
     }
-  }
-
-  #createEndpoint(): WireEndpoint {
-    const { genesis, nodeKey, tls } = this.#settings;
-    return createEndpoint({
-      protocol: PROTOCOL,
-      cluster: genesis.chainId,
-      id: nodeIdOf(nodeKey.publicKey),
-      listen: false,
-      tls,
-      proof: identityOf(nodeKey),
-      handlers: { stream: (from, header, chunks) => this.#restore(from, header, chunks) },
-    });
   }
 
   async #trustedValidators(endpoint: WireEndpoint, peer: string): Promise<ValidatorSet> {

@@ -46,6 +46,7 @@ export interface World {
   now(id: string): number;
   send(node: SimNode, to: string | undefined, message: Message): void;
   decided(node: SimNode, height: number, hash: string): void;
+  diverged(node: SimNode): void;
 }
 
 export class SimNode {
@@ -53,6 +54,8 @@ export class SimNode {
   readonly core: Core;
   /** While set, the application answers no call. */
   isApplicationHung = false;
+  /** While set, the application computes wrong hashes, as after a flipped bit that no checksum has found. */
+  isApplicationWrong = false;
   readonly #world: World;
   readonly #disk: NodeDisk;
   readonly #inputs: Input[] = [];
@@ -91,6 +94,10 @@ export class SimNode {
       const input = this.#inputs.shift();
       if (!input) return;
       const batch = this.core.step(input, this.#world.now(this.id));
+      if (batch.divergence) {
+        this.#world.diverged(this);
+        return;
+      }
       if (!batch.save) {
         this.#perform(batch);
         continue;
@@ -135,7 +142,8 @@ export class SimNode {
     this.#disk.blocks.push({ block, commit, before });
     this.#world.decided(this, block.header.height, hash);
     const height = block.header.height;
-    this.#later(0, 1, () => this.take({ type: "committed", height, ...applied(before, block) }));
+    const result = { ...applied(before, block), ...(this.isApplicationWrong && { appHash: "wrong" }) };
+    this.#later(0, 1, () => this.take({ type: "committed", height, ...result }));
   }
 
   #serve(to: string, from: number): void {

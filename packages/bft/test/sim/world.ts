@@ -5,7 +5,7 @@
 import { Network, type NetworkFaults, Random, Scheduler } from "@coracle/sim";
 import type { Core } from "../../src/core/core.ts";
 import type { ChainState, CoreConfig, Message } from "../../src/core/types.ts";
-import { createValidators, type Validator } from "../../src/core/validators.ts";
+import { createValidators, powerOf, type Validator } from "../../src/core/validators.ts";
 import { Alone, shuffled } from "./alone.ts";
 import { keyOf, signAs, simCrypto } from "./crypto.ts";
 import { CHAIN_ID, Dishonest, MANNERS } from "./dishonest.ts";
@@ -30,6 +30,7 @@ export interface RunResult {
 }
 
 const FAULTY_MS = 300;
+const YEAR_MS = 365 * 86_400_000;
 const CALM_MS = 3000;
 const GOOD_NETWORK: NetworkFaults = { loss: 0, duplicate: 0, minDelayMs: 0.2, maxDelayMs: 2 };
 
@@ -59,6 +60,7 @@ class Run implements World {
   readonly #gapMs: number;
   #isCalm = false;
   #hasLostDisk = false;
+  #hasDamage = false;
   #isHalted = false;
   #alone: Alone | undefined;
   #rounds = 0;
@@ -154,6 +156,7 @@ class Run implements World {
       maxPayloadBytes: 10,
       maxExtensionBytes: 1000,
       evidenceHeights: 20,
+      knownPeers: this.#except(id),
     };
   }
 
@@ -202,7 +205,17 @@ class Run implements World {
     if (first && first.hash !== hash)
       this.#problem(`fork at ${height}: ${first.by.slice(0, 2)} and ${node.id.slice(0, 2)}`);
     this.#decided.set(height, first ?? { hash, by: node.id });
-    this.#evidence += this.#disks.get(node.id)?.blocks.at(-1)?.block.evidence.length ?? 0;
+    const { block } = this.#disks.get(node.id).blocks.at(-1);
+    if (block.header.time > this.now("") + YEAR_MS / 2) this.#problem(`a wrong clock has set the time of ${height}`);
+    this.#evidence += block.evidence.length;
+  }
+
+  /** The repair: the node sets its blocks aside, and keeps its sign state. */
+  diverged(node: SimNode): void {
+    if (!node.isApplicationWrong) this.#problem(`${node.id.slice(0, 2)} is healthy, and took itself for diverged`);
+    this.#crash(node.id);
+    this.#disks.get(node.id).blocks = [];
+    this.scheduler.after(1, () => this.#boot(node.id));
   }
 
   #fault(): void {
@@ -219,6 +232,9 @@ class Run implements World {
     ["crash", (id) => this.#restart(id)],
     ["crash all", () => this.#restartAll(this.#ids)],
     ["lose the disk of", (id) => this.#loseDisk(id)],
+    ["cut the blocks of", (id) => this.#loseBlocks(id, this.random.int(this.#decided.size + 1))],
+    ["flip a bit in the state of", (id) => this.#corruptState(id)],
+    ["set a year ahead the clock of", (id) => this.#jumpClock(id)],
     ["back up", (id) => this.#backups.set(id, (this.#disks.get(id) as NodeDisk).copy())],
     ["let alone decide", (id) => this.#letAloneDecide(id)],
     ["let alone decide", (id) => this.#letAloneDecide(id)],
@@ -276,12 +292,46 @@ class Run implements World {
    */
   #loseDisk(id: string): void {
     const others = this.#except(id).map((other) => this.#nodes.get(other)?.core);
-    if (this.#dishonest.size > 0 || !others.every((core) => core?.maySign && core.chain.height > 0)) return;
+    if (this.#hasDamage || this.#dishonest.size > 0 || !others.every((core) => core?.maySign && core.chain.height > 0))
+      return;
     this.#crash(id);
     this.#disks.set(id, (this.random.chance(0.5) && this.#backups.get(id)) || new NodeDisk());
     this.#backups.clear();
     this.#hasLostDisk = true;
     this.#later(1, 60, () => this.#boot(id));
+  }
+
+  /** Only blocks that another honest node has are lost, and the sign state stays. */
+  #loseBlocks(id: string, kept: number): void {
+    const disk = this.#disks.get(id);
+    const hasCopy = (other) =>
+      !this.#dishonest.has(other) && this.#disks.get(other).blocks.length >= disk.blocks.length;
+    if (!this.#except(id).some(hasCopy) || !this.#takeDiskFault()) return;
+    this.#restart(id);
+    disk.blocks = disk.blocks.slice(0, kept);
+  }
+
+  /** A node learns that it is wrong only if the others can decide without it. */
+  #corruptState(id: string): void {
+    const node = this.#nodes.get(id);
+    if (node && this.#isDispensable(id) && this.#takeDiskFault()) node.isApplicationWrong = true;
+  }
+
+  #isDispensable(id: string): boolean {
+    const { validators } = this.genesis;
+    return this.#dishonest.size === 0 && (powerOf(validators, id) + 1) * 3 < validators.total;
+  }
+
+  /** A second one could hit the copy from which the first is repaired. */
+  #takeDiskFault(): boolean {
+    if (this.#hasLostDisk || this.#hasDamage) return false;
+    this.#hasDamage = true;
+    return true;
+  }
+
+  #jumpClock(id: string): void {
+    this.#clocks.clear();
+    if (this.#isDispensable(id)) this.#clocks.set(id, YEAR_MS);
   }
 
   #calm(): void {
@@ -296,10 +346,11 @@ class Run implements World {
   /** Waits until every honest node has two blocks that no node had before. */
   #awaitProgress(): void {
     const wanted = this.#decided.size + 2;
-    const honest = [...this.#nodes.values()].filter(({ id }) => !this.#dishonest.has(id));
-    const isDone = () => honest.every(({ core }) => core.chain.height >= wanted);
+    const honestIds = this.#ids.filter((id) => !this.#dishonest.has(id));
+    const isDone = () => honestIds.every((id) => this.#nodes.get(id)?.core.chain.height >= wanted);
     for (let ms = 0; ms < CALM_MS && !isDone(); ms += 10) this.scheduler.runUntil(FAULTY_MS + ms);
     if (isDone()) return;
+    const honest = honestIds.flatMap((id) => this.#nodes.get(id) ?? []);
     if (this.#waitsForPerson(honest)) {
       this.#isHalted = true;
       return;
