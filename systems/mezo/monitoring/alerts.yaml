@@ -96,3 +96,22 @@ groups:
         annotations:
           summary: "{{ $labels.pod }} was killed, not stopped (exit code 137)."
           action: "kubectl describe pod {{ $labels.pod }}: OOMKilled asks for more memory; otherwise the grace period or the node."
+      - alert: MezoDataDamaged
+        expr: mezo_data_damaged == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.pod }} has corrupt data, and neither votes nor serves until it is repaired."
+          action: "coracle verify mezo names the file. The node repairs itself if a peer has the chain; otherwise its log says what to do."
+      - alert: MezoDataDiverged
+        expr: mezo_result_differs == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.pod }} computes another result than two thirds of the validators have committed."
+          action: "It syncs anew once. If it still differs, give it the version that the others run."
+      - alert: MezoDataRepaired
+        expr: increase(mezo_data_repairs_total[1d]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
+          action: "Check the disk and the machine's memory. The damaged files are in data/quarantine."

@@ -1,5 +1,7 @@
 /** The dashboard and the alerts may only name metrics that are exported. */
+
 import { readFileSync } from "node:fs";
+import { monitorIntegrity } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -28,6 +30,7 @@ it("a node exports every metric that the dashboard and the alerts name", () => {
   const node = { registry, namespace: "cometbft", node: () => undefined, isCatchingUp: () => false, publicKey: "00" };
   registerMetrics(node);
   registerBridgeMetrics(registry, () => undefined);
+  monitorIntegrity({ prefix: "mezo", health: { metrics: registry, serveJson() {}, ready() {} } });
   const sidecar = [...read("src/bridge/sidecar.ts").matchAll(/gauge\(\s*"(\w+)"/g)].map(([, name]) => name);
   const names = new Set([...registry.getMetricsAsArray().map(({ name }) => name), ...sidecar, ...OTHERS]);
   const alerts = parse(read("monitoring/alerts.yaml")).groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));

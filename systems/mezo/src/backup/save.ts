@@ -1,12 +1,13 @@
 /**
  * Creates a backup: a folder with the chain, as `mezod backup` writes it, and the ConfigMaps and Secrets to run it.
  */
+import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { MezoError } from "../errors.ts";
+import { listMistakes, MezoError, messageOf } from "../errors.ts";
 import { jsonText } from "../files.ts";
 import { CONTAINER, FILES, GENESIS, HOME, type SavedObjects, SETTINGS } from "./context.ts";
 
@@ -23,35 +24,56 @@ export async function save(
   context: BackupContext,
   { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
 ): Promise<Saved> {
-  const pod = await sourcePod(context);
+  const pods = await sourcePods(context);
+  const failures: string[] = [];
   const saved = await saveFolder(parent, "mezo", async (draft) => {
     await writeFile(join(draft, FILES.objects), jsonText(await readObjects(context, withKeys)), { mode: 0o600 });
     const file = join(draft, FILES.chain);
-    const height = await copyChain(context, nameOf(pod), file);
+    const height = await copyFromAny(context, pods, file, failures);
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
   });
   const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
-  return { ...saved, withKeys, text: `The chain up to block ${saved.height} is in ${saved.folder}. ${keys}` };
+  return {
+    ...saved,
+    withKeys,
+    text: [`The chain up to block ${saved.height} is in ${saved.folder}. ${keys}`, ...failures].join("\n"),
+  };
 }
 
-/** Prefers a ready validator, because the others have fewer blocks. */
-async function sourcePod({ kube, namespace }: BackupContext): Promise<Pod> {
+/** Prefers ready validators, because the others have fewer blocks. */
+async function sourcePods({ kube, namespace }: BackupContext): Promise<readonly Pod[]> {
   const { items } = await kube.list(resources.pods, { namespace });
   const running = items.filter(({ status }) =>
     status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running),
   );
-  const pod = running.find(isPodReady) ?? running[0];
-  if (pod) return pod;
+  if (running.length > 0) return running.some(isPodReady) ? running.filter(isPodReady) : running;
   throw new MezoError("missing", "No validator is running, so there is nothing to copy. See: coracle status mezo");
+}
+
+/** Adds a line to `failures` for each validator that it passes over. */
+async function copyFromAny(
+  context: BackupContext,
+  pods: readonly Pod[],
+  file: string,
+  failures: string[],
+): Promise<number> {
+  for (const name of pods.map(nameOf)) {
+    try {
+      return await copyChain(context, name, file);
+    } catch (error) {
+      failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
+    }
+  }
+  throw new MezoError("invalid", `No backup was made:${listMistakes(failures)}`);
 }
 
 async function copyChain(context: BackupContext, name: string, file: string): Promise<number> {
   const command = ["mezod", "backup", "--home", HOME];
   const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
-  const { height } = code === 0 ? (JSON.parse(stderr) as { readonly height: number }) : {};
-  if (height === undefined)
-    throw new MezoError("invalid", `The chain of ${name} could not be copied: ${stderr.trim()}`);
-  return height;
+  if (code !== 0) throw new MezoError("invalid", stderr.trim() || `mezod ended with code ${code}.`);
+  // Checked here too, because of the way here, and because a validator of an earlier release checks nothing.
+  const { verifyCopy } = await import("@coracle/evm");
+  return Number((await verifyCopy(createReadStream(file))).number);
 }
 
 export async function readObjects({ kube, namespace }: BackupContext, withKeys: boolean): Promise<SavedObjects> {

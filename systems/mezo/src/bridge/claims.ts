@@ -1,4 +1,5 @@
 /** The Ethereum sidecar's record of a withdrawal that validators want paid: signatures, and the payout's progress. */
+import assert from "node:assert/strict";
 import { btc } from "@coracle/bridge";
 import { type Bytes, keccak256 } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
@@ -48,6 +49,7 @@ export class PayoutClaim {
   /** Returns the withdrawal with exactly the required number of signatures; each further one would cost gas. */
   signedBy({ accounts, threshold }: Signers): Signed<Withdrawal> {
     const signatures = accounts.flatMap((account) => this.signatures.get(account) ?? []);
+    assert(this.isOpen && signatures.length >= threshold, "Only an unpaid withdrawal with enough signatures is sent.");
     return { ...this.withdrawal, signatures: signatures.slice(0, threshold) };
   }
 }

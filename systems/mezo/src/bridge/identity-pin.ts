@@ -1,6 +1,7 @@
 /** Pins a validator to one Ethereum chain and bridge contract: those that its genesis names and that it saw first. */
+import { checkedJson, DamageError, parseCheckedJson } from "@coracle/base/integrity";
 import { codeOf, MezoError } from "../errors.ts";
-import { jsonText, readJson, replaceFile } from "../files.ts";
+import { jsonText, readText, replaceFile } from "../files.ts";
 import { differenceOf, type EthereumIdentity, isIdentity } from "./identity.ts";
 
 /** Stores the identity of the first Ethereum that the node connected to. */
@@ -71,12 +72,13 @@ export class IdentityPin {
 /** The file in which a node records the Ethereum chain and bridge contract that it saw first. */
 export const identityFile = (path: string): IdentityRecord => ({
   async read() {
-    const value = await readJson(path).catch((error: unknown) => {
+    const text = await readText(path).catch((error: unknown) => {
       if (codeOf(error) === "missing") return undefined;
       throw error;
     });
+    const value = text === undefined ? undefined : parseCheckedJson(text, path);
     if (value === undefined || isIdentity(value)) return value;
-    throw new MezoError("invalid", `${path} does not name an Ethereum. Copy it from another validator.`);
+    throw new DamageError({ file: path, problem: "it does not name an Ethereum" });
   },
-  write: (identity) => replaceFile(path, jsonText(identity)),
+  write: (identity) => replaceFile(path, jsonText(JSON.parse(checkedJson(identity)))),
 });

@@ -12,6 +12,7 @@ import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { operatorOrAccount } from "../keys/bech32.ts";
 import { chainOptions } from "../node/evm-genesis.ts";
 import { configuredHome } from "../node/paths.ts";
+import { ignoresDamage } from "../toml/environment.ts";
 import { readSettings } from "../toml/read.ts";
 import { type CommandContext, collectRepeated } from "./shared.ts";
 
@@ -44,7 +45,7 @@ export function addExportCommand(program: Command, { home, print }: CommandConte
       const genesis = await readGenesis(path);
       const unlock = await lockFolder(dirname(signState));
       try {
-        const chain = await openChain({ dir: `${data}/evm`, ...chainOptions(genesis) });
+        const chain = await openChain({ dir: `${data}/evm`, ...chainOptions(genesis), ignoresDamage: ignoresDamage() });
         try {
           if (hardfork) await requireHalted(dir, chain.head.number);
           const text = jsonText(exportGenesis(genesis, chain, removeValidator.map(operatorOrAccount), hardfork));

@@ -2,6 +2,9 @@
  * Finds transactions by the SHA-256 of their bytes, and blocks by their consensus hash. Only the thread of this RPC
  * writes to it.
  */
+import type { Damage, Pace } from "@coracle/base/integrity";
+import { checkBeforeOpen, dataFileIn, scrubLmdbFile } from "@coracle/base/lmdb";
+import { reportDamage, verifyChecksum, watchDamage, withChecksum } from "@coracle/evm";
 import { open, type RootDatabase } from "lmdb";
 
 export interface TxPosition {
@@ -12,12 +15,37 @@ export interface TxPosition {
 const LAST_HEIGHT_KEY = Buffer.from("last");
 const POSITION_BYTES = 12;
 
+const WRONG_CHECKSUM = "a row has a wrong checksum";
+
+/** Rows of earlier releases have no checksum. They can't mislead, because callers compare a position with its block. */
+const isIntact = (key: Buffer, row: Buffer): boolean =>
+  row.length === POSITION_BYTES || verifyChecksum(key, row) !== undefined;
+const checkRow = (_: string, key: Buffer, row: Buffer) => (isIntact(key, row) ? undefined : WRONG_CHECKSUM);
+
+/** Checks the index before its thread maps it, and passes on the damage that this thread meets. Rejects with DamageError. */
+export async function watchIndex(
+  dir: string,
+  onDamage: (damage: Damage) => void,
+): Promise<Pick<BlockIndex, "scrub" | "close">> {
+  const guard = await checkBeforeOpen(dir, { checkRow });
+  const index = new BlockIndex(dir);
+  const unwatch = watchDamage(dir, onDamage);
+  const close = async (): Promise<void> => {
+    unwatch();
+    await index.close();
+    await guard.closed();
+  };
+  return { scrub: (pace) => index.scrub(pace), close };
+}
+
 export class BlockIndex {
+  readonly #dir: string;
   readonly #root: RootDatabase<Buffer, Buffer>;
   /** Where the last sweep ended. */
   #sweepCursor: Buffer | undefined;
 
   constructor(dir: string) {
+    this.#dir = dir;
     this.#root = open({ path: dir, encoding: "binary", keyEncoding: "binary" });
   }
 
@@ -36,11 +64,11 @@ export class BlockIndex {
    * of the event loop becomes one transaction.
    */
   async add(height: number, blockHash: string, transactions: readonly string[]): Promise<void> {
-    const put = (hash: string, index: number) =>
-      this.#root.put(Buffer.from(hash, "hex"), encodePosition({ height, index }));
-    put(blockHash, 0);
-    for (const [index, hash] of transactions.entries()) put(hash, index);
-    await this.#root.put(LAST_HEIGHT_KEY, encodePosition({ height, index: 0 }));
+    const put = (key: Buffer, index: number) =>
+      this.#root.put(key, withChecksum(key, encodePosition({ height, index })));
+    put(Buffer.from(blockHash, "hex"), 0);
+    for (const [index, hash] of transactions.entries()) put(Buffer.from(hash, "hex"), index);
+    await put(LAST_HEIGHT_KEY, 0);
   }
 
   /** Scans the next entries, wrapping around at the end, and removes those below this height with the next `add`. */
@@ -51,7 +79,11 @@ export class BlockIndex {
     const last = entries.length === count ? entries.at(-1) : undefined;
     this.#sweepCursor = last && Buffer.from(last.key);
     for (const { key, value } of entries)
-      if (!LAST_HEIGHT_KEY.equals(key) && value.readBigUInt64BE(0) < firstHeight) void this.#root.remove(key);
+      if (!LAST_HEIGHT_KEY.equals(key) && this.#decode(key, value).height < firstHeight) void this.#root.remove(key);
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return scrubLmdbFile(this.#dir, this.#root, pace, { checkRow });
   }
 
   close(): Promise<void> {
@@ -60,7 +92,12 @@ export class BlockIndex {
 
   #position(key: Buffer): TxPosition | undefined {
     const found = this.#root.getBinary(key);
-    return found && { height: Number(found.readBigUInt64BE(0)), index: found.readUInt32BE(8) };
+    return found && this.#decode(key, found);
+  }
+
+  #decode(key: Buffer, row: Buffer): TxPosition {
+    if (!isIntact(key, row)) throw reportDamage({ file: dataFileIn(this.#dir), problem: WRONG_CHECKSUM });
+    return { height: Number(row.readBigUInt64BE(0)), index: row.readUInt32BE(8) };
   }
 }
 

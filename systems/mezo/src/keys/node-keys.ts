@@ -1,5 +1,7 @@
 /** The two Ed25519 keys of a node, in CometBFT's files. One proves its identity to peers, the other signs its votes. */
+
 import { createHash, randomBytes } from "node:crypto";
+import { DamageError } from "@coracle/base/integrity";
 import { createKey, nodeIdOf } from "@coracle/bft";
 import { base64, hex } from "@scure/base";
 import { codeOf, MezoError } from "../errors.ts";
@@ -82,6 +84,17 @@ export async function readKey(path: string): Promise<Ed25519Key> {
     if (hex.encode(key.publicKey) === hex.encode(bytes.slice(32))) return key;
   }
   throw new MezoError("invalid", `${path} holds no Ed25519 key of CometBFT. Take it from your backup.`);
+}
+
+/** Rejects with a DamageError if a file has lost its key. The public key in it serves as the checksum. */
+export async function checkKeys(files: { readonly nodeKey: string; readonly validatorKey: string }): Promise<void> {
+  for (const file of [files.nodeKey, files.validatorKey])
+    await readKey(file).catch((error: Error) => {
+      // An error with a cause says that the file could not be read, and nothing about its content.
+      throw codeOf(error) === "invalid" && !error.cause
+        ? new DamageError({ file, problem: "it holds no valid key" })
+        : error;
+    });
 }
 
 const tryDecodeBase64 = (text: string): Uint8Array | undefined => {

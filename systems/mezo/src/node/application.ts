@@ -6,7 +6,9 @@
  * The bridge rides on consensus: validators put the deposits that they see on Ethereum into their vote extensions, and
  * the next block must begin with a system call that mints those on which the votes agree (see minting.ts).
  */
+import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { DamageError } from "@coracle/base/integrity";
 import type {
   Application,
   BftLogger,
@@ -34,13 +36,18 @@ import {
 import type { Votes } from "../bridge/agreement.ts";
 import { decodeExtension } from "../bridge/extension.ts";
 import { MezoError } from "../errors.ts";
-import { beginsWithSystemCall, surplusOf, systemCallAfter } from "./minting.ts";
+import { beginsWithSystemCall, mintsOnlyDeposits, surplusOf, systemCallAfter } from "./minting.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
 /** Room for the parts of a block that are not from the pool: the header, RLP list prefixes, and the system call. */
 const RESERVED_BYTES = 4096;
 
+/** The problem of a node that can't execute a decided block. */
+export const DIVERGED = "it gives another result than two thirds of the validators have committed";
+
 export interface ApplicationOptions {
+  /** Named as damaged if a decided block does not fit the chain. */
+  readonly chainDir: string;
   readonly node: ChainNode;
   /** Handles a transaction that a peer has sent. `senderOf` knows senders that were recovered for a proposal. */
   readonly submit: (raw: Uint8Array, senderOf: (hash: Hash) => Address | undefined, context: BroadcastContext) => void;
@@ -153,7 +160,8 @@ export class EvmApplication implements Application {
     const parentState = chain.reader.state(header.parentHash);
     // After a crash, the last block may already be on the chain.
     if (!areEqual(chain.headHash, hash)) {
-      const { candidate, surplus } = executed ?? this.#cacheExecuted(payload, chain.check(block));
+      const { candidate, surplus } = executed ?? this.#cacheExecuted(payload, this.#checkDecided(block));
+      assert(mintsOnlyDeposits(chain.state, candidate), "A block must mint no more than the deposits that it lists.");
       this.#surplus += surplus;
       chain.add(candidate);
     }
@@ -179,6 +187,17 @@ export class EvmApplication implements Application {
       { validator, operator, height, round },
       "a validator voted twice: its key is used in two places, or it cheats. mezod poa kick removes it",
     );
+  }
+
+  /** Two thirds have executed the block and found it valid. If it fails here, then this node is wrong. */
+  #checkDecided(block: Block): Candidate {
+    try {
+      return this.#chain.check(block);
+    } catch (cause) {
+      if (!(cause instanceof EvmError && cause.code === "invalid-block")) throw cause;
+      this.#options.logger?.warn({ reason: cause.message }, "a decided block is not valid on this node");
+      throw new DamageError({ file: this.#options.chainDir, problem: DIVERGED }, { cause });
+    }
   }
 
   #requiredSystemCall(votes: Votes): SystemCall | undefined {

@@ -1,26 +1,36 @@
 /** Writes a node's chain to a stream, and restores it. Keys and the validator's last-signed state are not included. */
+
 import { once } from "node:events";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { renameDurably } from "@coracle/base/files";
-import { type Chain, openChain, openCopy, toHex } from "@coracle/evm";
+import { Quarantine } from "@coracle/base/integrity";
+import { type Chain, checkChainFiles, openChain, openCopy, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
+import { MezoError } from "../errors.ts";
 import type { LastBlock } from "../genesis/consensus-start.ts";
 import { readGenesis } from "../genesis/node.ts";
 import type { Home } from "../home.ts";
+import { ignoresDamage } from "../toml/environment.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { configuredHome } from "./paths.ts";
 import { validatorPoolAt } from "./validators.ts";
 
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
 
-/** Writes a copy of the chain. Also works while the node runs. */
+/** Writes a copy of the chain. Also works while the node runs. Rejects with a DamageError if a restore would refuse it. */
 export async function writeCopy(home: Home, output: Writable): Promise<NewestBlock> {
   const { data } = await configuredHome(home);
+  if ((await Quarantine.open(data)).phase === "copying")
+    throw new MezoError("missing", "This node is being repaired, and has only a part of the chain. Back up another.");
+  if (!ignoresDamage()) await checkChainFiles(join(data, "evm"));
   const copy = openCopy(join(data, "evm"));
-  for (const item of copy.items()) if (!output.write(item)) await once(output, "drain");
-  await copy.close();
+  try {
+    for (const item of copy.items()) if (!output.write(item)) await once(output, "drain");
+  } finally {
+    await copy.close();
+  }
   return { height: Number(copy.newest.number), hash: toHex(copy.newest.hash) };
 }
 
@@ -45,9 +55,11 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     const chain = await openChain({ dir: draft, ...chainOptions(await readGenesis(genesis)) });
     const newest = await restoreChain(chain, chunks).finally(() => chain.close());
     // Delete the blocks of consensus first: a chain without them asks its peers for them.
-    const old = (await readdir(data)).filter((name) => name.startsWith("consensus") || name === "snapshots");
-    for (const name of [...old, "evm"]) await rm(join(data, name), { recursive: true, force: true });
+    const old = (await readdir(data)).filter((name) => name.startsWith("consensus"));
+    for (const name of [...old, "snapshots", "comet", "evm"])
+      await rm(join(data, name), { recursive: true, force: true });
     await renameDurably(draft, join(data, "evm"));
+    await (await Quarantine.open(data)).clear();
     return newest;
   } finally {
     await unlock();

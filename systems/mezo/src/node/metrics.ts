@@ -12,6 +12,8 @@ export interface MetricsOptions {
   /** Returns undefined while the node is being opened. */
   readonly node: () => MezoNode | undefined;
   readonly isCatchingUp: () => boolean;
+  /** Whether a decided block has failed on this node, which is not repaired yet. */
+  readonly hasDiverged: () => boolean;
   /** The public key of this node's votes. */
   readonly publicKey: string;
 }
@@ -41,6 +43,12 @@ export function registerMetrics(options: MetricsOptions): (stored: StoredBlock) 
         this.set(value());
       },
     });
+  const differs: Gauge = new Gauge({
+    name: "mezo_result_differs",
+    help: "1 from when a decided block is not valid on this node until the node is repaired",
+    registers: [registry],
+    collect: () => differs.set(Number(options.hasDiverged())),
+  });
   for (const [name, [help, value]] of Object.entries(GAUGES))
     scrapedGauge(name, help, () => {
       const opened = node();

@@ -14,7 +14,7 @@ import {
 import { agreedLocks, type Votes } from "../bridge/agreement.ts";
 import type { BridgeChainState } from "../bridge/overview.ts";
 import { addresses } from "../precompiles/addresses.ts";
-import { mintingInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
+import { mintedBy, mintingInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
@@ -97,4 +97,12 @@ export function surplusOf(
     changed.reduce((sum, address) => sum + (reader.account(address)?.balance ?? 0n), 0n);
   const bridged = (reader: StateReader) => bridgeStateAt(reader).minted.number - bridgeStateAt(reader).withdrawn.number;
   return growthOf(balances) - growthOf(bridged) + burnt;
+}
+
+/** `surplusOf` takes the bridge's counter at its word. This compares the counter with the block's system call. */
+export function mintsOnlyDeposits(before: StateReader, { block, state }: Pick<Candidate, "block" | "state">): boolean {
+  const [first] = block.transactions;
+  let deposited = 0n;
+  for (const { amount } of first?.isSystem ? mintedBy(first.data) : []) deposited += amount;
+  return bridgeStateAt(state.reader).minted.number - bridgeStateAt(before).minted.number <= deposited;
 }

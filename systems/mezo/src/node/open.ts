@@ -2,6 +2,7 @@
  * Assembles a node: opens the EVM chain and its transaction pool, the bridge to Ethereum, and consensus, which calls
  * the chain through `EvmApplication`. A "revision" is the last number of the chain's id, and rises with each restore.
  */
+import { type Pace, partOf } from "@coracle/base/integrity";
 import {
   type Bft,
   type BftLogger,
@@ -25,6 +26,7 @@ import { Bridge, type BridgeOptions } from "./bridge.ts";
 import { bridgeMethods } from "./bridge-methods.ts";
 import { progressOf, syncStatusOf } from "./consensus.ts";
 import { chainOptions } from "./evm-genesis.ts";
+import { consensusFolder } from "./paths.ts";
 import { SnapshotFiles, type SnapshotSettings } from "./snapshots.ts";
 import { lagOf } from "./sync-status.ts";
 import { TransactionGossip } from "./transaction-gossip.ts";
@@ -33,7 +35,7 @@ import { votersOf } from "./validators.ts";
 /** Options that are passed on to consensus unchanged. */
 type ConsensusOptions = Pick<
   BftOptions,
-  "limits" | "tls" | "connections" | "skipsPause" | "watchedHeights" | "halt" | "onBlock"
+  "limits" | "tls" | "connections" | "skipsPause" | "watchedHeights" | "halt" | "onBlock" | "holdsLock" | "onDamage"
 >;
 
 export interface MezoNodeOptions extends ConsensusOptions {
@@ -55,6 +57,8 @@ export interface MezoNodeOptions extends ConsensusOptions {
   readonly keptStates?: number;
   /** Whether to forward transactions to peers. Default: true. */
   readonly broadcasts?: boolean;
+  /** Opens the chain without checking its files. */
+  readonly ignoresDamage?: boolean;
   readonly logger?: BftLogger;
   /** Default: this node has no connection to Ethereum. */
   readonly bridge?: Omit<BridgeOptions, "chain" | "logger" | "onLocks">;
@@ -71,6 +75,8 @@ export interface MezoNode {
   readonly bridge: Bridge;
   /** Returns the coins that blocks have created out of nothing. Always 0 unless there is a fault. */
   readonly surplus: () => bigint;
+  /** Checks the chain, the blocks of consensus, the sign state, the record of Ethereum and the snapshots. */
+  scrub(pace: Pace): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -80,13 +86,23 @@ const MIN_KEPT_STATES = 1000;
 /** Opens the chain and consensus. Call `bft.start` to let the node take part. */
 export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const { dir, genesis, nodeKey, validatorKey, pool: limits, keptStates, broadcasts = true, ...rest } = options;
-  const { snapshots = { interval: 0, keepRecent: 0 }, bridge: ethereum, ...consensus } = rest;
+  const { snapshots = { interval: 0, keepRecent: 0 }, bridge: ethereum, ignoresDamage, ...consensus } = rest;
   const chainDir = `${dir}/evm`;
   const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
   const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
   // The number of blocks whose state is kept.
   const history = keptStates && Math.min(keptStates, keepFrom ? Math.max(retained, MIN_KEPT_STATES) : keptStates);
-  const chain = await openChain({ dir: chainDir, ...chainOptions(genesis), history, keepFrom });
+  const record = identityFile(`${dir}/ethereum.json`);
+  await record.read();
+  const chain = await openChain({
+    dir: chainDir,
+    ...chainOptions(genesis),
+    history,
+    keepFrom,
+    ignoresDamage,
+    onDamage: options.onDamage,
+    onMigration: () => options.logger?.info({}, "verifying the chain of an earlier release, and adding checksums"),
+  });
   const { limit, oldest } = chain.stateHistory;
   options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
   const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = consensusStartOf(genesis);
@@ -103,7 +119,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     if (Number(chain.head.number) === firstHeight - 1) requireSameValidators(validators, votersOf(chain.state));
     const bridge = new Bridge({
       chain,
-      record: identityFile(`${dir}/ethereum.json`),
+      record,
       ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
       depositStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
       isBehind: () => !bft || lagOf(syncStatusOf({ bft }), Date.now()) !== undefined,
@@ -122,14 +138,14 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       submit: (raw, senderOf, context) => gossip.addFromPeer(raw, senderOf, context),
       publicKey,
       revision,
+      chainDir,
       extensionAfter: (state) => bridge.extensionAfter(state),
       logger: options.logger,
     });
     let bft: Bft | undefined;
     bft = await openBft({
       ...consensus,
-      // Each revision has its own folder, because blocks that an earlier revision decided are not part of this one.
-      dir: `${dir}/consensus${revision === 1 ? "" : `-${revision}`}`,
+      dir: `${dir}/${consensusFolder(revision)}`,
       genesis: {
         chainId: genesis.chain_id,
         // Only the first validators. Blocks contain all later changes.
@@ -150,9 +166,14 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     });
     const opened = bft;
     const stop = async (): Promise<void> => {
-      await opened.stop();
       await snapshotFiles.stop();
-      await chain.close();
+      await opened.stop().finally(() => chain.close());
+    };
+    const scrub = async (pace: Pace): Promise<void> => {
+      await record.read();
+      await chain.scrub(partOf(pace, 0, 0.7));
+      await opened.scrub(partOf(pace, 0.7, 1));
+      await snapshotFiles.scrub(pace);
     };
     const { service } = node;
     service.subscribe(({ type }) => type === "pending" && opened.wake());
@@ -170,6 +191,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       bridge,
       surplus: () => application.surplus,
       service: { ...service, pool, mirroredPool: node.pool, network, subscribe, extension: bridgeMethods(bridge) },
+      scrub,
       stop,
     };
   } catch (error) {

@@ -13,6 +13,11 @@ export const filesOf = ({ dir }: Pick<Home, "dir">, settings: Settings) => ({
   signState: resolve(dir, settings.priv_validator_state_file),
 });
 
+export type NodePaths = ReturnType<typeof filesOf>;
+
+/** Each revision has its own folder, because blocks that an earlier revision decided are not part of this one. */
+export const consensusFolder = (revision: number): string => (revision === 1 ? "consensus" : `consensus-${revision}`);
+
 /** The home with the paths that the running node uses. Rejects with MezoError `config` if the settings are wrong. */
 export const configuredHome = async (home: Home): Promise<Home & { readonly data: string }> => ({
   ...home,

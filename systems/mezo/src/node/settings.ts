@@ -66,11 +66,12 @@ export function consensusOptions(settings: Settings) {
 }
 
 /** Options for joining a chain with a snapshot, and for providing snapshots to others. */
-export function joiningOptions(settings: Settings) {
+export function joiningOptions(settings: Settings, wantsSnapshot = false) {
   const [height, hash] = [settings["statesync.trust_height"], settings["statesync.trust_hash"].toLowerCase()];
   const trust = height > 0 && hash !== "" ? { height, hash } : undefined;
+  const timeoutMs = wantsSnapshot ? undefined : settings["statesync.discovery_time"];
   return {
-    stateSync: settings["statesync.enable"] ? { trust, timeoutMs: settings["statesync.discovery_time"] } : undefined,
+    stateSync: settings["statesync.enable"] || wantsSnapshot ? { trust, timeoutMs } : undefined,
     snapshots: {
       interval: settings["state-sync.snapshot-interval"],
       keepRecent: settings["state-sync.snapshot-keep-recent"],

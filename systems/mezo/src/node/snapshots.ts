@@ -2,13 +2,15 @@
  * Snapshots for nodes that join late: regular copies of the chain that are made while it continues, and copies received
  * from peers.
  */
+import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { renameDurably } from "@coracle/base/files";
+import { renameDurably, replaceFile } from "@coracle/base/files";
+import { DamageError, type Pace, unpaced } from "@coracle/base/integrity";
 import type { BftLogger, Snapshots } from "@coracle/bft";
 import { type Chain, writeCopy } from "@coracle/evm";
-import { messageOf } from "../errors.ts";
+import { codeOf, messageOf } from "../errors.ts";
 
 export interface SnapshotSettings {
   /** The number of blocks between two snapshots. 0 turns them off. */
@@ -49,6 +51,28 @@ export class SnapshotFiles implements Snapshots {
     return { height: BigInt(height), chunks: createReadStream(this.#fileOf(height)) };
   }
 
+  async prepare(minHeight: bigint): Promise<bigint | undefined> {
+    const [height = -1] = await this.#heights();
+    if (height >= minHeight) return BigInt(height);
+    const { interval, chain } = this.#options;
+    if (interval > 0 && chain.head.number >= minHeight && !this.#stopping.signal.aborted)
+      this.#writing ??= this.#write();
+    return undefined;
+  }
+
+  /** Rejects with a DamageError. A node that takes a snapshot verifies it anyway, but would then be left without one. */
+  async scrub(pace: Pace): Promise<void> {
+    for (const file of (await this.#heights()).map((height) => this.#fileOf(height))) {
+      try {
+        if ((await readFile(checksumFile(file), "utf8")) !== (await checksumOf(file, pace)))
+          throw new DamageError({ file, problem: "its checksum does not match" });
+      } catch (error) {
+        // The snapshot was just pruned, or is of an earlier release.
+        if (codeOf(error) !== "ENOENT") throw error;
+      }
+    }
+  }
+
   restore(_height: bigint, chunks: AsyncIterable<Uint8Array>, appHash: Uint8Array): Promise<Uint8Array> {
     return this.#options.chain.restore(chunks, appHash);
   }
@@ -68,9 +92,12 @@ export class SnapshotFiles implements Snapshots {
         { dir: chainDir, file: draft, blocks: SNAPSHOT_BLOCKS },
         this.#stopping.signal,
       );
-      await renameDurably(draft, this.#fileOf(Number(number)));
+      const file = this.#fileOf(Number(number));
+      await removeSnapshot(file);
+      await renameDurably(draft, file);
+      await replaceFile(checksumFile(file), await checksumOf(file, unpaced));
       const old = keepRecent > 0 ? (await this.#heights()).slice(keepRecent) : [];
-      for (const height of old) await rm(this.#fileOf(height), { force: true });
+      for (const height of old) await removeSnapshot(this.#fileOf(height));
       logger?.info({ height: Number(number) }, "snapshot made for nodes that join");
     } catch (error) {
       // Not fatal: other nodes can still join with an older snapshot or with the blocks.
@@ -92,4 +119,19 @@ export class SnapshotFiles implements Snapshots {
       .map(Number)
       .sort((a, b) => b - a);
   }
+}
+
+const checksumFile = (snapshot: string): string => `${snapshot}.sha256`;
+
+async function checksumOf(file: string, pace: Pace): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const chunk of createReadStream(file)) {
+    hash.update(chunk);
+    await pace();
+  }
+  return hash.digest("hex");
+}
+
+async function removeSnapshot(file: string): Promise<void> {
+  for (const path of [checksumFile(file), file]) await rm(path, { force: true });
 }

@@ -2,6 +2,7 @@
  * Reads withdrawals and the validator set from this node's chain, for `WithdrawalWatch`, which gets them paid on
  * Ethereum.
  */
+import assert from "node:assert/strict";
 import { type Address, type Chain, toHex } from "@coracle/evm";
 import type { ValidatorSetView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
@@ -20,7 +21,15 @@ export const withdrawalSources = (
     return {
       count: state.withdrawalCount.number,
       token: state.sourceToken.address,
-      get: (index) => state.withdrawal(index),
+      get(index) {
+        const withdrawal = state.withdrawal(index);
+        // A signature can't be taken back.
+        assert(
+          withdrawal.amount <= state.withdrawn.number,
+          "A withdrawal can't exceed the coins that were burnt for all.",
+        );
+        return withdrawal;
+      },
       timeOf: (index) => timeOf(chain, index),
     };
   },

@@ -45,3 +45,6 @@ export function environmentValues(env: Readonly<Record<string, string | undefine
   }
   return { values, mistakes, warnings };
 }
+
+/** Whether the operator wants what is readable of a damaged last copy. */
+export const ignoresDamage = (): boolean => process.env.IGNORE_DAMAGE === "true";

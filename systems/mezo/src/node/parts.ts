@@ -1,0 +1,221 @@
+/**
+ * The parts of a running node that use its data, in the order in which they start. Ethereum's JSON-RPC and CometBFT's
+ * RPC run on threads of their own. The "sidecar" is the separate process through which the bridge talks to Ethereum.
+ */
+
+import { damageIn, type MemberDigest, type Pace, partOf } from "@coracle/base/integrity";
+import type { Bft, BftLogger, StoredBlock } from "@coracle/bft";
+import { backendSource, serveRpc } from "@coracle/evm";
+import { type HealthServer, registerRpcMetrics } from "@coracle/pod";
+import { hex } from "@scure/base";
+import type { SidecarClient } from "../bridge/client.ts";
+import { settledOf } from "../bridge/settled.ts";
+import { watchIndex } from "../comet/block-index.ts";
+import type { NodeInfo } from "../comet/environment.ts";
+import { serveComet } from "../comet/thread.ts";
+import type { Genesis } from "../genesis/types.ts";
+import type { Home } from "../home.ts";
+import { unlockedAccounts } from "../keys/keyring.ts";
+import { checkKeys, type Ed25519Key } from "../keys/node-keys.ts";
+import { machineUrl } from "../precompiles/precompiles.ts";
+import { ignoresDamage } from "../toml/environment.ts";
+import type { Settings } from "../toml/keys.ts";
+import { versionOf } from "../version.ts";
+import { DIVERGED } from "./application.ts";
+import { registerBridgeMetrics } from "./bridge-metrics.ts";
+import { bridgeReads } from "./bridge-reads.ts";
+import { consensusOf, syncStatusOf } from "./consensus.ts";
+import { logMissedBlocks } from "./consensus-log.ts";
+import { evmGenesis } from "./evm-genesis.ts";
+import { registerMetrics } from "./metrics.ts";
+import { type MezoNode, openNode } from "./open.ts";
+import { filesOf } from "./paths.ts";
+import type { Repair } from "./repair.ts";
+import { cometRpc, consensusOptions, ethereumRpc, joiningOptions, keptStates, poolLimits } from "./settings.ts";
+import { takePermits } from "./signing-permit.ts";
+import { statusOf } from "./status.ts";
+import type { Session } from "./supervisor.ts";
+import { lagOf } from "./sync-status.ts";
+
+export interface PartsOptions {
+  readonly home: Home;
+  readonly settings: Settings;
+  readonly genesis: Genesis;
+  readonly keys: { readonly nodeKey: Ed25519Key; readonly validatorKey: Ed25519Key };
+  readonly health: HealthServer;
+  readonly log: BftLogger;
+  readonly sidecar: SidecarClient;
+}
+
+export class NodeParts {
+  readonly #options: PartsOptions;
+  readonly #repair: Repair;
+  readonly #publicKey: string;
+  readonly #recordMetrics: (stored: StoredBlock) => void;
+  readonly #onCalls: ReturnType<typeof registerRpcMetrics>;
+  #mezo: MezoNode | undefined;
+
+  /** Adds the node's metrics, status and readiness check to `health`. */
+  constructor(options: PartsOptions, repair: Repair) {
+    const { settings, health, keys } = options;
+    this.#options = options;
+    this.#repair = repair;
+    this.#publicKey = hex.encode(keys.validatorKey.publicKey);
+    this.#recordMetrics = registerMetrics({
+      registry: health.metrics,
+      namespace: settings["instrumentation.namespace"],
+      node: () => this.#mezo,
+      isCatchingUp: () => this.#lagReason !== undefined,
+      hasDiverged: () => repair.problem?.problem === DIVERGED,
+      publicKey: this.#publicKey,
+    });
+    this.#onCalls = registerRpcMetrics([health.metrics], "mezo");
+    registerBridgeMetrics(health.metrics, () => this.#mezo);
+    health.serveJson("/status", () => this.#status);
+    health.ready("chain", () => this.#lagReason);
+  }
+
+  /** See `SupervisorOptions.start`. */
+  async start(session: Session): Promise<(pace: Pace) => Promise<void>> {
+    const paths = filesOf(this.#options.home, this.#options.settings);
+    const index = await watchIndex(`${paths.data}/comet`, session.onDamage);
+    session.defer(index.close);
+    const mezo = await this.#open(session);
+    // Start consensus before the interfaces, because these take longer to start than a block may wait.
+    await this.#joinConsensus(session, mezo.bft);
+    // Clients and the bridge must not see the chain go back to its first block.
+    await this.#repair.catchUp(mezo.bft, session.signal);
+    const bridge = mezo.bridge.run(session.signal).catch(session.fail);
+    session.defer(() => bridge);
+    await this.#startJsonRpc(session, mezo);
+    await this.#startComet(session, mezo);
+    session.signal.throwIfAborted();
+    await this.#repair.finish();
+    return async (pace) => {
+      await checkKeys(paths);
+      await mezo.scrub(partOf(pace, 0, 0.95));
+      await pace();
+      await index.scrub(partOf(pace, 0.95, 1));
+    };
+  }
+
+  digests(member: string): readonly MemberDigest[] {
+    return this.#mezo?.node.chain.digests(member) ?? [];
+  }
+
+  get #status(): object {
+    return this.#mezo ? { ...statusOf(this.#mezo, Date.now()), bridge: this.#mezo.bridge.health() } : {};
+  }
+
+  /** Why this node is not up to date; undefined if it is. */
+  get #lagReason(): string | undefined {
+    return this.#mezo ? lagOf(syncStatusOf(this.#mezo), Date.now()) : "the chain is being opened";
+  }
+
+  async #open(session: Session): Promise<MezoNode> {
+    const { home, settings, genesis, keys, log } = this.#options;
+    const { data, signState } = filesOf(home, settings);
+    const logMissed = logMissedBlocks(log);
+    const mezo = await openNode({
+      ...consensusOptions(settings),
+      ...joiningOptions(settings, this.#repair.wantsSnapshot),
+      holdsLock: true,
+      onDamage: session.onDamage,
+      ignoresDamage: ignoresDamage(),
+      dir: data,
+      genesis,
+      ...keys,
+      signStateFile: signState,
+      pool: poolLimits(settings),
+      keptStates: keptStates(settings),
+      broadcasts: settings["mempool.broadcast"],
+      logger: log,
+      bridge: {
+        sidecar: this.#options.sidecar,
+        accounts: await unlockedAccounts(home),
+        settled: settledOf(settings["bridge.settled-withdrawals"]),
+      },
+      onBlock: (stored) => {
+        this.#recordMetrics(stored);
+        logMissed(stored);
+      },
+    });
+    this.#mezo = mezo;
+    session.defer(() => {
+      this.#mezo = undefined;
+      return mezo.stop();
+    });
+    return mezo;
+  }
+
+  get #chainOptions(): Parameters<typeof backendSource>[1] {
+    const { home, settings, genesis } = this.#options;
+    return { dir: `${filesOf(home, settings).data}/evm`, config: evmGenesis(genesis).config, machine: machineUrl };
+  }
+
+  async #startJsonRpc(session: Session, mezo: MezoNode): Promise<void> {
+    const { settings, log } = this.#options;
+    if (!settings["json-rpc.enable"]) return;
+    const backend = backendSource(mezo.service, { ...this.#chainOptions, reads: bridgeReads });
+    const server = await serveRpc({
+      ...ethereumRpc(settings),
+      backend,
+      onCalls: this.#onCalls,
+      onExit: (error) => log.warn({ reason: error?.message }, "restarting the thread of JSON-RPC, which has ended"),
+    });
+    session.defer(() => server.stop());
+    log.info({ http: server.http, ws: server.ws }, "JSON-RPC is served");
+  }
+
+  async #startComet(session: Session, mezo: MezoNode): Promise<void> {
+    const { home, settings, log } = this.#options;
+    if (settings["rpc.laddr"] === "") return;
+    const { host, port, close } = await serveComet({
+      ...cometRpc(settings, home),
+      dir: `${filesOf(home, settings).data}/comet`,
+      nodeInfo: this.#nodeInfo,
+      consensus: consensusOf(mezo),
+      service: mezo.service,
+      chain: this.#chainOptions,
+      onExit: (reason) => log.warn({ reason }, "restarting the thread of CometBFT's RPC, which has ended"),
+    });
+    session.defer(close);
+    log.info({ host, port }, "CometBFT's RPC is served");
+  }
+
+  get #nodeInfo(): NodeInfo {
+    const { home, settings, genesis, keys } = this.#options;
+    return {
+      chainId: genesis.chain_id,
+      nodeId: keys.nodeKey.id,
+      moniker: settings.moniker || "mezod",
+      version: versionOf(),
+      publicKey: this.#publicKey,
+      listenAddress: addressOf(settings["p2p.external_address"] || settings["p2p.laddr"]),
+      rpcAddress: addressOf(settings["rpc.laddr"]),
+      peers: consensusOptions(settings).peers,
+      hasIndex: settings["tx_index.indexer"] !== "null",
+      genesisFile: filesOf(home, settings).genesis,
+      commitMs: settings["rpc.timeout_broadcast_tx_commit"],
+    };
+  }
+
+  async #joinConsensus(session: Session, bft: Bft): Promise<void> {
+    const { home, settings, log } = this.#options;
+    session.signal.throwIfAborted();
+    await bft.start();
+    // Unless the reason is damage, the process restarts, which may remove the cause.
+    void bft.ended.then((reason) => reason && session.fail(reason));
+    // A damaged node does not vote while its interfaces close. `MezoNode.stop` gets the result.
+    session.signal.addEventListener("abort", () => {
+      if (damageIn(session.signal.reason)) bft.stop().catch(() => undefined);
+    });
+    const stopPermitWatch = await takePermits(filesOf(home, settings).signState, () => {
+      log.warn({}, "an operator has allowed this validator to sign");
+      bft.allowSigning();
+    });
+    session.defer(stopPermitWatch);
+  }
+}
+
+const addressOf = (text: string): string => (text.includes("://") ? text : `tcp://${text}`);
