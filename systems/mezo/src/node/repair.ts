@@ -87,9 +87,10 @@ export class Repair {
     const damage = this.#damage;
     if (!damage) return;
     const { from, names } = this.planFor(damage);
+    // Damage that comes back at once must not keep the process busy.
+    await pause(POLL_MS, signal);
     const height = await this.#untilSignerIsIntact(signal);
-    if (from === "operator") await pause(POLL_MS, signal);
-    else {
+    if (from !== "operator") {
       if (from === "peers" && quarantine.phase !== "approved") await this.#untilSource(damage, height, signal);
       await quarantine.markDamaged(damage);
       await quarantine.approve();

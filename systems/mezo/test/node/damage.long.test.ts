@@ -7,8 +7,7 @@ import { watchValidators } from "@coracle/bft";
 import { Random } from "@coracle/sim";
 import { copyVolume, damageFile, damageSeeds, dataFiles, eventually, FILE_DAMAGES, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
-import { nextRevision } from "../../src/genesis/consensus-start.ts";
-import { readGenesis } from "../../src/genesis/node.ts";
+import { consensusStartOf, nextRevision } from "../../src/genesis/consensus-start.ts";
 import { restoreCopy, writeCopy } from "../../src/node/copies.ts";
 import { CHAIN_ID } from "../genesis/fixtures.ts";
 import { startTestnet } from "./processes.ts";
@@ -39,7 +38,8 @@ describe("one of four validators", { timeout: 180_000 }, () => {
   beforeAll(async () => {
     net = await startTestnet(join(dir, "four"), 4);
     const locate = (id) => ({ host: "127.0.0.1", port: net.validators[net.ids.indexOf(id)].ports.p2p });
-    monitor = watchValidators({ chainId: CHAIN_ID, peers: net.ids, locate });
+    const validators = consensusStartOf(net.genesis).validators.map(({ publicKey }) => publicKey);
+    monitor = watchValidators({ validators, chainId: CHAIN_ID, peers: net.ids, locate });
     for (const validator of net.validators) await validator.untilSigning();
     await net.pay(net.validators[0]);
   }, 120_000);
@@ -179,7 +179,7 @@ it("a lone validator names its damaged file, moves nothing, makes no backup, and
   await lone.kill();
 
   const last = await restoreCopy(lone.home, createReadStream(join(dir, "intact")));
-  const genesis = nextRevision(await readGenesis(lone.home.genesis), last);
+  const genesis = nextRevision(net.genesis, last);
   writeFileSync(lone.home.genesis, JSON.stringify(genesis));
   lone.start({ MEZOD_CHAIN_ID: genesis.chain_id });
   await net.pay(lone);

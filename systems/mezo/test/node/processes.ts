@@ -104,7 +104,7 @@ class Validator {
 }
 
 export async function startTestnet(dir, count) {
-  await createTestnet({ dir, chainId: CHAIN_ID, validators: count, prefix: "v", domain: "" });
+  const genesis = await createTestnet({ dir, chainId: CHAIN_ID, validators: count, prefix: "v", domain: "" });
   const validators = [];
   for (let n = 0; n < count; n++) validators.push(new Validator(dir, `v${n}`, await freePorts(3)));
   const ids = await Promise.all(validators.map(async ({ home }) => (await readKey(home.nodeKey)).id));
@@ -129,5 +129,12 @@ export async function startTestnet(dir, count) {
     const { blockNumber } = await poll(() => validator.rpc("eth_getTransactionReceipt", hash), Boolean);
     payments.push({ hash, blockNumber, balance: (nonce + 1n) * AMOUNT });
   };
-  return { validators, ids, payments, pay, kill: () => Promise.all(validators.map((validator) => validator.kill())) };
+  return {
+    genesis,
+    validators,
+    ids,
+    payments,
+    pay,
+    kill: () => Promise.all(validators.map((validator) => validator.kill())),
+  };
 }
