@@ -243,7 +243,7 @@ export class FaultRun {
     const firstWrite = writeTimes.find((time) => time >= (term?.atMs ?? outageAt ?? atMs));
     return {
       fault,
-      target: leader.name,
+      target: injection.target ?? leader.name,
       how: injection.how,
       atMs,
       detectedMs: since(firstFailure),

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
-import { type CopiesContext, membersLike, requireCopies } from "../storage/copies.ts";
+import { type CopiesContext, copiesOf, membersLike, requireCopies } from "../storage/copies.ts";
 import { type FileDamage, requireEmbeddedCluster, strike } from "./fault-objects.ts";
 import { hasRestarted } from "./signals.ts";
 import type { Fault } from "./types.ts";
@@ -16,7 +16,7 @@ export interface StorageContext
 }
 
 interface StorageFault {
-  /** `whose` is as in "the leader's". */
+  readonly prefersFollower?: true;
   summary(whose: string): string;
   /** Resolves with what was done, once the pods have started again. Rejects with `impossible` if nothing was. */
   inject(context: StorageContext, pod: Pod): Promise<string>;
@@ -44,9 +44,11 @@ const cutPower = (context: StorageContext, pods: readonly Pod[]): Promise<string
 
 const STORAGE_FAULTS = {
   "bit-flip": { summary: (whose) => `one bit of ${whose} stored data flipped`, inject: damaging("bit-flip") },
-  "lost-tail": { summary: (whose) => `the end of one of ${whose} files lost`, inject: damaging("lost-tail") },
+  "lost-tail": { summary: (whose) => `the end of a file on ${whose} disk lost`, inject: damaging("lost-tail") },
   "old-volume": {
     summary: (whose) => `${whose} volume set back to a snapshot, and all members started together`,
+    // A leader that has restarted often lets the others go first, and would never get to spread its old data.
+    prefersFollower: true,
     inject: damaging("old-volume"),
   },
   "power-loss": {
@@ -89,22 +91,34 @@ function damageText(damage: readonly FileDamage[]): string {
   return shown.join("; ") || "no write was there to take back";
 }
 
+export interface Aim {
+  /** As in "the leader's". */
+  readonly whose: string;
+  /** Whether the pod that a fault is given leads. */
+  readonly isLeader: boolean;
+}
+
+type Inject = (context: StorageContext, pod: Pod) => Promise<{ readonly target: string; readonly how: string }>;
+
 /** Makes something of each storage fault, under the fault's name. */
-export const mapStorageFaults = <T>(whose: string, make: (summary: string, inject: StorageFault["inject"]) => T) =>
-  Object.fromEntries(
-    Object.entries(STORAGE_FAULTS).map(([name, { summary, inject }]) => [
-      name,
-      make(`${summary(whose)} (embedded cluster only)`, inject),
-    ]),
-  ) as Readonly<Record<keyof typeof STORAGE_FAULTS, T>>;
+export function mapStorageFaults<T>({ whose, isLeader }: Aim, make: (summary: string, inject: Inject) => T) {
+  const entries = Object.entries<StorageFault>(STORAGE_FAULTS).map(([name, fault]) => {
+    const hitsFollower = isLeader && fault.prefersFollower;
+    const inject: Inject = async (context, given) => {
+      const others = hitsFollower ? copiesOf(given, await context.pods()) : [];
+      const pod = others[Math.floor(context.random() * others.length)] ?? given;
+      return { target: nameOf(pod), how: await fault.inject(context, pod) };
+    };
+    return [name, make(`${fault.summary(hitsFollower ? "a follower's" : whose)} (embedded cluster only)`, inject)];
+  });
+  return Object.fromEntries(entries) as Readonly<Record<keyof typeof STORAGE_FAULTS, T>>;
+}
 
 export const storageFaults = mapStorageFaults(
-  "the leader's",
+  { whose: "the leader's", isLeader: true },
   (summary, inject): Fault => ({
     endsTerm: true,
     summary,
-    inject: async (input) => ({
-      how: await inject({ random: Math.random, pause: delay, ...input.context, ...input }, input.pod),
-    }),
+    inject: (input) => inject({ random: Math.random, pause: delay, ...input.context, ...input }, input.pod),
   }),
 );

@@ -44,6 +44,8 @@ export interface FaultInput {
 export interface Injection {
   /** What was really done, for the report. */
   readonly how: string;
+  /** The member that was hit. Default: the leader. */
+  readonly target?: string;
   /** Undoes the fault; undefined if there is nothing to undo. Always called, even if the drill is aborted. */
   readonly heal?: () => Promise<void>;
   /** Set if the fault partitions the leader. If writes still continue, the network does not enforce the partition. */

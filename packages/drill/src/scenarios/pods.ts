@@ -87,17 +87,22 @@ export type PodFault = (context: ScenarioContext, pod: Pod) => Promise<void>;
 
 /**
  * The scenarios that kill, delete or damage a pod, by name. `whose` describes the pod in summaries, as in "the leader's".
- * `scenarioOf` builds a scenario that chooses the pod, calls `fault`, and checks the outcome.
+ * `scenarioOf` builds a scenario that chooses the pod, calls `fault`, and checks the outcome. Set `isLeader` if it
+ * chooses the leader: `old-volume` then hits a follower.
  */
-export const podScenarios = <S>(whose: string, scenarioOf: (summary: string, fault: PodFault) => S) => ({
+export const podScenarios = <S>(
+  whose: string,
+  scenarioOf: (summary: string, fault: PodFault) => S,
+  { isLeader = false } = {},
+) => ({
   kill: scenarioOf(`SIGKILL to ${whose} process: it starts again on the same disk`, crashPod),
   crash: scenarioOf("another name for kill", crashPod),
   "crash-writing": scenarioOf("a kill while it writes to a slow disk (embedded cluster only)", crashWriting),
   "kill-pod": scenarioOf(`${whose} pod deleted without grace`, (context, pod) => replacePods(context, [pod], 0)),
   delete: scenarioOf(`${whose} pod deleted with its grace period`, (context, pod) => replacePods(context, [pod])),
-  ...mapStorageFaults(whose, (summary, inject) =>
+  ...mapStorageFaults({ whose, isLeader }, (summary, inject) =>
     scenarioOf(summary, async (context, pod) => {
-      context.log(await inject(context, pod));
+      context.log((await inject(context, pod)).how);
       await context.data?.awaitRepair();
     }),
   ),

@@ -15,6 +15,12 @@ export interface CopiesContext {
 export const membersLike = (pod: Pod, pods: readonly Pod[]): Pod[] =>
   pods.filter((other) => areAlike(pod, other) && other.metadata?.deletionTimestamp === undefined);
 
+/** The other members with the pod's data, by name. */
+export const copiesOf = (pod: Pod, pods: readonly Pod[]): Pod[] =>
+  membersLike(pod, pods)
+    .filter((other) => nameOf(other) !== nameOf(pod) && shardOfPod(other) === shardOfPod(pod))
+    .sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
+
 function areAlike(pod: Pod, other: Pod): boolean {
   const [owner, otherOwner] = [pod, other].map(({ metadata }) => metadata?.ownerReferences?.[0]);
   const [server, otherServer] = [pod, other].map(({ spec }) => spec?.containers[0]);
@@ -28,11 +34,9 @@ function areAlike(pod: Pod, other: Pod): boolean {
  */
 export async function requireCopies(context: CopiesContext, pod: Pod): Promise<string[]> {
   const { data } = context;
-  const isCopy = (other: Pod): boolean =>
-    nameOf(other) !== nameOf(pod) && shardOfPod(other) === shardOfPod(pod) && !data?.isSuspect(nameOf(other));
   let copies: Pod[] = [];
   await context.waitFor(`the other members with the data of ${nameOf(pod)} to be ready`, async () => {
-    copies = membersLike(pod, await context.pods()).filter(isCopy);
+    copies = copiesOf(pod, await context.pods()).filter((copy) => !data?.isSuspect(nameOf(copy)));
     return copies.every(isPodReady);
   });
   if (copies.length === 0)

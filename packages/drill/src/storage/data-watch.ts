@@ -84,8 +84,10 @@ export class DataWatch {
       if (this.isSuspect(name)) this.note(`${name} does not report on its data, and may still be damaged.`);
       return false;
     }
-    this.#suspects.delete(name);
-    this.note(finding ? `${name} repaired itself (${finding}).` : `${name} is intact, and reported no repair.`);
+    const couldHide = this.#suspects.delete(name);
+    if (finding) this.note(`${name} repaired itself (${finding}).`);
+    else if (couldHide)
+      this.note(`${name} is intact without a repair: it did not need those bytes, or wrote them anew.`);
     return finding !== undefined;
   }
 
