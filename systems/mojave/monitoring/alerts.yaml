@@ -23,6 +23,26 @@ groups:
         annotations:
           summary: One sequencer alone has every block. Without its disk they are lost.
           action: "kubectl get pods -n 1sixtech -l app=mojave-sequencer: bring the other one back. It copies what it lacks by itself."
+      - alert: MojaveDataDamaged
+        expr: mojave_data_damaged > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.pod }} has corrupt data, and is not repaired yet."
+          action: "coracle verify mojave names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-storage.md."
+      - alert: MojaveDataDiverged
+        expr: mojave_data_diverged > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.pod }} has other data than its peers, and nothing says who is right."
+          action: "Pause the blocks and back up each sequencer before you choose one: see docs/guides/mojave-storage.md."
+      - alert: MojaveDataRepaired
+        expr: increase(mojave_data_repairs_total[1d]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.pod }} had corrupt data and has repaired itself. Its disk is suspect."
+          action: "coracle status mojave names the file. Look at the node's kernel log, and replace the disk if it happens again."
       - alert: MojaveLeadersChange
         expr: sum(increase(mojave_terms_total[15m])) > 4
         labels: { severity: warning }

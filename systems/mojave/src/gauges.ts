@@ -1,4 +1,6 @@
 /** Prometheus gauges as tables. Their values are read when Prometheus asks. */
+
+import { damageIn } from "@coracle/base/integrity";
 import { Gauge, type Registry } from "prom-client";
 
 /** By the gauge's name without its prefix. */
@@ -18,7 +20,13 @@ export function addGauges<Source>(
       help,
       registers: [registry],
       collect() {
-        this.set(value(read(), Date.now()));
+        try {
+          this.set(value(read(), Date.now()));
+        } catch (error) {
+          // A failed scrape would also hide the metric that reports the damage.
+          if (!damageIn(error)) throw error;
+          this.set(Number.NaN);
+        }
       },
     });
 }

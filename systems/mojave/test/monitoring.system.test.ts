@@ -4,6 +4,7 @@ import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { registerBridgeMetrics } from "../src/bridge/metrics.ts";
+import { monitorData } from "../src/integrity/monitor.ts";
 import { registerCalls, registerMetrics as registerNode } from "../src/node/metrics.ts";
 import { registerMetrics as registerSequencer } from "../src/sequencer/metrics.ts";
 import { registerSettlementMetrics } from "../src/settlement/metrics.ts";
@@ -30,6 +31,7 @@ it("mojave exports every metric that the dashboard and the alerts use", () => {
   registerSettlementMetrics(registry, undefined as never);
   registerBridgeMetrics(registry, undefined as never);
   registerSignerMetrics(registry, undefined as never);
+  monitorData({ health: { metrics: registry, ready: () => {}, serveJson: () => {} } } as never);
   const prover = [...read("src/prover/run.ts").matchAll(/name: "(mojave_\w+)"/g)].map(([, name]) => name);
   const names = new Set([...registry.getMetricsAsArray().map(({ name }) => name), ...prover, ...OTHERS]);
   const alerts = parse(read("monitoring/alerts.yaml")).groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));

@@ -1,7 +1,12 @@
+import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { unpaced } from "@coracle/base/integrity";
+import { open } from "lmdb";
 import { describe, expect, it } from "vitest";
+import { Checkpoints } from "../src/records/checkpoints.ts";
 import { recordNames } from "../src/records/names.ts";
 import { openRecords } from "../src/records/store.ts";
+import { flip } from "./support/flip.ts";
 import { memoryRecords } from "./support/records.ts";
 import { tempDir } from "./support/temporary.ts";
 
@@ -29,4 +34,68 @@ describe.each([
     expect([...records.list("")]).toEqual([[two, value("new")]]);
     await records.close();
   });
+});
+
+const COINS = Array.from({ length: 300 }, (_, index) => [`coin/${1000 + index}`, value(`amount ${1000 + index}`)]);
+
+async function stored(name: string): Promise<string> {
+  const records = openRecords(join(dir, name), { isTemporary: true });
+  records.write(COINS);
+  await records.close();
+  return join(dir, name);
+}
+
+it.each([
+  ["its value", "amount 1150", 1],
+  ["its name, which then sorts earlier", "coin/1150", 0x40],
+  ["its name, which then sorts later", "coin/1150", 0x10],
+])("a record is neither returned nor called absent after a bit has flipped in %s", async (name, bytes, mask) => {
+  const path = await stored(name);
+  flip(join(path, "data.mdb"), bytes, 0, mask);
+  const records = openRecords(path);
+  expect(() => records.get("coin/1150")).toThrow("is damaged");
+  for (const isReversed of [false, true])
+    expect(() => [...records.list("coin/115", { isReversed })]).toThrow("is damaged");
+  expect(() => [...records.copy()]).toThrow("is damaged");
+  await expect(records.scrub(unpaced)).rejects.toThrow("is damaged");
+  await records.close();
+});
+
+it("records that have lost the mark of their format are not taken for an earlier version's", async () => {
+  const path = await stored("unmarked");
+  flip(join(path, "data.mdb"), " checksums", 1);
+  expect(() => openRecords(path)).toThrow("is damaged");
+});
+
+it("an earlier version's records are read as they are, and get their checksums once", async () => {
+  const path = join(dir, "earlier");
+  const rows = [...COINS, ["empty", value("")]];
+  const db = open({ path, encoding: "binary" });
+  db.transactionSync(() => rows.map(([name, bytes]) => db.putSync(name, Buffer.from(bytes))));
+  await db.close();
+  for (const isReadOnly of [true, false, false]) {
+    const records = openRecords(path, { isReadOnly });
+    expect([...records.list("")]).toEqual(rows);
+    if (!isReadOnly) await records.scrub(unpaced);
+    await records.close();
+  }
+});
+
+it.each([
+  ["damaged", (file) => flip(file, "state")],
+  ["deleted", rmSync],
+])("a checkpoint that was %s is noticed after a restart, and not copied", async (name, damage) => {
+  const chainDir = join(dir, name, "chain");
+  const before = new Checkpoints(chainDir);
+  await before.appendPiece(["checkpoint/5", value("a state")]);
+  await before.scrub(unpaced);
+  damage(before.fileOf(5n));
+  const after = new Checkpoints(chainDir);
+  await expect(after.scrub(unpaced)).rejects.toThrow("is damaged");
+  let copy: ReturnType<Checkpoints["copy"]> | undefined;
+  expect(() => {
+    copy = after.copy();
+    return [...copy.pieces];
+  }).toThrow("is damaged");
+  copy?.close();
 });

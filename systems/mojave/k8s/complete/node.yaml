@@ -17,6 +17,7 @@ spec:
       labels: { app: mojave-node }
       annotations:
         kubectl.kubernetes.io/default-container: mojave-node
+        faults.coracle.dev/keep: jwt.hex
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 60

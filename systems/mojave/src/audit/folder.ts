@@ -9,9 +9,9 @@ import { connectBitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BitcoinAddress, rpcOf } from "../bitcoin/rpc.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
+import { chainDirIn, recordsDirIn } from "../integrity/stores.ts";
 import type { Network } from "../network/network.ts";
 import { openRecords } from "../records/store.ts";
-import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { auditBridge, type Unspent } from "./audit.ts";
 
 /** On the main network, a node needs minutes to go through all unspent outputs. */

@@ -1,38 +1,34 @@
 /**
  * A backup of the rollup. It has everything that a sequencer has, including the sequencers' key.
  *
- *     {"format":"mojave backup 1","epoch":3,"index":1042,"height":500}    and a line feed
+ *     {"format":"mojave backup 1","epoch":3,"index":1042,"height":500,"checksum":"..."}    and a line feed
  *     a snapshot, as sequencers send it to one whose disk is empty
  */
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { renameDurably } from "@coracle/base/files";
 import { type Bytes, ChainNode, openChain } from "@coracle/evm";
-import { beginLog, type Position } from "@coracle/lease-log";
+import { beginLog } from "@coracle/lease-log";
 import { privateFolder } from "@coracle/pod";
 import { type RecordedVaults, recordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
+import { chainDirIn, recordsDirIn } from "../integrity/stores.ts";
 import type { Network } from "../network/network.ts";
 import { openRecords } from "../records/store.ts";
-import { chainDirIn, logDirIn, recordsDirIn, type Sequencer } from "../sequencer/open.ts";
+import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
+import { encodeHead, readHead } from "./header.ts";
 import { mayHaveOtherKey } from "./other-key.ts";
 
-const FORMAT = "mojave backup 1";
-const MAX_HEADER_BYTES = 1024;
-const LINE_FEED = 0x0a;
-
-interface BackupHeader extends Position {
-  readonly format: string;
-  readonly height: number;
-}
+/** The root of a new ext4 volume has this folder. */
+const namesIn = async (dir: string): Promise<readonly string[]> =>
+  (await readdir(dir).catch(() => [])).filter((name) => name !== "lost+found");
 
 /** Writes a backup. The sequencer continues to make blocks meanwhile. */
 export async function* writeBackup({ state, node }: Pick<Sequencer, "state" | "node">): AsyncGenerator<Bytes> {
   const height = Number(node.chain.head.number);
   const { at, chunks } = await state.snapshot();
-  const head: BackupHeader = { format: FORMAT, ...at, height };
-  yield Buffer.from(`${JSON.stringify(head)}\n`);
+  yield encodeHead(at, height);
   yield* chunks;
 }
 
@@ -51,13 +47,12 @@ export interface RestoreOptions {
 /** Resolves with the newest block's height. Rejects an incomplete backup with `invalid`, leaving the folder empty. */
 export async function restoreBackup(options: RestoreOptions, chunks: AsyncIterable<Bytes>): Promise<number> {
   const { dir } = options;
-  if ((await readdir(dir).catch(() => [])).length > 0)
-    throw new MojaveError("exists", `${dir} is not empty. Nothing was changed.`);
+  if ((await namesIn(dir)).length > 0) throw new MojaveError("exists", `${dir} is not empty. Nothing was changed.`);
   await privateFolder(dir);
   try {
     return await restoreInto(options, chunks);
   } catch (error) {
-    for (const name of await readdir(dir)) await rm(join(dir, name), { recursive: true, force: true });
+    for (const name of await namesIn(dir)) await rm(join(dir, name), { recursive: true, force: true });
     throw error;
   }
 }
@@ -102,34 +97,5 @@ async function restoreInto(
   } finally {
     await records.close();
     await chain.close();
-  }
-}
-
-export async function readHead(
-  chunks: AsyncIterable<Bytes>,
-): Promise<{ readonly head: Position; readonly rest: AsyncIterable<Bytes> }> {
-  const source = chunks[Symbol.asyncIterator]();
-  let buffered = Buffer.alloc(0);
-  while (!buffered.includes(LINE_FEED) && buffered.length < MAX_HEADER_BYTES) {
-    const { value, done } = await source.next();
-    if (done) break;
-    buffered = Buffer.concat([buffered, value]);
-  }
-  const end = buffered.indexOf(LINE_FEED);
-  const { format, epoch, index } = parseHeader(buffered.subarray(0, Math.max(0, end)).toString());
-  if (format !== FORMAT)
-    throw new MojaveError("invalid", "This is not a backup of a rollup, or one of a newer version.");
-  const rest = async function* (): AsyncGenerator<Bytes> {
-    yield buffered.subarray(end + 1);
-    for (let next = await source.next(); !next.done; next = await source.next()) yield next.value;
-  };
-  return { head: { epoch, index }, rest: rest() };
-}
-
-function parseHeader(text: string): Partial<BackupHeader> & Position {
-  try {
-    return JSON.parse(text) as BackupHeader;
-  } catch {
-    return { epoch: 0, index: 0 };
   }
 }

@@ -1,11 +1,11 @@
 /** Finds out whether a restore would destroy a key that the backup lacks, and that may hold coins on Bitcoin. */
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
+import { recordsDirIn } from "../integrity/stores.ts";
 import { MAX_ROTATIONS } from "../leader/key-history.ts";
 import { keyAt } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
-import { recordsDirIn } from "../sequencer/open.ts";
 
 const LATER_KEY_PREFIX = recordNames.laterKey(0n).replace(/\d+$/, "");
 /** Chunks overlap by more than the length of a key or a record's name, so that one on a chunk boundary is found. */

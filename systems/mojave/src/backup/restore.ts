@@ -19,6 +19,7 @@ import {
 import { type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
+import { checkBackup } from "./check.ts";
 import { CONTAINER, LEASE, ROLLUP_FILE, SEQUENCERS } from "./context.ts";
 import { restoreCustody, savedCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
@@ -38,7 +39,7 @@ interface Disk {
 }
 
 /**
- * Resolves once every sequencer and node serves the backup's chain. Changes no data until the whole backup has been
+ * Resolves once every sequencer and node serves the backup's chain. Stops nothing until the whole backup has been
  * checked, so nothing is lost if this rejects before.
  */
 export async function restore(
@@ -46,7 +47,10 @@ export async function restore(
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
   if (only !== undefined)
-    throw new MojaveError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
+    throw new MojaveError(
+      "usage",
+      `${only} copies what it lacks from the others by itself. See: coracle verify mojave`,
+    );
   const statefulSet = await context.kube
     .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
     .catch(ifFound);
@@ -59,6 +63,12 @@ export async function restore(
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
   const custody = await savedCustody(folder);
+  const file = join(folder, ROLLUP_FILE);
+  context.log("checking the backup");
+  await checkBackup(file).catch((cause: unknown) => {
+    const reason = messageOf(cause).replace(/\.?$/, ".");
+    throw new MojaveError("invalid", `${file} can't be restored: ${reason} Nothing was changed.`, { cause });
+  });
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
@@ -66,7 +76,7 @@ export async function restore(
   let advice: readonly string[];
   try {
     await Promise.all(workloads.map((workload) => stop(context, workload)));
-    lastBlock = await restoreVolume(context, statefulSet, join(folder, ROLLUP_FILE), disk);
+    lastBlock = await restoreVolume(context, statefulSet, file, disk);
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);

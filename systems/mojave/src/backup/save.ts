@@ -3,7 +3,8 @@ import { open, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, ifFound, saveFolder } from "@coracle/drill";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
-import { MojaveError } from "../errors.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { checkBackup } from "./check.ts";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "./context.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key";
@@ -25,7 +26,8 @@ export async function save(
       "usage",
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
-  const name = await sourcePod(context);
+  const pods = await sourcePods(context);
+  let failures: readonly string[] = [];
   // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
@@ -33,27 +35,40 @@ export async function save(
   const custody = settings?.data?.CUSTODY;
   const saved = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, ROLLUP_FILE);
-    const { code, stderr } = await copyOutput(
-      context,
-      { name, container: CONTAINER },
-      ["mojave-sequencer", "backup"],
-      file,
-    );
-    if (code !== 0) throw new MojaveError("invalid", `${name} could not be copied: ${stderr.trim()}`);
+    failures = await copyFromAny(context, pods, file);
     const height = await heightIn(file);
     if (custody) await writeFile(join(draft, CUSTODY_FILE), `${custody}\n`, { mode: 0o600 });
     return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
   });
   const text = `The rollup up to block ${saved.height} is in ${saved.folder}, with the sequencers' key: keep it secret.`;
-  return { ...saved, text: custody ? `${text}\nThe signers' keys are not in it. ${KEEP_KEYS}` : text };
+  const keys = custody ? [`The signers' keys are not in it. ${KEEP_KEYS}`] : [];
+  return { ...saved, text: [...failures, text, ...keys].join("\n") };
 }
 
-/** Prefers a standby, so that the leader has its time for blocks. */
-async function sourcePod({ kube, namespace }: BackupContext): Promise<string> {
+/** Tries the pods in turn, until a copy passes the checks of a restore. Resolves with what was wrong with the others. */
+async function copyFromAny(context: BackupContext, pods: readonly string[], file: string): Promise<readonly string[]> {
+  const failures: string[] = [];
+  for (const name of pods) {
+    try {
+      const command = ["mojave-sequencer", "backup"];
+      const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
+      if (code !== 0) throw new MojaveError("invalid", stderr.trim());
+      context.log("checking the copy");
+      await checkBackup(file);
+      return failures;
+    } catch (error) {
+      failures.push(`${name} could not be copied: ${messageOf(error)}`);
+    }
+  }
+  throw new MojaveError("invalid", [...failures, "No backup was made. See: coracle verify mojave"].join("\n"));
+}
+
+/** Standbys first, so that the leader has its time for blocks. */
+async function sourcePods({ kube, namespace }: BackupContext): Promise<readonly string[]> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${CONTAINER}` });
   const ready = items.filter(isPodReady);
-  const pod = ready.find(({ metadata }) => metadata?.labels?.role === "standby") ?? ready[0];
-  if (pod) return nameOf(pod);
+  const standbys = ready.filter(({ metadata }) => metadata?.labels?.role === "standby");
+  if (ready.length > 0) return [...new Set([...standbys, ...ready])].map(nameOf);
   throw new MojaveError("missing", "No sequencer is ready, so there is nothing to copy. See: coracle status mojave");
 }
 

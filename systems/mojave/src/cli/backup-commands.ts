@@ -30,7 +30,7 @@ export function addBackupCommands(root: Command): void {
     const dir = backup.opts<SequencerSettings>().datadir;
     if (process.stdout.isTTY)
       throw new MojaveError("usage", "A backup is not text: send it to a file, with mojave-sequencer backup > FILE");
-    await pipeline(await readBackup(dir), process.stdout, { end: false });
+    await pipeline(readBackup(dir), process.stdout, { end: false });
   });
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
   addOptions(restore, { ...DATADIR, ...NETWORK })

@@ -14,11 +14,12 @@ import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { liveness, readiness } from "../sequencer/health.ts";
+import { needsRestart } from "../sequencer/integrity.ts";
 import { followLeadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
-import { serversOf } from "../sequencer/servers.ts";
+import { type Servers, serversOf } from "../sequencer/servers.ts";
 import type { SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
@@ -36,7 +37,11 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const health = await startHealth();
   health.hold("starting");
   const metrics = registerMetrics(health.metrics);
-  const member = await openMember({ settings, network, host, metrics: metrics.log, logger });
+  let restartReason: string | undefined;
+  const restart = (reason: string) => {
+    restartReason = reason;
+  };
+  const member = await openMember({ settings, network, host, health, restart, metrics: metrics.log, logger });
   const { sequencer } = member;
 
   const tasks = leaderTasks({ ...member, settings, network, logger });
@@ -67,12 +72,13 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
       { name: "interfaces", stop: () => servers.stop() },
       // The log must stop before everything above it, so that another sequencer already leads while this one still
       // serves. The interfaces come last, since starting them takes longer than a block may wait.
-      {
-        name: "log",
-        start: (pod) => pod.supervise("log", (signal) => watchLog(sequencer, signal)),
-        stop: () => sequencer.log.stop(),
-      },
+      { name: "log", stop: () => sequencer.log.stop() },
       { name: "serving", start: () => servers.start() },
+      {
+        name: "data",
+        start: (pod) => pod.supervise("log", (signal) => watchLog(sequencer, servers, () => restartReason, signal)),
+        stop: () => member.monitor.stop(),
+      },
     ],
   });
   notifyStarted();
@@ -88,13 +94,22 @@ function registerReports(health: HealthServer, sequencer: Sequencer, status: () 
   health.serveJson("/health", status);
 }
 
-const POLL_MS = 1000;
+const POLL_MS = 500;
 
-/** Rejects if the log has failed. It can then do nothing more until the process is restarted. */
-async function watchLog({ log }: Sequencer, signal: AbortSignal): Promise<void> {
+/** Closes the interfaces of a damaged sequencer. Rejects if the log can do nothing more until the process restarts. */
+async function watchLog(
+  { log, guard }: Sequencer,
+  servers: Servers,
+  restartReason: () => string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
   while (!signal.aborted) {
-    const refusal = log.refusal();
-    if (refusal?.code === "failed") throw new MojaveError("refused", refusal.message, { cause: refusal });
+    const [reason, refusal] = [restartReason(), log.refusal()];
+    if (reason !== undefined) throw new MojaveError("refused", `The sequencer must restart: ${reason}.`);
+    const problem = guard.problem();
+    if (refusal && needsRestart(refusal, problem))
+      throw new MojaveError("refused", refusal.message, { cause: refusal });
+    if (problem?.state === "damaged") await servers.stop();
     await pause(POLL_MS, signal);
   }
 }

@@ -4,13 +4,12 @@
  * block 1.
  */
 import { pause } from "@coracle/base/async";
-import { areEqual, EMPTY } from "@coracle/evm";
+import { EMPTY } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { MojaveError, messageOf } from "../errors.ts";
 import { connectFeed, type FeedAddress, type FeedClient } from "../feed/connect.ts";
 import type { CopyHead } from "../feed/protocol.ts";
 import type { Sealer } from "../leader/key-history.ts";
-import { openBlockSeal } from "../leader/seal.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { recordNames } from "../records/names.ts";
 import { type BlockOptions, rememberKeyHistory, requireSealer, SEALER } from "./sealers.ts";
@@ -59,7 +58,7 @@ export async function initialSync(options: InitialSyncOptions, signal: AbortSign
     }
     try {
       await found?.client.copy((head, chunks) => {
-        const sealer = requireSeal(options, head);
+        const sealer = requireSealer(options, head.number, head.hash, head.seal);
         hasCopyBegun = true;
         logger.info("begins with a copy of the chain", { height: `${head.number}` });
         return restore(options, head, sealer, chunks);
@@ -90,13 +89,6 @@ const anyHasFirstBlock = (clients: readonly FeedClient[]): Promise<boolean> =>
       return true;
     }),
   ).catch(() => false);
-
-function requireSeal({ chain, sealer: pinned }: BlockOptions, { number, hash, seal }: CopyHead): Sealer {
-  const sealer = openBlockSeal(hash, chain.reader.chainId, seal);
-  if (!sealer || (pinned && !areEqual(pinned, sealer.first)))
-    throw new MojaveError("invalid", `Block ${number}, the newest of this copy, is not signed by the sequencers.`);
-  return sealer;
-}
 
 async function restore(
   { chain, records }: BlockOptions,

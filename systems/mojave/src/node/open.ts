@@ -1,27 +1,16 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
-import { join } from "node:path";
 import { pause } from "@coracle/base/async";
-import {
-  type Address,
-  type Bytes,
-  type Chain,
-  ChainNode,
-  type NodeService,
-  openChain,
-  type SyncProgress,
-  WriteQueue,
-  withLagEvents,
-} from "@coracle/evm";
+import { type Address, type Bytes, ChainNode, type NodeService, type SyncProgress, withLagEvents } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import type { Checker, CheckStatus } from "../checks/checker.ts";
 import { ConflictingChainError } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { addAccepted, hashOrThrow } from "../feed/submit.ts";
+import { chainDirIn, type DamageOptions, openStores, type Stores } from "../integrity/stores.ts";
 import { epochOf } from "../leader/epoch.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
-import { openRecords } from "../records/store.ts";
 import { SealedChain } from "./blocks.ts";
 import { Follower } from "./follow.ts";
 import { Forwarder } from "./forward.ts";
@@ -29,9 +18,10 @@ import type { BitcoinFollower } from "./from-bitcoin.ts";
 import { type InitialSyncOptions, initialSync } from "./initial-sync.ts";
 import { lagOf } from "./lag.ts";
 import { followFinality, followWaiting, MinimumTip } from "./polling.ts";
+import { type Profile, RECENT_STATES, restoreTrust } from "./profile.ts";
 import { type Source, Sources } from "./sources.ts";
 
-export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
+export interface NodeOptions extends DamageOptions, Pick<InitialSyncOptions, "manyBlocks"> {
   readonly dir: string;
   readonly network: Network;
   /** Sequencers, or other nodes. */
@@ -56,15 +46,14 @@ export interface NodeOptions extends Pick<InitialSyncOptions, "manyBlocks"> {
   readonly retainedBlocks?: number | undefined;
   /** Whether to keep the states of all these blocks. Default: an archive stays one, so that none is lost by mistake. */
   readonly isArchive?: boolean | undefined;
+  /** During a repair: what the node was before. */
+  readonly inherited?: Profile | undefined;
   readonly logger: Logger;
 }
-
-export const chainDirIn = (dir: string): string => join(dir, "chain");
 
 const BITCOIN_POLL_MS = 5_000;
 /** Sequencers switch the checks on within seconds of their first block, unless they lack Bitcoin or are told not to. */
 const ACTIVATION_WAIT_MS = 30_000;
-const RECENT_STATES = 128;
 const READ_ONLY = "this node follows Bitcoin alone, and reaches no sequencer. Send the transaction to another node";
 
 function historyOf({ isArchive, retainedBlocks }: NodeOptions): number | undefined {
@@ -73,25 +62,27 @@ function historyOf({ isArchive, retainedBlocks }: NodeOptions): number | undefin
 }
 
 /** Resolves once the chain is open. Call `run` to follow other nodes. */
-export async function openNode(options: NodeOptions): Promise<MojaveNode> {
-  const { dir, network, retainedBlocks } = options;
+export async function openNode(given: NodeOptions): Promise<MojaveNode> {
+  const { dir, network, retainedBlocks, inherited = {}, onDamage, ignoreDamage, logger } = given;
+  const options = { ...given, isArchive: given.isArchive ?? inherited.isArchive };
   await privateFolder(dir);
-  const queue = new WriteQueue();
   const keepFrom = retainedBlocks ? (head: bigint) => head - BigInt(retainedBlocks) + 1n : undefined;
-  const chain = await openChain({
-    dir: chainDirIn(dir),
-    genesis: network.genesis,
-    queue,
-    keepFrom,
-    history: historyOf(options),
-  });
-  const { limit, oldest } = chain.stateHistory;
-  options.logger.info("states are kept", { oldest: `${oldest}`, limit: Number.isFinite(limit) ? limit : "all" });
-  return new MojaveNode(options, chain, openRecords(join(dir, "records"), { queue }));
+  const history = historyOf(options);
+  const stores = await openStores({ dir, genesis: network.genesis, keepFrom, history, onDamage, ignoreDamage, logger });
+  try {
+    restoreTrust(stores, inherited);
+    const { limit, oldest } = stores.chain.stateHistory;
+    logger.info("states are kept", { oldest: `${oldest}`, limit: Number.isFinite(limit) ? limit : "all" });
+    return new MojaveNode(options, stores);
+  } catch (error) {
+    await stores.close();
+    throw error;
+  }
 }
 
 export class MojaveNode {
   readonly node: ChainNode;
+  readonly stores: Stores;
   readonly #options: NodeOptions;
   readonly #records: RecordStore;
   readonly #blocks: SealedChain;
@@ -105,7 +96,9 @@ export class MojaveNode {
   #running: Promise<unknown> = Promise.resolve();
   #hasBeenReady = false;
 
-  constructor(options: NodeOptions, chain: Chain, records: RecordStore) {
+  constructor(options: NodeOptions, stores: Stores) {
+    const { chain, records } = stores;
+    this.stores = stores;
     this.node = new ChainNode(chain);
     this.#options = options;
     this.#records = records;
@@ -133,6 +126,15 @@ export class MojaveNode {
   get highest(): bigint | undefined {
     const heights = this.sources.flatMap(({ height }) => height ?? []);
     return heights.length === 0 ? undefined : heights.reduce((max, height) => (height > max ? height : max));
+  }
+
+  get hasOtherBranch(): boolean {
+    return this.#sources.all.some(({ failure }) => failure instanceof ConflictingChainError);
+  }
+
+  /** Whether a copy may be replacing the chain. */
+  get isSyncingAnew(): boolean {
+    return !this.#fromBitcoin && this.node.chain.head.number === 0n;
   }
 
   get behind(): bigint {
@@ -180,8 +182,7 @@ export class MojaveNode {
 
   get #lagBehindSources(): string | undefined {
     const { number: height, timestamp } = this.node.chain.head;
-    const { highest } = this;
-    const hasOtherBranch = this.#sources.all.some(({ failure }) => failure instanceof ConflictingChainError);
+    const { highest, hasOtherBranch } = this;
     const status = { height, time: Number(timestamp) * 1000, highest, hasOtherBranch };
     const { silentMs } = this.#follower;
     return lagOf({ ...status, silentMs, areSourcesDown: this.#sources.areDown }, Date.now());
@@ -263,8 +264,7 @@ export class MojaveNode {
     // Ignore an error here: the caller of `run` gets it.
     await this.#running.catch(() => undefined);
     await this.#records.flush();
-    await this.#records.close();
-    await this.node.chain.close();
+    await this.stores.close();
   }
 
   get #progress(): SyncProgress | undefined {

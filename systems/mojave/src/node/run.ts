@@ -5,20 +5,24 @@ import { bitcoinAddress } from "../bitcoin/access.ts";
 import type { CheckSettings } from "../checks/checker.ts";
 import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
+import { exitingOnSignal, monitorData, ROLLUP_GROUP } from "../integrity/monitor.ts";
+import { chainDirIn } from "../integrity/stores.ts";
 import { readNetwork } from "../network/network.ts";
 import { sequencerAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { parseBootnodes } from "./bootnodes.ts";
 import { knownPeers, savePeers } from "./config-file.ts";
+import { amongFeeds } from "./find-source.ts";
+import { type HasSource, NodeGuard } from "./guard.ts";
 import { jwtSecret } from "./jwt-secret.ts";
 import { registerCalls, registerMetrics } from "./metrics.ts";
-import { chainDirIn, type MojaveNode, type NodeOptions, openNode } from "./open.ts";
+import type { MojaveNode, NodeOptions } from "./open.ts";
 import type { NodeSettings } from "./settings.ts";
 
 /** Resolves once the node serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runNode(settings: NodeSettings, notes: readonly string[]): Promise<void> {
-  const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
+  const { name, inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const { datadir: dir } = settings;
   const sealer = sequencerAccount(settings["sequencer.address"]);
   const network = await readNetwork(settings.network);
@@ -32,17 +36,13 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const health = await startHealth();
   health.hold("starting");
   const { minRetainBlocks: retainedBlocks, archive: isArchive } = settings;
-  const node = await openNode({
-    dir,
-    network,
-    bootnodes,
-    fromBitcoin,
-    openChecker,
-    sealer,
-    retainedBlocks,
-    isArchive,
-    logger,
-  });
+  const guard = await NodeGuard.create({ member: name, dir, ignoreDamage: settings.ignoreDamage, logger });
+  // A node that follows Bitcoin is far behind the others, and compares its blocks with the commitments.
+  const group = fromBitcoin ? name : ROLLUP_GROUP;
+  const monitor = monitorData({ source: guard, quarantine: guard.quarantine, group, health, logger });
+  const options = { network, bootnodes, fromBitcoin, openChecker, sealer, retainedBlocks, isArchive };
+  const hasSource = fromBitcoin ? onBitcoin(settings) : amongFeeds(bootnodes, network);
+  const node = await exitingOnSignal(guard.open(options, hasSource));
   if (!fromBitcoin) await savePeers(dir, peers);
   reportStatus(node, health);
   let rpc: RpcServer | undefined;
@@ -73,13 +73,29 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   };
   const phases: readonly Phase[] = [
     { name: "health", stop: () => health.stop() },
+    { name: "guard", stop: () => guard.stop() },
     { name: "chain", stop: () => node.close() },
     { name: "sources", start: (pod) => pod.supervise("sources", (signal) => node.run(signal)) },
+    { name: "scrubber", start: () => monitor.start(), stop: () => monitor.stop() },
+    { name: "data", start: (pod) => pod.supervise("data", (signal) => guard.watch(() => !node.lag, signal)) },
     { name: "feed", start: startFeed, stop: () => feed?.stop() },
     { name: "json-rpc", start: startRpc, stop: () => rpc?.stop() },
   ];
   await runPod({ logger, health, graceMs: GRACE_MS, phases });
 }
+
+const onBitcoin =
+  (settings: NodeSettings): HasSource =>
+  async () => {
+    const address = bitcoinAddress(settings);
+    const { connectBitcoin } = await import("../bitcoin/client.ts");
+    return (
+      address !== undefined &&
+      connectBitcoin(address)
+        .tip()
+        .then(Boolean, () => false)
+    );
+  };
 
 async function bitcoinFollower(
   settings: NodeSettings,

@@ -4,6 +4,7 @@ import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts
 import {
   defaultDir,
   HEALTH_OPTIONS,
+  IGNORE_DAMAGE,
   IGNORED_OPTIONS,
   LOG_LEVEL,
   MIN_RETAIN_BLOCKS,
@@ -93,6 +94,7 @@ export const NODE_OPTIONS = {
     help: "address where other nodes get blocks (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "p2p.port": setting.integer({ ...PORT, help: "port where other nodes get blocks", default: 30_303 }),
+  ...IGNORE_DAMAGE,
   ...HEALTH_OPTIONS,
   ...LOG_LEVEL,
   ...NO_DAEMON,

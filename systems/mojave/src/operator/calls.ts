@@ -19,7 +19,7 @@ import { rotateKey } from "./rotate.ts";
 import type { SequencerStatus } from "./status.ts";
 
 export interface OperatorSources {
-  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "service" | "state">;
+  readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "service" | "state">;
   readonly status: () => SequencerStatus;
   /** Undefined if no Bitcoin node is configured. */
   readonly bitcoin?: Bitcoin | undefined;

@@ -36,6 +36,7 @@ export async function textOf(message: AsyncIterable<Buffer>): Promise<string> {
 
 /** This call is answered with a stream instead of JSON. */
 export const BACKUP = "/backup";
+export const FAILURE_TRAILER = "failure";
 
 /** Rejects with `unreachable` if no sequencer is running in this folder. */
 const post = (dir: string, path: string, parameters: object): Promise<IncomingMessage> =>
@@ -49,8 +50,13 @@ const post = (dir: string, path: string, parameters: object): Promise<IncomingMe
     outgoing.end(JSON.stringify(parameters));
   });
 
-/** Returns the stream that `backup/copy.ts` writes. It ends with an error if the sequencer aborts it. */
-export const readBackup = (dir: string): Promise<IncomingMessage> => post(dir, BACKUP, {});
+/** Yields what `backup/copy.ts` writes. Throws if the sequencer can't complete it. */
+export async function* readBackup(dir: string): AsyncGenerator<Buffer> {
+  const response = await post(dir, BACKUP, {});
+  yield* response;
+  const failure = response.trailers[FAILURE_TRAILER];
+  if (failure) throw new MojaveError("invalid", `The backup is not complete: ${decodeURIComponent(failure)}`);
+}
 
 /** Rejects with `unreachable` if no sequencer is running in this folder, or with the sequencer's own error. */
 export async function callOperator<T>(dir: string, call: string, parameters: object = {}): Promise<T> {

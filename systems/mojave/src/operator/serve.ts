@@ -3,10 +3,11 @@ import { rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { DamageError, damageIn } from "@coracle/base/integrity";
 import { writeBackup } from "../backup/copy.ts";
 import { codeOf, MojaveError, type MojaveErrorCode, messageOf } from "../errors.ts";
 import { calls, type OperatorSources } from "./calls.ts";
-import { type Answer, BACKUP, socketIn, textOf } from "./client.ts";
+import { type Answer, BACKUP, FAILURE_TRAILER, socketIn, textOf } from "./client.ts";
 
 export interface OperatorServer {
   stop(): Promise<void>;
@@ -41,9 +42,23 @@ export async function serveOperator(dir: string, sources: OperatorSources): Prom
   };
 }
 
-/** Sends a backup. If it fails, the connection is cut, so that the other side notices. */
+/** Sends a backup. If it fails, the stream ends early, and a trailer says why. */
 function sendBackup(response: ServerResponse, { sequencer }: OperatorSources): void {
-  pipeline(Readable.from(writeBackup(sequencer)), response).catch(() => response.destroy());
+  const { guard } = sequencer;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    const known = guard.problem();
+    try {
+      // Members that merely differ are copied: an operator needs both before choosing one.
+      if (known && known.state !== "diverged") throw new DamageError(known);
+      yield* writeBackup(sequencer);
+    } catch (error) {
+      const damage = damageIn(error);
+      if (damage && damage !== known) guard.onDamage(damage);
+      response.addTrailers({ [FAILURE_TRAILER]: encodeURIComponent(messageOf(error)) });
+    }
+  }
+  response.setHeader("trailer", FAILURE_TRAILER);
+  pipeline(Readable.from(chunks()), response).catch(() => response.destroy());
 }
 
 async function answerTo(incoming: IncomingMessage, sources: OperatorSources): Promise<Answer> {

@@ -38,7 +38,7 @@ export interface SequencerStatus {
 }
 
 export interface StatusSources {
-  readonly sequencer: Pick<Sequencer, "id" | "log" | "node" | "records" | "idleTracker">;
+  readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "idleTracker">;
   readonly failures: () => readonly Failure[];
   /** The time since the last block came, or else since the start. */
   readonly sinceBlockMs: () => number;
@@ -50,6 +50,7 @@ const BLOCKS_MISSED = 5;
 export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusSources): SequencerStatus {
   const { id, log, node, records } = sequencer;
   const { role, primary, epoch, inSync, blocked, abstention } = log.status();
+  const data = sequencer.guard.problem();
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
   const throttled = records.get(recordNames.throttled);
@@ -77,6 +78,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     ...(pause && { paused: Buffer.from(pause).toString() }),
     bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
     problems: [
+      ...(data ? [`${data.state}: ${data.file}: ${data.problem}`] : []),
       ...(primary === undefined ? ["nobody leads"] : []),
       ...(primary === undefined && abstention !== undefined ? [withAdvice(abstention)] : []),
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),

@@ -71,3 +71,12 @@ function parseCount(text: string): number {
   if (count === 0 || (count >= MIN_BLOCKS && Number.isSafeInteger(count))) return count;
   throw new InvalidArgumentError(`Expected 0, or at least ${MIN_BLOCKS}.`);
 }
+
+export const IGNORE_DAMAGE = {
+  ignoreDamage: setting.boolean({
+    placeholder: "<boolean>",
+    env: "IGNORE_DAMAGE",
+    help: "serve what is readable of damaged data; only for when no intact copy exists",
+    default: false,
+  }),
+};

@@ -2,11 +2,12 @@
 import { addressOfKey, toHex } from "@coracle/evm";
 import { runPod } from "@coracle/pod";
 import { Counter, Gauge } from "prom-client";
+import { haltOnDamagedKey, KeyGuard, monitorData } from "../integrity/monitor.ts";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { readSecret } from "../options/token.ts";
 import { serverContext } from "../server-context.ts";
-import { readOrCreateKey } from "./key.ts";
+import { readOrCreateKey, scrubKey } from "./key.ts";
 import { openProver, type Prover } from "./open.ts";
 import type { ProverSettings } from "./settings.ts";
 
@@ -14,8 +15,13 @@ import type { ProverSettings } from "./settings.ts";
 export async function runProver(settings: ProverSettings, notes: readonly string[]): Promise<void> {
   const { logger, host, startHealth } = serverContext(settings, notes);
   const { genesis, chainId } = await readNetwork(settings.network);
-  const key = configuredKey(settings["prover.private_key"], process.env) ?? (await readOrCreateKey(settings.datadir));
+  const { datadir: dir } = settings;
+  const givenKey = configuredKey(settings["prover.private_key"], process.env);
+  const key =
+    givenKey ?? (await readOrCreateKey(dir).catch((error) => haltOnDamagedKey(error, { logger, startHealth })));
   const health = await startHealth();
+  const source = new KeyGuard(async () => (givenKey ? undefined : scrubKey(dir, key)));
+  const monitor = monitorData({ source, health, logger });
   const registers = [health.metrics];
   const jobs = new Counter({
     name: "mojave_prover_jobs_total",
@@ -42,6 +48,7 @@ export async function runProver(settings: ProverSettings, notes: readonly string
     health,
     phases: [
       { name: "health", stop: () => health.stop() },
+      { name: "scrubber", start: () => monitor.start(), stop: () => monitor.stop() },
       {
         name: "prover",
         start: async () => {

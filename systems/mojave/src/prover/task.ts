@@ -1,5 +1,10 @@
 /** Configures the leader's task that gets batches proven. */
+
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { createPace, damageIn } from "@coracle/base/integrity";
+import { checkLmdbFile } from "@coracle/base/lmdb";
 import { type Address, type Chain, fromHex, WitnessThread } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { LeaderTask } from "../leader/task.ts";
@@ -27,6 +32,17 @@ export function proofTask(options: ProofTaskOptions): LeaderTask {
   const { provers, dir, chainDir, chain, checkpoints, network } = options;
   const { genesis } = network;
   const thread = new WitnessThread({ dir: chainDir, config: genesis.config });
+  // This state is only a cache, and is never synced. So it is checked before its first use, and deleted if damaged.
+  const rebuiltDir = join(dir, "rebuilt");
+  let isChecked = !existsSync(join(rebuiltDir, "data.mdb"));
+  const discardIfDamaged = async (error: unknown): Promise<never> => {
+    if (damageIn(error)?.file.startsWith(rebuiltDir)) {
+      await thread.stop();
+      await rm(rebuiltDir, { recursive: true, force: true });
+      isChecked = true;
+    }
+    throw error;
+  };
   const coordinator = createProofCoordinator({
     provers,
     token: readSecret("PROVER_TOKEN"),
@@ -36,8 +52,10 @@ export function proofTask(options: ProofTaskOptions): LeaderTask {
       await chain.settled();
       const base = checkpoints.upTo(first - 1n);
       const checkpoint = base === undefined ? undefined : checkpoints.fileOf(base);
-      const rebuild = mayRebuild ? { dir: join(dir, "rebuilt"), genesis, checkpoint } : undefined;
-      return thread.make({ first, last, rebuild }, signal);
+      const rebuild = mayRebuild ? { dir: rebuiltDir, genesis, checkpoint } : undefined;
+      if (!isChecked) await checkLmdbFile(rebuiltDir, { pace: createPace(1, signal) }).catch(discardIfDamaged);
+      isChecked = true;
+      return thread.make({ first, last, rebuild }, signal).catch(discardIfDamaged);
     },
   });
   return { ...coordinator, run: (term) => coordinator.run(term).finally(() => thread.stop()) };

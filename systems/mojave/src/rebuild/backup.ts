@@ -1,6 +1,7 @@
 /** Rebuilds a rollup from Bitcoin as an ordinary backup. Once restored, sequencers go on after the last commitment. */
 import { addressOfKey, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
-import { readHead, writeBackup } from "../backup/copy.ts";
+import { writeBackup } from "../backup/copy.ts";
+import { readHead } from "../backup/header.ts";
 import { type Batch, encodeBatch, hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
@@ -10,6 +11,7 @@ import { Checker } from "../checks/checker.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
 import { forcedQueueChanges } from "../forced/queue.ts";
+import { chainDirIn, recordsDirIn } from "../integrity/stores.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
@@ -21,7 +23,6 @@ import type { RecordChange, RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
 import { firstRecords } from "../sequencer/bootstrap.ts";
 import { encodePosition, localRecordNames, positionIn } from "../sequencer/log-position.ts";
-import { chainDirIn, recordsDirIn } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
 import { type CommitterLedger, decodeLedger, encodeLedger, follow } from "../settlement/ledger.ts";

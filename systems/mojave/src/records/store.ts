@@ -1,12 +1,18 @@
 /** Stores the sequencers' key-value records (`records.ts`) in LMDB. */
-import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue } from "@coracle/evm";
-import { open, type RootDatabase } from "lmdb";
+
+import type { Pace } from "@coracle/base/integrity";
+import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum } from "@coracle/evm";
+import { open } from "lmdb";
 import { MojaveError } from "../errors.ts";
+import { FORMAT_KEY, FORMAT_ROW, RecordsFile, type Table } from "./file.ts";
 import type { ListOptions, NamedValue, RecordChange, RecordStore } from "./records.ts";
 
 /** Sorts after every character that a name can contain. */
 const END = "\uffff";
 const MAX_NAME_LENGTH = 600;
+const MAX_ABSENT = 1024;
+/** Sorts after `FORMAT_KEY`, and before every name. */
+const BEGIN = "!";
 
 export interface RecordOptions {
   /** Whether the data may be lost when the machine stops. Then nothing waits for the disk. */
@@ -20,6 +26,8 @@ export interface RecordOptions {
 export interface StoredRecords extends RecordStore {
   /** Makes everything visible that another thread has written so far. */
   refresh(): void;
+  /** Checks all pages and rows while writes go on. Rejects with DamageError. */
+  scrub(pace: Pace): Promise<void>;
 }
 
 /** Stores the records in this folder and creates it if necessary. Writes reach the disk on another thread. */
@@ -27,46 +35,64 @@ export function openRecords(
   dir: string,
   { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
 ): StoredRecords {
-  const db = open<Bytes, string>({
+  const db = open<Buffer, Bytes>({
     path: dir,
     encoding: "binary",
+    keyEncoding: "binary",
     noSync: isTemporary,
     readOnly: isReadOnly,
     ...WRITE_BEHIND_OPTIONS,
   });
-  return new LmdbRecords(db, new WriteBehind(db, { queue, dir, isTemporary }), queue);
+  try {
+    const file = new RecordsFile(db, dir, isReadOnly);
+    return new LmdbRecords(db, file, new WriteBehind(db, { queue, dir, isTemporary }), queue, isReadOnly);
+  } catch (error) {
+    void db.close();
+    throw error;
+  }
 }
 
 class LmdbRecords implements StoredRecords {
-  readonly #db: RootDatabase<Bytes, string>;
+  readonly #db: Table;
+  readonly #file: RecordsFile;
   readonly #writeBehind: WriteBehind;
   readonly #queue: WriteQueue;
+  /** Names without a record. Proving that costs two more searches, and some are asked for with every transaction. */
+  readonly #absent: Set<string> | undefined;
 
-  constructor(db: RootDatabase<Bytes, string>, writeBehind: WriteBehind, queue: WriteQueue) {
+  constructor(db: Table, file: RecordsFile, writeBehind: WriteBehind, queue: WriteQueue, isReadOnly: boolean) {
     this.#db = db;
+    this.#file = file;
     this.#writeBehind = writeBehind;
     this.#queue = queue;
+    this.#absent = isReadOnly ? undefined : new Set();
   }
 
   get(name: string): Bytes | undefined {
-    const changed = this.#writeBehind.find(this.#db, name);
-    const found = changed ? changed.value : this.#db.get(name);
-    return found && Uint8Array.from(found);
+    if (this.#absent?.has(name)) return undefined;
+    const key = Buffer.from(name);
+    const changed = this.#writeBehind.find(this.#db, key);
+    const row = changed ? changed.value : this.#file.get(key);
+    if (row) return this.#file.contentOf(row);
+    if (this.#absent?.size === MAX_ABSENT) this.#absent.clear();
+    this.#absent?.add(name);
+    return undefined;
   }
 
   *list(prefix: string, { after, isReversed = false, limit }: ListOptions = {}): Iterable<NamedValue> {
-    const [low, high] = [prefix, prefix + END];
-    const start = after ?? (isReversed ? high : low);
-    const end = isReversed ? low : high;
-    const stored = this.#db.getRange({ start, end, reverse: isReversed });
-    const isInRange = (name: string) => (isReversed ? name <= start && name > end : name >= start && name < end);
+    const [low, high] = [prefix || BEGIN, prefix + END];
+    const start = Buffer.from(after ?? (isReversed ? high : low));
+    const end = Buffer.from(isReversed ? low : high);
+    const sign = isReversed ? -1 : 1;
+    const isBeforeEnd = (key: Bytes) => sign * end.compare(key) > 0;
+    const isInRange = (key: Bytes) => sign * start.compare(key) <= 0 && isBeforeEnd(key);
     let left = limit ?? Number.POSITIVE_INFINITY;
-    for (const { key, value } of this.#writeBehind.range(this.#db, stored, isInRange, isReversed)) {
-      if (left <= 0) return;
+    for (const row of this.#writeBehind.range(this.#db, this.#file.from(start, isReversed), isInRange, isReversed)) {
+      if (left <= 0 || !isBeforeEnd(row.key)) return;
       // LMDB's range includes `after` itself, so skip it.
-      if (key === after) continue;
+      if (after !== undefined && start.equals(row.key)) continue;
       left--;
-      yield [key, Uint8Array.from(value)];
+      yield this.#file.recordOf(row);
     }
   }
 
@@ -77,6 +103,7 @@ class LmdbRecords implements StoredRecords {
   replace(values: Iterable<NamedValue>): void {
     this.#writeBehind.transact(() => {
       this.#writeBehind.clear(this.#db);
+      this.#writeBehind.put(this.#db, FORMAT_KEY, FORMAT_ROW);
       this.#put(values);
     });
   }
@@ -88,14 +115,20 @@ class LmdbRecords implements StoredRecords {
   copy(): Iterable<NamedValue> {
     this.refresh();
     const transaction = this.#db.useReadTransaction();
-    const entries = this.#writeBehind.range(this.#db, this.#db.getRange({ transaction }), () => true);
+    const file = this.#file;
+    const stored = file.from(Buffer.from(BEGIN), false, transaction);
+    const rows = this.#writeBehind.range(this.#db, stored, (key) => !FORMAT_KEY.equals(key));
     return (function* (): Generator<NamedValue> {
       try {
-        for (const { key, value } of entries) yield [key, Uint8Array.from(value)];
+        for (const row of rows) yield file.recordOf(row);
       } finally {
         transaction.done();
       }
     })();
+  }
+
+  scrub(pace: Pace): Promise<void> {
+    return this.#file.scrub(pace);
   }
 
   flush(): Promise<void> {
@@ -112,7 +145,9 @@ class LmdbRecords implements StoredRecords {
       // LMDB would refuse it only on the way to the disk, and then take no further write.
       if (name.length === 0 || name.length > MAX_NAME_LENGTH)
         throw new MojaveError("invalid", `A record's name must have 1 to ${MAX_NAME_LENGTH} characters.`);
-      this.#writeBehind.put(this.#db, name, value && Buffer.from(value));
+      const key = Buffer.from(name);
+      this.#absent?.delete(name);
+      this.#writeBehind.put(this.#db, key, value && withChecksum(key, value));
     }
   }
 }

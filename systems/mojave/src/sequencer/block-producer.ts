@@ -1,5 +1,6 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
 import { pause } from "@coracle/base/async";
+import { damageIn } from "@coracle/base/integrity";
 import {
   addressOfKey,
   type Block,
@@ -106,6 +107,7 @@ async function produceBlock(
   try {
     candidate = node.build({ ...template, maxBytes, ...planBlock(node, records, term.epoch, template) });
   } catch (error) {
+    if (damageIn(error)) throw error;
     // A single transaction must not stop the chain, so continue with an empty block.
     logger.error("the transactions that wait can't be executed; the block has none", { reason: messageOf(error) });
     candidate = node.build({ ...template, maxBytes: 0 });

@@ -102,6 +102,7 @@ async function beginTerm(options: LeadershipOptions, term: WatchedTerm): Promise
   const { sequencer, logger } = options;
   // After this, everything that earlier leaders acknowledged is here.
   await sequencer.log.readBarrier();
+  sequencer.state.requireSealedBlocks();
   const key = await sequencersKey({ ...options, ...term });
   logger.info("leads", { epoch: term.epoch, height: heightOf(sequencer), reason: "holds the Lease" });
   const nextChange = (maxMs: number) => waitForEvent(maxMs, term.signal, (wake) => sequencer.state.subscribe(wake));

@@ -1,17 +1,20 @@
 /** Opens a sequencer as a member of a replicated group, and connects it to its environment (`environment.ts`). */
 import { joinHostPort } from "@coracle/base/address";
 import type { LogMetrics } from "@coracle/lease-log";
-import type { Logger, Phase } from "@coracle/pod";
+import type { HealthServer, IntegrityMonitor, Logger, Phase } from "@coracle/pod";
+import { exitingOnSignal, monitorData, ROLLUP_GROUP } from "../integrity/monitor.ts";
 import { batchLimits } from "../leader/batches.ts";
 import type { Network } from "../network/network.ts";
 import { watchDisk } from "./disk.ts";
 import { type ClusterEnvironment, detectEnvironment } from "./environment.ts";
+import { integrityOf } from "./integrity.ts";
 import { forwardTo, timesOf } from "./methods.ts";
 import { rememberPeers } from "./node-files.ts";
-import { openSequencer, type Sequencer } from "./open.ts";
+import { guardSequencer, openSequencer, type Sequencer, type SequencerOptions } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
-export interface MemberOptions {
+export interface MemberOptions extends Pick<SequencerOptions, "restart"> {
+  readonly health: HealthServer;
   readonly settings: SequencerSettings;
   readonly network: Network;
   /** The address at which other sequencers reach this one. */
@@ -22,10 +25,11 @@ export interface MemberOptions {
 
 export interface Member {
   readonly sequencer: Sequencer;
+  readonly monitor: IntegrityMonitor;
   readonly election: ClusterEnvironment["election"];
   /** The clocks of the other sequencers. */
   times(): Promise<readonly number[]>;
-  /** Starts the election, and stops everything except the log. */
+  /** Starts the election, and stops everything except the log and the monitor. */
   readonly phases: readonly Phase[];
 }
 
@@ -33,7 +37,8 @@ export interface Member {
 const START_RETRY_MS = 100;
 
 /** Resolves once the sequencer follows the log. */
-export async function openMember({ settings, network, host, metrics, logger }: MemberOptions): Promise<Member> {
+export async function openMember(options: MemberOptions): Promise<Member> {
+  const { settings, network, host, health, metrics, restart, logger } = options;
   const { datadir: dir, "replication.port": replicationPort, minInSync, fastFailover, membersTls } = settings;
   let opened: Sequencer | undefined;
   const candidacy: Parameters<typeof detectEnvironment>[1] = (record) =>
@@ -42,9 +47,11 @@ export async function openMember({ settings, network, host, metrics, logger }: M
   const addressOf = rpcAddresses(environment, settings["http.port"]);
   const savedPeers = environment.peers && (await rememberPeers(dir, environment.peers));
   const disk = watchDisk(dir);
-  const sequencer = await openSequencer({
+  const sequencerOptions: SequencerOptions = {
     ...environment,
-    ...{ dir, host, replicationPort, minInSync, fastFailover, network, logger },
+    ...{ dir, host, replicationPort, minInSync, fastFailover, network, restart, logger },
+    ignoreDamage: settings.ignoreDamage,
+    skipEntry: settings.skipEntry,
     retainedBlocks: settings.minRetainBlocks,
     batchBlocks: batchLimits(settings.batch_time, settings.block_time).blocks,
     maxTransactionGas: settings.maxTransactionGas,
@@ -53,14 +60,21 @@ export async function openMember({ settings, network, host, metrics, logger }: M
     forward: forwardTo(addressOf),
     isFull: () => disk.isFull,
     metrics: { ...metrics, inSyncChanged: warnWhenAlone(environment.id, logger) },
-  });
+  };
+  const guard = await guardSequencer(sequencerOptions);
+  const source = integrityOf(guard, () => opened);
+  const monitor = monitorData({ source, quarantine: guard.quarantine, group: ROLLUP_GROUP, health, logger });
+  monitor.start();
+  const sequencer = await exitingOnSignal(openSequencer(guard, sequencerOptions));
   opened = sequencer;
   const others = () => (environment.peers?.peers() ?? []).map(({ id }) => id).filter((id) => id !== environment.id);
   return {
     sequencer,
+    monitor,
     election: environment.election,
     times: () => timesOf(others().map(addressOf)),
     phases: [
+      { name: "guard", stop: () => guard.stop() },
       { name: "disk", stop: () => disk.stop() },
       ...environment.phases,
       { name: "election", start: () => environment.election.start(), stop: () => environment.election.stop() },

@@ -52,7 +52,10 @@ export interface KnownPeers {
 
 export async function rememberPeers(dir: string, live: PeerDirectory): Promise<KnownPeers> {
   const path = join(dir, "node_config.json");
-  const publicKey = publicKeyOf(await nodeKeyIn(dir));
+  // The key signs nothing, so a damaged one is no reason to stop. `get-pub-key` names it.
+  const publicKey = await nodeKeyIn(dir)
+    .then(publicKeyOf)
+    .catch(() => "");
   // The file only speeds up the start, so ignore a damaged one.
   const { known_peers, node_record } = await readText(path)
     .then((text) => (parseJson(text) ?? {}) as Partial<NodeConfig>)

@@ -3,11 +3,13 @@
  * the leader election and the other sequencers (`peers`); see member.ts.
  */
 import { join } from "node:path";
-import { type Bytes, type Candidate, ChainNode, type NodeService, openChain, WriteQueue } from "@coracle/evm";
+import { type Bytes, type Candidate, ChainNode, type NodeService } from "@coracle/evm";
 import {
+  type DataGuard,
+  type DataGuardOptions,
+  guardData,
   type LeaderElection,
-  type OpenReplicatedLog,
-  openReplicatedLog,
+  type MemberLog,
   type PeerDirectory,
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
@@ -16,11 +18,11 @@ import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { hashOrThrow } from "../feed/submit.ts";
+import { chainDirIn, openStores, STORE_FOLDERS } from "../integrity/stores.ts";
 import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
 import { IdleTracker } from "../leader/idle.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
-import { openRecords } from "../records/store.ts";
 import { suggestedTip } from "../settlement/fees.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
 import { submissionMethods } from "./methods.ts";
@@ -31,6 +33,7 @@ import { Submission, type SubmissionOptions } from "./submission.ts";
 
 export interface SequencerOptions
   extends Pick<SubmissionOptions, "forward" | "maxTransactionGas">,
+    Pick<DataGuardOptions, "restart" | "ignoreDamage" | "skipEntry">,
     Pick<ReplicatedLogOptions, "proof" | "tls" | "timing" | "minInSync" | "fastFailover" | "isFull" | "metrics"> {
   readonly id: string;
   readonly dir: string;
@@ -55,7 +58,8 @@ export interface Sequencer {
   readonly id: string;
   readonly node: ChainNode;
   readonly records: RecordStore;
-  readonly log: OpenReplicatedLog;
+  readonly log: MemberLog;
+  readonly guard: DataGuard;
   readonly state: SequencerState;
   readonly idleTracker: IdleTracker;
   readonly service: NodeService;
@@ -64,7 +68,7 @@ export interface Sequencer {
   addBlock(candidate: Candidate, encoded: Bytes, seal: Bytes): Promise<void>;
   /** Accepts transactions from another sequencer. Rejects with `not-leader` unless this one leads. */
   take(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
-  /** Closes the stores. Stop the log first, and everything that uses them. */
+  /** Closes the stores. Stop the log first, and everything that uses them. Stop the guard afterwards. */
   close(): Promise<void>;
 }
 
@@ -73,70 +77,87 @@ const NO_PEERS: PeerDirectory = { peers: () => [], subscribe: () => () => undefi
 /** States to keep beyond one batch's length: a proof needs the state before its batch, some time after that ends. */
 const SPARE_STATES = 744;
 
-export const chainDirIn = (dir: string): string => join(dir, "chain");
-export const recordsDirIn = (dir: string): string => join(dir, "records");
 export const logDirIn = (dir: string): string => join(dir, "log");
 
-/** Resolves once the sequencer follows the log. The election may then make it the leader. */
-export async function openSequencer(options: SequencerOptions): Promise<Sequencer> {
-  const { id, dir, network, lease, election, peers, host, replicationPort: port, logger } = options;
+/** Locks the folder. The guard reports on the data also while that can't be opened. */
+export async function guardSequencer(options: SequencerOptions): Promise<DataGuard> {
+  const { id, dir, lease, peers, host, replicationPort, proof, tls, restart, ignoreDamage, skipEntry } = options;
   await privateFolder(dir);
+  return guardData({
+    ...{ id, dir, host, proof, tls, restart, ignoreDamage, skipEntry },
+    stateFiles: [...STORE_FOLDERS, "checkpoints"],
+    listen: peers !== undefined,
+    peers: peers ?? NO_PEERS,
+    port: replicationPort,
+    cluster: lease,
+    logger: logSink(options.logger),
+  });
+}
+
+/**
+ * Resolves once the sequencer follows the log. The election may then make it the leader. With damaged data, it first
+ * waits until an intact leader grants a repair.
+ */
+export async function openSequencer(guard: DataGuard, options: SequencerOptions): Promise<Sequencer> {
+  const sequencer = await guard.open(() => openData(guard, options));
+  try {
+    await sequencer.log.start();
+    return sequencer;
+  } catch (error) {
+    await sequencer.close();
+    throw error;
+  }
+}
+
+async function openData(guard: DataGuard, options: SequencerOptions): Promise<Sequencer> {
+  const { id, dir, network, election, isTemporary = false, ignoreDamage, logger } = options;
   const chainDir = chainDirIn(dir);
-  const { genesis } = network;
-  const { isTemporary = false } = options;
-  const queue = new WriteQueue();
   let retention: Retention | undefined; // Needs the chain, which needs `keepFrom`, so it is set below.
   const keepFrom = options.retainedBlocks ? (head: bigint) => retention?.keepFrom(head) ?? 0n : undefined;
-  const chain = await openChain({
-    dir: chainDir,
-    genesis,
+  const stores = await openStores({
+    ...{ dir, isTemporary, keepFrom, ignoreDamage, logger },
+    genesis: network.genesis,
     history: (options.batchBlocks ?? MAX_BUSY_BLOCKS) + SPARE_STATES,
-    isTemporary,
-    queue,
-    keepFrom,
+    onDamage: (damage) => guard.onDamage(damage),
   });
-  const records = openRecords(recordsDirIn(dir), { isTemporary, queue });
+  const { chain, records, queue } = stores;
   const close = async () => {
     await retention?.stop();
-    await records.close();
-    await chain.close();
+    await stores.close();
   };
   try {
     const node = new ChainNode(chain);
-    let openedLog: OpenReplicatedLog | undefined;
+    let openedLog: MemberLog | undefined;
     const isLeading = () => openedLog?.status().role === "primary";
-    const state = new SequencerState({ chainDir, node, records, isLeading, queue });
+    const state = new SequencerState({
+      chainDir,
+      node,
+      records,
+      isLeading,
+      queue,
+      resume: () => openedLog?.resumeApply(),
+    });
     const blocks = BigInt(options.retainedBlocks ?? 0);
     retention = new Retention({ blocks, chain, records, checkpoints: state.checkpoints, logger });
-    const log = await openReplicatedLog({
-      id,
-      dir: logDirIn(dir),
+    const log = await guard.openLog({
       arbiter: election,
-      listen: peers !== undefined,
-      peers: peers ?? NO_PEERS,
-      proof: options.proof,
-      tls: options.tls,
       stateMachine: state,
       mode: "sync",
       minInSync: options.minInSync,
       fastFailover: options.fastFailover,
       commandsVersion: SEQUENCER_VERSION,
       isFull: options.isFull,
-      cluster: lease,
-      host,
-      port,
-      logger: logSink(logger),
       metrics: options.metrics,
       timing: options.timing,
     });
     openedLog = log;
-    await log.start();
     const submission = new Submission({ ...options, node, log, records });
     return {
       id,
       node,
       records,
       log,
+      guard,
       state,
       idleTracker: new IdleTracker(chain, records),
       service: serviceOf(node, submission, records),

@@ -2,9 +2,10 @@
 import { backendSource, type RpcServer, serveRpc } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
+import { chainDirIn, recordsDirIn } from "../integrity/stores.ts";
 import type { Network } from "../network/network.ts";
 import { rpcLimits } from "../options/rpc.ts";
-import { chainDirIn, recordsDirIn, type Sequencer } from "./open.ts";
+import type { Sequencer } from "./open.ts";
 import { sequencerReads } from "./reads.ts";
 import type { SequencerSettings } from "./settings.ts";
 
@@ -31,6 +32,11 @@ export function serversOf(options: ServerOptions): Servers {
   const { sequencer, settings, host, logger } = options;
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;
+  let stopped: Promise<void> | undefined;
+  const stop = async () => {
+    await rpc?.stop();
+    await feed?.stop();
+  };
   return {
     start: async () => {
       const address = { host: settings["p2p.addr"] ?? host, port: settings["p2p.port"] };
@@ -39,10 +45,7 @@ export function serversOf(options: ServerOptions): Servers {
       rpc = await serveJsonRpc(options);
       logger.info("JSON-RPC is served", { ...rpc.http });
     },
-    stop: async () => {
-      await rpc?.stop();
-      await feed?.stop();
-    },
+    stop: () => (stopped ??= stop()),
   };
 }
 

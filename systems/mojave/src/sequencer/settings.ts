@@ -4,6 +4,7 @@ import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import {
   defaultDir,
   HEALTH_OPTIONS,
+  IGNORE_DAMAGE,
   IGNORED_OPTIONS,
   LOG_LEVEL,
   MIN_RETAIN_BLOCKS,
@@ -114,6 +115,12 @@ export const SEQUENCER_OPTIONS = {
     env: "REPLICATION_PORT",
     help: "port for the other sequencers",
     default: 30_306,
+  }),
+  ...IGNORE_DAMAGE,
+  skipEntry: setting.string({
+    placeholder: "<epoch:index>",
+    env: "SKIP_ENTRY",
+    help: "outside Kubernetes: skip this entry of the log, if it has stopped the sequencer",
   }),
   ...HEALTH_OPTIONS,
   "prover.address": setting.string({

@@ -1,11 +1,15 @@
 /**
  * A snapshot of a sequencer's whole state, streamed to one whose disk is empty:
  *
- *     [length (32 bits) | part in RLP]*    ["mojave", version, waiting transactions], then records: [name, value]*
+ *     [length (32 bits) | part in RLP]*    ["mojave", version, waiting transactions, CRC], then [name, value, CRC]*
  *     length 0
  *     the chain, as `@coracle/evm` copies it
+ *
+ * Each CRC-32 covers all transactions and records up to it. Earlier versions write none, and ignore them.
  */
-import { type Bytes, decodeRlp, encodeRlp, type RlpInput } from "@coracle/evm";
+
+import { crc32 } from "node:zlib";
+import { type Bytes, decodeRlp, encodeRlp, type RlpInput, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { NamedValue } from "../records/records.ts";
 
@@ -24,17 +28,30 @@ export interface Snapshot {
 }
 
 export function* encodeSnapshot({ waiting, records, chain }: Snapshot): Generator<Bytes> {
-  yield part([Buffer.from(NAME), VERSION, waiting]);
-  yield* recordParts(records);
+  const checksum = runningChecksum();
+  yield part([Buffer.from(NAME), VERSION, waiting, checksum(waiting)]);
+  yield* recordParts(records, checksum);
   yield new Uint8Array(PREFIX_BYTES);
   yield* chain;
 }
 
-function* recordParts(records: Iterable<NamedValue>): Generator<Bytes> {
-  let rows: Bytes[][] = [];
+type Checksum = (fields: readonly Bytes[]) => number;
+
+function runningChecksum(): Checksum {
+  let crc = 0;
+  return (fields) => {
+    // zlib may answer an empty buffer with 0, whatever came before.
+    for (const field of fields) if (field.length > 0) crc = crc32(field, crc);
+    return crc;
+  };
+}
+
+function* recordParts(records: Iterable<NamedValue>, checksum: Checksum): Generator<Bytes> {
+  let rows: RlpInput[] = [];
   let size = 0;
   for (const [name, value] of records) {
-    rows.push([Buffer.from(name), value]);
+    const fields = [Buffer.from(name), value];
+    rows.push([...fields, checksum(fields)]);
     size += name.length + value.length;
     if (size < PART_BYTES) continue;
     yield part(rows);
@@ -61,16 +78,23 @@ export interface SnapshotReader {
 /** Rejects with `invalid` if the data is not a snapshot, or if it has a newer version. */
 export async function readSnapshot(chunks: AsyncIterable<Bytes>): Promise<SnapshotReader> {
   const input = new PartReader(chunks);
-  const [name, version, waiting] = ((await input.part()) ?? []) as [Bytes, Bytes, readonly Bytes[]];
+  const [name, version, waiting, firstCrc] = ((await input.part()) ?? []) as [Bytes, Bytes, readonly Bytes[], Bytes?];
   if (Buffer.from(name ?? []).toString() !== NAME) throw invalidSnapshot("it does not begin like one");
   if (version[0] !== VERSION) throw invalidSnapshot("it is of a newer version");
+  const checksum = runningChecksum();
+  const verify = (fields: readonly Bytes[], crc: Bytes | undefined) => {
+    if ((firstCrc || crc) && (!crc || Number(toInteger(crc)) !== checksum(fields)))
+      throw new MojaveError("invalid", "This copy of a sequencer's records is damaged: a checksum does not match.");
+  };
+  verify(waiting, firstCrc);
   return {
     waiting: waiting.map((raw) => Uint8Array.from(raw)),
     async *records() {
       for (let next = await input.part(); next; next = await input.part())
-        yield (next as Bytes[][]).map(
-          ([key, value]) => [Buffer.from(key as Bytes).toString(), value as Bytes] as const,
-        );
+        yield (next as [Bytes, Bytes, Bytes?][]).map(([key, value, crc]) => {
+          verify([key, value], crc);
+          return [Buffer.from(key).toString(), value] as const;
+        });
     },
     chain: () => input.rest(),
   };

@@ -6,6 +6,9 @@
  * from the last `flush`, when all of them were on disk. Each part skips entries that it already has: the chain knows
  * its blocks, and the records store the position of their last entry (`#recorded`).
  */
+
+import { join } from "node:path";
+import { createPace, type Pace, type PartDigest } from "@coracle/base/integrity";
 import {
   type Address,
   areEqual,
@@ -21,6 +24,7 @@ import {
   keccak256,
   openCopy,
   PoolError,
+  reportDamage,
   splitRlpList,
   toHex,
   type WriteQueue,
@@ -28,14 +32,17 @@ import {
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { forcedQueueChanges } from "../forced/queue.ts";
+import { scrubStores } from "../integrity/stores.ts";
 import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
 import { changesAfterMints, mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
 import { oldSeals } from "../records/seals.ts";
+import type { StoredRecords } from "../records/store.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
 import { type Command, decodeCommand } from "./command.ts";
+import { digestPart } from "./digest.ts";
 import { encodePosition, localRecordNames, ORIGIN, positionIn } from "./log-position.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
 
@@ -45,7 +52,9 @@ export type Outcome = { readonly refused?: string };
 export interface StateOptions {
   readonly chainDir: string;
   readonly node: ChainNode;
-  readonly records: RecordStore;
+  readonly records: StoredRecords;
+  /** Asks the log for the entries that `apply` has left for later. */
+  readonly resume?: () => void;
   /** Whether this sequencer leads. A leader applies all entries at once, because its proposals need answers. */
   readonly isLeading?: () => boolean;
   /** How long a standby may apply entries before it yields to the event loop. Default: 50 ms. */
@@ -69,10 +78,11 @@ export class SequencerState implements StateMachine {
   /** The block that this leader has built, executed and proposed. */
   #candidate: Candidate | undefined;
   /**
-   * Committed entries that are left for later turns. A sequencer that was away for long has many to apply, but must
+   * How many committed entries are left for later turns. A sequencer that was away for long has many to apply, but must
    * answer the others meanwhile.
    */
-  #unapplied: readonly Entry[] = [];
+  #backlog = 0;
+  #isResuming = false;
 
   constructor(options: StateOptions) {
     this.#options = options;
@@ -100,12 +110,12 @@ export class SequencerState implements StateMachine {
 
   /** The number of entries that are committed but not yet applied. */
   get backlog(): number {
-    return this.#unapplied.length;
+    return this.#backlog;
   }
 
   /**
    * Applies entries and returns their outcomes. A standby stops after `turnMs`. The log passes the remaining entries
-   * again with the next ones, unless they have been applied by then.
+   * again with the next ones, or after `resume`.
    */
   apply(entries: readonly Entry[]): readonly Outcome[] {
     const { turnMs = TURN_MS, isLeading = () => true, queue } = this.#options;
@@ -117,19 +127,19 @@ export class SequencerState implements StateMachine {
       this.#applied = at;
       if ((performance.now() >= end || (queue?.length ?? 0) > MAX_QUEUED_WRITES) && !isLeading()) break;
     }
-    this.#unapplied = entries.slice(outcomes.length);
-    if (this.#unapplied.length > 0) this.#applyLater(this.#unapplied);
+    this.#backlog = entries.length - outcomes.length;
+    if (this.#backlog > 0) void this.#resumeLater();
     for (const listener of this.#listeners) listener();
     return outcomes;
   }
 
-  #applyLater(unapplied: readonly Entry[]): void {
-    const { isLeading = () => true, node } = this.#options;
-    const resume = () => {
-      // Do nothing if `apply` was called again meanwhile. On a leader, the log itself calls it with these entries.
-      if (this.#unapplied === unapplied && !isLeading()) this.apply(unapplied);
-    };
-    void Promise.resolve(node.chain.settled()).then(() => setImmediate(resume));
+  async #resumeLater(): Promise<void> {
+    if (this.#isResuming) return;
+    this.#isResuming = true;
+    await this.#options.node.chain.settled();
+    await new Promise((resolve) => setImmediate(resolve));
+    this.#isResuming = false;
+    if (this.#backlog > 0) this.#options.resume?.();
   }
 
   #applyCommand(command: Command, at: Position): Outcome {
@@ -162,6 +172,11 @@ export class SequencerState implements StateMachine {
     const { chain } = node;
     const { number, parentHash } = block.header;
     const hash = hashHeader(block.header);
+    if (number > chain.head.number + 1n) {
+      this.requireSealedBlocks();
+      // The leader has a block that this sequencer has refused or skipped. Nothing says who is right.
+      throw new MojaveError("invalid", `The leader's block ${number} can't follow block ${chain.head.number} here.`);
+    }
     const present = chain.reader.hashAt(number);
     const isNew = !present && areEqual(parentHash, chain.headHash);
     if (!isNew && !(present && areEqual(present, hash)))
@@ -170,17 +185,12 @@ export class SequencerState implements StateMachine {
     const isRecorded = at.index <= this.#recorded.index || records.get(recordNames.seal(number)) !== undefined;
     const areMintsValid = isRecorded || areMintsDue(block, records);
     if (!areMintsValid) return { refused: `block ${number} pays out other credits than those that are due` };
+    // Whatever the entry can make throw comes before the first write, so that skipping it leaves no half.
+    const changes = isRecorded
+      ? undefined
+      : [...changesAfterMints(block, records), ...forcedQueueChanges(block.header)];
     if (isNew) chain.add(this.#execute(block, hash));
-    if (!isRecorded)
-      this.#record(
-        [
-          ...changesAfterMints(block, records),
-          ...forcedQueueChanges(block.header),
-          ...oldSeals(records, chain),
-          [recordNames.seal(number), seal],
-        ],
-        at,
-      );
+    if (changes) this.#record([...changes, ...oldSeals(records, chain), [recordNames.seal(number), seal]], at);
     return ACCEPTED;
   }
 
@@ -212,15 +222,44 @@ export class SequencerState implements StateMachine {
     return [...pending, ...queued].map(({ encoded }) => encoded);
   }
 
+  /**
+   * Throws DamageError if the chain lacks a block that was sealed. A leader would sign a second one for its height. Call
+   * this only when the log has no such block left to replay.
+   */
+  requireSealedBlocks(): void {
+    const { records, node, chainDir } = this.#options;
+    const next = node.chain.head.number + 1n;
+    if (records.get(recordNames.seal(next)))
+      throw reportDamage({ file: join(chainDir, "blocks"), problem: `it has lost block ${next}` });
+  }
+
+  /** False while the log is replayed after a start, and before a snapshot is complete. */
+  get #isConsistent(): boolean {
+    return this.#applied.index > 0 && this.#applied.index >= this.#recorded.index;
+  }
+
+  async scrub(pace: Pace): Promise<void> {
+    const { records, node } = this.#options;
+    if (this.#isConsistent) this.requireSealedBlocks();
+    await this.checkpoints.scrub(pace);
+    await scrubStores({ chain: node.chain, records }, pace);
+  }
+
+  digest(cursor: string | undefined): PartDigest | undefined {
+    const { records, node } = this.#options;
+    return this.#isConsistent ? digestPart(records, node.chain.headHash, cursor) : undefined;
+  }
+
   async snapshot() {
     const { records, chainDir, node } = this.#options;
     // The copy reads the chain's files, which must have every block that was applied.
     while (node.chain.settled()) await node.chain.flush();
     if (this.#applied.index < this.#recorded.index)
       throw new MojaveError("refused", "This sequencer is still reading its own log again. Ask in a moment.");
+    if (this.#isConsistent) this.requireSealedBlocks();
     const at = this.#applied;
-    const copy = openCopy(chainDir);
     const checkpoints = this.checkpoints.copy();
+    const copy = openCopy(chainDir);
     const entries = withCheckpoints(records.copy(), checkpoints.pieces);
     const parts = encodeSnapshot({ waiting: this.#pooledTransactions, records: entries, chain: copy.items() });
     return { at, chunks: yieldingToEventLoop(parts, () => copy.close().finally(checkpoints.close)) };
@@ -228,7 +267,7 @@ export class SequencerState implements StateMachine {
 
   async restore(at: Position, chunks: AsyncIterable<Bytes>): Promise<void> {
     const { records, node } = this.#options;
-    this.#unapplied = [];
+    this.#backlog = 0;
     // Remove the records first. Without them, a sequencer counts as empty, whatever else is on its disk.
     records.replace([]);
     await records.flush();
@@ -240,6 +279,7 @@ export class SequencerState implements StateMachine {
       for (const piece of entries.filter(isCheckpoint)) await this.checkpoints.appendPiece(piece);
       await records.flush();
     }
+    await this.checkpoints.scrub(createPace(1));
     await node.chain.restore(snapshot.chain());
     this.#markFinality();
     await records.flush();

@@ -8,6 +8,7 @@ import { createSignerCheck } from "../custody/signer-check.ts";
 import { createCustodyBridge } from "../custody/task.ts";
 import { MojaveError } from "../errors.ts";
 import { createForcedTask } from "../forced/task.ts";
+import { chainDirIn } from "../integrity/stores.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
 import { ChainClock } from "../leader/clock.ts";
 import { createPolicyTask } from "../leader/policy.ts";
@@ -22,7 +23,7 @@ import { createTestCoins } from "../settlement/test-coins.ts";
 import { createBlockProducer } from "./block-producer.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
 import { TIME_TIMEOUT_MS } from "./methods.ts";
-import { chainDirIn, type Sequencer } from "./open.ts";
+import type { Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
 /** As long as a restart takes. */

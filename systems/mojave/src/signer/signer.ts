@@ -14,12 +14,14 @@ import { settledTransfers } from "../custody/transfers.ts";
 import { MojaveError } from "../errors.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
-import { type MojaveNode, openNode } from "../node/open.ts";
+import type { NodeGuard } from "../node/guard.ts";
+import type { MojaveNode } from "../node/open.ts";
 import { finalityOf } from "../settlement/finality.ts";
 import type { SignerKey } from "./key.ts";
 
 export interface SignerOptions {
-  readonly dir: string;
+  /** Of the folder for the chain. */
+  readonly guard: NodeGuard;
   readonly network: Network;
   readonly key: SignerKey;
   readonly custody: string;
@@ -116,7 +118,7 @@ export class Signer {
   async #run(signal: AbortSignal): Promise<void> {
     const chain = await this.#bitcoinChainName(signal);
     if (chain === undefined) return;
-    const { dir, network, key, sealer, confirmations, maxFeeRate, logger } = this.#options;
+    const { guard, network, key, sealer, confirmations, maxFeeRate } = this.#options;
     const allowsUnbacked = chain !== "main" || this.#options.allowsUnbacked;
     if (!allowsUnbacked && hasGenesisCoins(network)) throw new MojaveError("config", GENESIS_COINS);
     const custody = parseCustody(this.#options.custody, chain);
@@ -124,10 +126,20 @@ export class Signer {
     // A rollup that began with a vault must be validated against Bitcoin from the start, or sequencers could opt out.
     const checks = { testCoins: network.testCoins, isRequired: custody.vaults[0].quorum !== undefined };
     const following = { ...this.#options, fromHeight, checks };
-    const node = await openNode({
-      ...{ dir, network, sealer, logger, bootnodes: [] },
-      fromBitcoin: (node, records) => new BitcoinFollower({ ...following, node, records }),
-    });
+    const node = await guard.open(
+      {
+        network,
+        sealer,
+        bootnodes: [],
+        fromBitcoin: (node, records) => new BitcoinFollower({ ...following, node, records }),
+      },
+      () =>
+        this.#options.bitcoin
+          .until(signal)
+          .tip()
+          .then(Boolean, () => false),
+      signal,
+    );
     this.#node = node;
     const derived = node.node.chain;
     const cosigner = new Cosigner({
@@ -137,7 +149,7 @@ export class Signer {
       yieldNow: () => setImmediate(undefined, { signal }),
     });
     this.#cosigner = cosigner;
-    await Promise.all([node.run(signal), this.#follow(cosigner, signal)]);
+    await Promise.all([node.run(signal), this.#follow(cosigner, signal), guard.watch(() => !this.lag, signal)]);
   }
 
   /** The name of the node's chain, on which the vault's addresses depend. Undefined if the signal aborts first. */

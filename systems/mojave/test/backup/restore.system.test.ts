@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import {
   CONTAINER,
   CUSTODY_FILE,
@@ -17,10 +17,12 @@ import { restore } from "../../src/backup/restore.ts";
 import { podsOf } from "../../src/backup/workloads.ts";
 import { taprootOf } from "../../src/bitcoin/keys.ts";
 import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
+import { damaged, MARKS, smallBackup } from "../support/backup.ts";
 import { tempDir } from "../support/temporary.ts";
 
 const folder = tempDir();
-writeFileSync(join(folder, ROLLUP_FILE), "");
+const backup = await smallBackup(join(folder, "source"));
+writeFileSync(join(folder, ROLLUP_FILE), backup);
 
 const HASH = `0x${"ab".repeat(32)}`;
 const WORKLOADS = [
@@ -113,6 +115,14 @@ it("a restore starts no other pod until the restored sequencer leads, then check
     ...[`${SEQUENCERS}-0`, `${SEQUENCERS}-1`, `${NODES}-0`, `${NODES}-1`, `${NODES}-2`, "mojave-node-deployment-0"],
   ]);
   expect(world.replicas()).toEqual([2, 3, 1]);
+});
+
+it("a restore of a damaged backup stops nothing", async () => {
+  writeFileSync(join(folder, ROLLUP_FILE), damaged(backup, MARKS.block));
+  onTestFinished(() => writeFileSync(join(folder, ROLLUP_FILE), backup));
+  const world = cluster();
+  await expect(world.restore()).rejects.toThrow("Nothing was changed");
+  expect(world.logged).toEqual(["checking the backup"]);
 });
 
 it("a restore fails if a pod serves another chain", async () => {

@@ -53,7 +53,10 @@ async function twoSequencers({ isIdle = false, lagEntries = 0 } = {}) {
     node,
     records,
     idleTracker: { idleMs: () => (isIdle ? DEFAULT_POLICY.idleBlockMs : 0) },
-    state: { subscribe: (listener) => listeners.add(listener) && (() => listeners.delete(listener)) },
+    state: {
+      requireSealedBlocks: () => {},
+      subscribe: (listener) => listeners.add(listener) && (() => listeners.delete(listener)),
+    },
     log: {
       subscribe: (listener) => a.subscribe(({ term }) => listener({ role: term && "primary", epoch: term?.epoch })),
       status: () => ({ inSync: ["a", "b"], replicas: [{ id: "b", state: "streaming", ...standby() }] }),

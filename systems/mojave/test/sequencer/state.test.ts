@@ -90,7 +90,8 @@ it("a follower applies a backlog in slices that yield the event loop, and a lead
   const leader = await store("leader");
   const entries = await write(leader);
   let isLeading = false;
-  const other = await store("other", { turnMs: 0, isLeading: () => isLeading });
+  const resume = () => other.state.apply(entries.slice(other.state.applied().index));
+  const other = await store("other", { turnMs: 0, isLeading: () => isLeading, resume });
   expect(other.state.apply(entries.slice(0, 8))).toHaveLength(1);
   expect(other.state.backlog).toBe(7);
   await new Promise((resolve) => setImmediate(resolve));
@@ -216,4 +217,29 @@ it("a leader executes a committed block that is not the one it has built", async
   leader.state.expect(leader.node.build({ extraData: Uint8Array.of(2) }));
   expect(leader.state.apply([entry(1, { kind: "block", block: encodeBlock(theirs), seal })])).toEqual([{}]);
   expect(leader.chain.headHash).toEqual(hashHeader(theirs.header));
+});
+
+it("a sequencer whose chain has lost a sealed block for good is damaged", async () => {
+  const leader = await store("leader");
+  await write(leader);
+  leader.state.requireSealedBlocks();
+  leader.chain.rewind(leader.chain.positionAt(3n));
+  expect(() => leader.state.requireSealedBlocks()).toThrow("is damaged: it has lost block 4");
+  await expect(leader.state.snapshot()).rejects.toMatchObject({ code: "damaged" });
+});
+
+it("a standby that has not taken the leader's last block halts at the next, and is not called damaged", async () => {
+  const entries = await write(await store("leader"));
+  const { state } = await store("other");
+  expect(() => state.apply(entries.with(2, entry(3)))).toThrow(expect.objectContaining({ code: "invalid" }));
+});
+
+it("sequencers' digests ignore pruned seals and the time of the last flush, and no other record", async () => {
+  const [leader, other] = [await store("leader"), await store("other")];
+  other.state.apply(await write(leader));
+  await other.state.flush();
+  other.records.write([[recordNames.seal(1n), undefined]]);
+  expect(other.state.digest(undefined)).toEqual(leader.state.digest(undefined));
+  other.records.write([[recordNames.withdrawal(1n), seal]]);
+  expect(other.state.digest(undefined)).not.toEqual(leader.state.digest(undefined));
 });

@@ -8,13 +8,14 @@ import { join } from "node:path";
 import type { Bytes } from "@coracle/evm";
 import type { PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
 import { createElection, type Election, type LeaseAccess, type Logger, memoryLease, silentLogger } from "@coracle/pod";
-import { poll } from "@coracle/testing";
+import { freePort, poll } from "@coracle/testing";
 import { MojaveError } from "../../src/errors.ts";
+import { type FeedServer, serveFeed } from "../../src/feed/serve.ts";
 import type { LeaderTask } from "../../src/leader/task.ts";
 import { type Network, readNetwork } from "../../src/network/network.ts";
 import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
 import { followLeadership, type Leadership } from "../../src/sequencer/leadership.ts";
-import { openSequencer, type Sequencer } from "../../src/sequencer/open.ts";
+import { guardSequencer, openSequencer, type Sequencer } from "../../src/sequencer/open.ts";
 
 const HOST = "127.0.0.1";
 const LEASE = "sequencer-leader";
@@ -23,6 +24,7 @@ export const LEASE_MS = 3000;
 
 export interface TestSequencer extends Sequencer {
   readonly election: Election;
+  readonly feedServer: FeedServer | undefined;
   readonly leadership: Leadership;
   /** Separates it from the Lease for good. */
   kill(): void;
@@ -32,6 +34,8 @@ export interface TestSequencer extends Sequencer {
 
 export interface TestSequencersOptions extends Pick<ReplicatedLogOptions, "proof" | "tls"> {
   readonly key?: Bytes;
+  /** By sequencer, the port at which it serves nodes. */
+  readonly feedPorts?: Readonly<Record<string, number>>;
   readonly network?: Network;
   /** Default: 50 ms, to make tests fast. The timestamps of blocks then run ahead of the real time. */
   readonly blockMs?: number;
@@ -48,6 +52,8 @@ export interface TestSequencersOptions extends Pick<ReplicatedLogOptions, "proof
 export class TestSequencers implements AsyncDisposable {
   readonly #lease = memoryLease(LEASE);
   readonly #members = new Map<string, TestSequencer>();
+  /** The replication ports, also of those that wait for a repair. */
+  readonly #ports = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   readonly #dir: string;
   readonly #network: Network;
@@ -80,7 +86,12 @@ export class TestSequencers implements AsyncDisposable {
   /**
    * Starts a sequencer. Resolves once it follows or leads. If one of the same name ran before, it uses that one's disk.
    */
-  async start(id: string): Promise<TestSequencer> {
+  start(id: string): Promise<TestSequencer> {
+    const starting = this.#start(id, () => void starting.then(() => this.#stop(id)).then(() => this.start(id)));
+    return starting;
+  }
+
+  async #start(id: string, restart: () => void): Promise<TestSequencer> {
     const { key, blockMs = 50, minInSync, proof, tls, tasks = () => [], logger = silentLogger, now } = this.#options;
     let sequencer: Sequencer | undefined;
     let isKilled = false;
@@ -90,7 +101,7 @@ export class TestSequencers implements AsyncDisposable {
       timing: { leaseDurationMs: LEASE_MS },
       candidacy: (record) => sequencer?.log.candidacy(record) ?? { abstain: "still starting", retryMs: 20 },
     });
-    const opened = await openSequencer({
+    const options = {
       id,
       dir: this.dirOf(id),
       network: this.#network,
@@ -98,7 +109,8 @@ export class TestSequencers implements AsyncDisposable {
       election,
       peers: this.#directory(),
       host: HOST,
-      replicationPort: 0,
+      replicationPort: await freePort(),
+      restart,
       proof,
       tls,
       minInSync,
@@ -113,7 +125,13 @@ export class TestSequencers implements AsyncDisposable {
       },
       logger,
       timing: { bootstrapWaitMs: 200 },
-    });
+    };
+    const guard = await guardSequencer(options);
+    this.#ports.set(id, options.replicationPort);
+    for (const listener of this.#listeners) listener();
+    const opened = await openSequencer(guard, options);
+    const port = this.#options.feedPorts?.[id];
+    const feedServer = port === undefined ? undefined : await serveFeed(opened.feed, { host: HOST, port });
     sequencer = opened;
     const leadership = followLeadership({
       sequencer: opened,
@@ -126,7 +144,7 @@ export class TestSequencers implements AsyncDisposable {
     const kill = () => {
       isKilled = true;
     };
-    const member = { ...opened, election, leadership, kill, stop: () => this.#stop(id) };
+    const member = { ...opened, election, leadership, feedServer, kill, stop: () => this.#stop(id) };
     this.#members.set(id, member);
     for (const listener of this.#listeners) listener();
     await election.start();
@@ -153,9 +171,7 @@ export class TestSequencers implements AsyncDisposable {
     const member = this.#remove(id);
     member?.kill();
     await member?.log.abandon();
-    await member?.leadership.stop();
-    await member?.close();
-    await member?.election.stop();
+    await close(member);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -166,26 +182,33 @@ export class TestSequencers implements AsyncDisposable {
   async #stop(id: string): Promise<void> {
     const member = this.#remove(id);
     await member?.log.stop();
-    await member?.leadership.stop();
-    await member?.close();
-    await member?.election.stop();
+    await close(member);
   }
 
   #remove(id: string): TestSequencer | undefined {
     const member = this.#members.get(id);
     this.#members.delete(id);
+    this.#ports.delete(id);
     return member;
   }
 
   #directory(): PeerDirectory {
     return {
-      peers: () => this.members.map(({ id, log }) => ({ id, host: HOST, port: this.reachedAt.get(id) ?? log.port })),
+      peers: () => Array.from(this.#ports, ([id, port]) => ({ id, host: HOST, port: this.reachedAt.get(id) ?? port })),
       subscribe: (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);
       },
     };
   }
+}
+
+async function close(member: TestSequencer | undefined): Promise<void> {
+  await member?.feedServer?.stop();
+  await member?.leadership.stop();
+  await member?.close();
+  await member?.election.stop();
+  await member?.guard.stop();
 }
 
 const isLeading = (log: Sequencer["log"]): boolean => log.status().role === "primary";
