@@ -22,6 +22,7 @@ export function kubeLease(kube: KubeClient, options: KubeLeaseOptions = {}): Lea
   if (!name) throw new ElectionError("config", "LEASE_NAME is not set: name the Lease to contend for");
   return {
     name,
+    namespace,
     read: (signal) => kube.get(resources.leases, name, { namespace, signal }).catch(mapErrorTo("not-found", undefined)),
     create: (lease, signal) =>
       kube

@@ -56,6 +56,7 @@ const MIN_ABSTENTION_MS = 50;
 const HOLD_OFF_PERIODS = 2;
 
 class LeaseElection implements Election {
+  readonly leaseRef: Election["leaseRef"];
   readonly #options: ElectionOptions;
   readonly #decide: Decide;
   readonly #timing: ElectionTiming;
@@ -87,6 +88,7 @@ class LeaseElection implements Election {
 
   constructor(options: ElectionOptions, decision: Decide) {
     this.#options = options;
+    this.leaseRef = { name: options.access.name, namespace: options.access.namespace };
     this.#decide = decision;
     this.#timing = resolveTiming(options.timing);
     this.#clock = options.clock ?? systemClock;

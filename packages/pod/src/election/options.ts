@@ -8,6 +8,7 @@ import type { Candidacy, ElectionTiming, LeaseRecord } from "./types.ts";
 export interface LeaseAccess {
   /** `metadata.name` of a Lease to create. */
   readonly name: string;
+  readonly namespace?: string | undefined;
   /** Resolves with undefined if there is no Lease. */
   read(signal: AbortSignal): Promise<Lease | undefined>;
   /** Resolves with "conflict" if someone else created it first. */

@@ -46,6 +46,8 @@ export type Candidacy =
   | { readonly abstain: string; readonly retryMs?: number };
 
 export interface Election {
+  /** Which Lease this is, for messages. */
+  readonly leaseRef?: { readonly name: string; readonly namespace?: string | undefined } | undefined;
   /** The Lease as last observed; undefined before the first successful read. */
   readonly observed: LeaseRecord | undefined;
   /** The current term while this process leads. */
