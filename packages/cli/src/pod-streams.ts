@@ -208,13 +208,15 @@ interface ForwardedConnection {
 async function forward(config: OfficialConfig, { namespace, pod, port, socket }: ForwardedConnection): Promise<void> {
   const { PortForward } = await import("@kubernetes/client-node/dist/portforward.js");
   socket.on("error", () => socket.destroy());
+  // A refused connection is reported on the tunnel's error channel, and the tunnel may stay open.
+  const errors = new PassThrough().on("data", () => socket.destroy());
   try {
     const stream = await new PortForward(config as KubeConfig).portForward(
       namespace,
       pod,
       [port],
       socket,
-      null,
+      errors,
       socket,
     );
     const tunnel = typeof stream === "function" ? stream() : stream;
