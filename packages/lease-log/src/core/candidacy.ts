@@ -115,7 +115,7 @@ function whyDiskIneligible(node: NodeState, record: InSyncRecord): string | unde
 function whyMemberIneligible(node: NodeState, record: InSyncRecord, now: number): string | undefined {
   const { config } = node;
   if (!record.members.includes(config.id))
-    return `not in sync (in sync: ${record.members.join(", ")}). If their data is lost for good, give up what only they held: ${writeOffCommand(node, record.members)}`;
+    return `not in sync (in sync: ${record.members.join(", ")}). If none of them leads, their logs say why. Only if their data is lost for good: ${writeOffCommand(node, record.members)}`;
   return config.mode === "async" ? whyPeerIsFresher(node, record.members, now) : undefined;
 }
 

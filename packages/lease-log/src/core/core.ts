@@ -46,6 +46,7 @@ export class Core {
       following: undefined,
       formerPrimary: undefined,
       observed: undefined,
+      lastRead: undefined,
       termEpoch: undefined,
       peers: [],
       reports: new Map(),

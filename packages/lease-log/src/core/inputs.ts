@@ -23,7 +23,7 @@ import {
   resign,
   tickLeader,
 } from "./leader.ts";
-import { learnFromReport, observeLease, persistLeaseVersion } from "./lease-rollback.ts";
+import { learnFromReport, observeLeaseIfChanged, persistLeaseVersion } from "./lease-rollback.ts";
 import { LogIndex } from "./log-index.ts";
 import type { Ack, Message, Refusal, StateMessage } from "./messages.ts";
 import type { LeaderState, ReplicaProgress, Step } from "./node.ts";
@@ -44,7 +44,7 @@ export const INPUTS: Handlers<Input, []> = {
   "entries-sent": (step, sent) => ifLeading(step, (leading) => onEntriesSent(step, leading, sent)),
   election: (step, { observed, termEpoch }) => onElection(step, observed, termEpoch),
   lease: (step, { observed, shouldPersist }) => {
-    observeLease(step.node, observed, step.at.now);
+    observeLeaseIfChanged(step.node, observed, step.at.now);
     if (shouldPersist) persistLeaseVersion(step);
   },
   recorded: (step, { version, isWritten }) =>
@@ -184,7 +184,7 @@ function onElection(step: Step, observed: ObservedLease | undefined, termEpoch: 
   const { node } = step;
   node.observed = observed;
   const record = readRecord(observed, node.config.annotation);
-  observeLease(node, observed, step.at.now);
+  observeLeaseIfChanged(node, observed, step.at.now);
   // A member outside the in-sync set may see no later Lease. Persist this version, to detect a rollback later.
   if (record && !record.members.includes(node.config.id)) persistLeaseVersion(step);
   if (record && !isOwnBootstrap(node, record)) node.hasSeenData = true;

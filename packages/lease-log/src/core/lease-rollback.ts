@@ -19,6 +19,7 @@ export const leaseVersionOnDisk = ({ lease, epochSeen }: Meta): LeaseVersion =>
 
 /** Tracks the newest Lease version seen, and since when the in-sync set has been missing or rolled back. */
 export function observeLease(node: NodeState, observed: ObservedLease | undefined, now: number): void {
+  node.lastRead = observed;
   const record = readRecord(observed, node.config.annotation);
   const isOwnCluster = record?.dataId === node.meta.dataId;
   if (observed && record && isOwnCluster) node.lease = newerVersion(node.lease, versionOf(observed));
@@ -26,6 +27,12 @@ export function observeLease(node: NodeState, observed: ObservedLease | undefine
   const state = observed && `${observed.epoch}/${observed.renewal}`;
   if (!isRecordLost) node.recordLost = undefined;
   else if (!node.recordLost || node.recordLost.state !== state) node.recordLost = { since: now, state };
+}
+
+/** For a Lease that may have been read long ago. That heartbeats have told of newer ones since then is no rollback. */
+export function observeLeaseIfChanged(node: NodeState, observed: ObservedLease | undefined, now: number): void {
+  const isOutdatedRead = observed === node.lastRead && isRolledBack(node, observed);
+  if (!isOutdatedRead) observeLease(node, observed, now);
 }
 
 export function isRolledBack({ lease }: NodeState, observed: ObservedLease | undefined): boolean {

@@ -142,6 +142,8 @@ export interface NodeState {
   /** The primary that this node followed before it led or followed another. */
   formerPrimary: Pick<FollowerState, "leader" | "epoch" | "heardAt"> | undefined;
   observed: LeaderElection["observed"];
+  /** The Lease that was last checked for a rollback. */
+  lastRead: LeaderElection["observed"];
   termEpoch: number | undefined;
   peers: readonly string[];
   reports: Map<string, { readonly report: StatusReport; readonly at: number }>;
