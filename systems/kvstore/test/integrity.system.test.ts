@@ -1,4 +1,5 @@
 /** How one store finds damage, and what its digest depends on. repair.slow.test.ts has what a group does about it. */
+
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -15,6 +16,7 @@ import { storedValue } from "../src/store/value.ts";
 import { many } from "./support/every-type.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { flipBits, flipInRow, hideRow, pageWith } from "./support/pages.ts";
+import { seededRandom } from "./support/seeded-random.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const EXPIRY = 2 ** 44;
@@ -166,6 +168,20 @@ describe("the digest", () => {
     await copy.restore(store.applied(), (await store.snapshot()).chunks);
     expect(copy.reader().get(Buffer.from("soon"))).toBeUndefined();
     expect([await digestsOf(store), await digestsOf(copy)]).toEqual([digests, digests]);
+  });
+
+  it("does not depend on how many changes are in memory, or in how many memtables", async () => {
+    const { store } = await open({ transactionChanges: 2000 });
+    const random = seededRandom(1);
+    for (const removedOfTen of [0, 1, 9]) {
+      const change = (key: string) =>
+        random(10) < removedOfTen ? operation("remove", key) : put(key, `${random(99)}`);
+      for (let entry = 0; entry < 3; entry++)
+        apply(store, ...Array.from({ length: 3000 }, () => change(`${random(9000) || ""}`)));
+      const digests = await digestsOf(store);
+      await store.flush();
+      expect(await digestsOf(store)).toEqual(digests);
+    }
   });
 
   it("changes with values, expiries, databases, functions and users", async () => {
