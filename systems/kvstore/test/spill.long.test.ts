@@ -91,3 +91,14 @@ it("a store with a half-applied entry is emptied if a different entry arrives at
   expect([empty.applied().index, empty.reader().size, empty.isRestoring]).toEqual([0, 0, false]);
   await empty.close();
 }, 120_000);
+
+it("a store with a half-applied entry counts as damaged if that entry is skipped, and keeps its data", async () => {
+  const { store, crashes } = await spilled();
+  await store.close();
+  const skipping = await openStore({ dir: crashes[0] as string });
+  expect(() => skipping.apply([{ ...LARGE, command: new Uint8Array(0) }])).toThrow(/damaged.*skipped/);
+  await skipping.close();
+  const again = await openStore({ dir: crashes[0] as string });
+  expect(again.applied().index).toBe(1);
+  await again.close();
+}, 120_000);

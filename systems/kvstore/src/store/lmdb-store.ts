@@ -31,7 +31,7 @@ import { type Query, runOperation } from "./operations.ts";
 import type { FileUse } from "./pages.ts";
 import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
-import { clearInterruptedRestore, failLostEntry, installSnapshot } from "./restore.ts";
+import { checkResumable, clearInterruptedRestore, installSnapshot } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { otherTableSet, StagedRestore } from "./staged-restore.ts";
@@ -266,8 +266,7 @@ export class LmdbStore implements Store {
   }
 
   readonly #applyEntry = (entry: Entry): readonly Reply[] => {
-    if (this.#resumed && (this.#resumed.epoch !== entry.epoch || this.#resumed.index !== entry.index))
-      failLostEntry(this.#lmdb);
+    if (this.#resumed) checkResumable(this.#lmdb, this.dir, this.#resumed, entry);
     const before = this.#resumed ? undefined : this.ownership.record;
     const replies = this.#run(entry);
     this.#resumed = undefined;

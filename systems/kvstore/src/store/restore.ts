@@ -3,9 +3,10 @@
  * so that an interrupted installation leaves an empty store and not half of one.
  */
 
-import type { Position } from "@coracle/lease-log";
+import type { Entry, Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { diskFull } from "./disk-errors.ts";
+import { corrupt } from "./integrity/damage.ts";
 import type { Row } from "./keyspace.ts";
 import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { type LmdbTables, renew } from "./lmdb-table.ts";
@@ -63,8 +64,15 @@ export function clearInterruptedRestore(lmdb: LmdbFile, tables: LmdbTables): boo
   return true;
 }
 
-/** In async mode, a failover can lose an entry that is partly spilled to LMDB. Those changes can't be undone. */
-export function failLostEntry(lmdb: LmdbFile): never {
+/**
+ * Throws unless `entry` completes the one that is partly spilled to LMDB, whose changes can't be undone. An operator may
+ * have skipped it, which empties it. Or, in async mode, a failover has lost it.
+ */
+export function checkResumable(lmdb: LmdbFile, dir: string, spilled: Position, entry: Entry): void {
+  if (spilled.epoch === entry.epoch && spilled.index === entry.index) {
+    if (entry.command.length > 0) return;
+    throw corrupt(dir, "it has a part of a log entry that was skipped");
+  }
   lmdb.transact(() => markRestoring(lmdb.meta));
   throw new KvStoreError(
     "failed",

@@ -101,6 +101,16 @@ export class Group implements AsyncDisposable {
     return member;
   }
 
+  /** As `kubectl annotate lease` does. */
+  async annotate(name: string, value: string): Promise<void> {
+    const { signal } = new AbortController();
+    for (;;) {
+      const lease = await this.#lease.read(signal);
+      const metadata = { ...lease.metadata, annotations: { ...lease.metadata.annotations, [name]: value } };
+      if ((await this.#lease.replace({ ...lease, metadata }, signal)) !== "conflict") return;
+    }
+  }
+
   /** Resolves with the primary, once there is one and all members are in sync. */
   async settled(): Promise<Member> {
     for (;;) {
