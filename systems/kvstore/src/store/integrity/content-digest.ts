@@ -4,11 +4,9 @@
  * rows from the same entries, since WATCH relies on that too. So it does not matter which pages hold a row, or whether
  * it is still in memory. Expired rows count until an entry removes them, so no clock matters either.
  */
-
 import { createHash } from "node:crypto";
 import type { PartDigest } from "@coracle/base/integrity";
 import type { Memtables } from "../lmdb-layers.ts";
-import { rowsAfter } from "./rows-after.ts";
 
 /** Increase it whenever the same entries may give another digest. Members of different versions are not compared. */
 export const DIGEST_VERSION = 1;
@@ -23,7 +21,7 @@ type Cursor = readonly [table: number, rows: number, lastKey?: string];
 
 export function digestPart(tables: readonly Memtables[], cursor: string | undefined): PartDigest {
   const [table, rowsBefore, lastKey]: Cursor = cursor === undefined ? [0, 0] : JSON.parse(cursor);
-  const start = lastKey === undefined ? undefined : Buffer.from(lastKey, "base64");
+  const from = lastKey !== undefined && { start: Buffer.from(lastKey, "base64"), afterStart: true };
   const hash = createHash("sha256");
   const lengths = Buffer.alloc(8);
   let [rows, sizeBytes] = [rowsBefore, 0];
@@ -32,7 +30,7 @@ export function digestPart(tables: readonly Memtables[], cursor: string | undefi
     next: next && JSON.stringify(next),
     progress: Math.min(1, rows / tables.reduce((sum, { lmdb }) => sum + lmdb.size, 1)),
   });
-  for (const { key, stored } of rowsAfter(tables[table] as Memtables, start, PART_BYTES / ROW_COST_BYTES)) {
+  for (const { key, stored } of tables[table]?.top.rows({ ...from, reusesBuffers: true }) ?? []) {
     lengths.writeUInt32BE(stored.length, lengths.writeUInt32BE(key.length));
     hash.update(lengths).update(key).update(stored);
     rows++;
