@@ -1,9 +1,13 @@
 /** Tests a disk that is really full: a small tmpfs, which only root may mount. */
+
 import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { freePort } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { backup } from "../src/cli/backup.ts";
 import { readStatus } from "../src/cli/status.ts";
 import { Client, formatReply } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
@@ -225,4 +229,33 @@ it("a member with a much smaller disk rejoins by itself once the data fits again
   await expect.poll(async () => (await group.status())?.inSync.length, SOON).toBe(3);
   // Each side logs this once, however often the member tried.
   expect(tooSmall()).toBe(2);
+});
+
+it("a disk without room for both the damaged files and a new copy is repaired", {
+  timeout: 120_000,
+}, async (context) => {
+  if (!isMounted) return context.skip();
+  const dir = join(disk, "kvstore-1");
+  await using group = new ProcessGroup({
+    dir: tempDir(),
+    dirs: { "kvstore-1": dir },
+    replicationPorts: { "kvstore-1": await freePort() },
+    leaseMs: 15_000,
+    flags: ["--fast-failover=false"],
+  });
+  const [intact, victim] = await Promise.all([group.start("kvstore-0"), group.start("kvstore-1")]);
+  const inSync = async () => (await group.status())?.inSync.length;
+  await expect.poll(inSync, SOON).toBe(2);
+  await victim.kill("SIGTERM");
+  await expect.poll(inSync, SOON).toBe(1);
+  await using client = await open(intact.port);
+  for (let i = 0; i < 80; i++) await client.call("SET", `key:${i}`, "v".repeat(100_000));
+  await writeFile(join(dir, "state", "data.mdb"), Buffer.alloc(16 * 2 ** 20, 7));
+  const repaired = await group.start("kvstore-1");
+  await expect.poll(inSync, SOON).toBe(2);
+  // A backup needs all keys in the data file, and not just in memory.
+  const copy = { target: target(repaired.port), dir: tempDir(), keep: 1 };
+  await expect.poll(async () => (await backup(copy)).keys, SOON).toBe(80);
+  await expect.poll(inSync, SOON).toBe(2);
+  expect(existsSync(join(dir, "quarantine"))).toBe(false);
 });

@@ -1,5 +1,5 @@
 /** What a group does about a member with damaged or different data. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
@@ -57,4 +57,19 @@ it("if all members are damaged, each names its file and keeps it, until the oper
   group.run(...IDS);
   expect(String(await group.call("GET", "other"))).toBe("1");
   await expect(group.callOnce("GET", "key")).rejects.toThrow(/^MISCONF/);
+});
+
+it("a member whose lock file is zeroed while it runs comes back by itself", LONG, async () => {
+  const { group, fileOf } = await groupWithData();
+  const id = await group.settled();
+  const { run } = await group.report(id);
+  writeFileSync(join(fileOf(id), "../lock.mdb"), Buffer.alloc(4096), { flag: "r+" });
+  await group.call("SET", "later", "1");
+  await eventually(
+    () => group.report(id),
+    (report) => report.run !== run,
+  );
+  await group.intact();
+  await group.promote(id);
+  expect(String(await group.call("MGET", "key", "later"))).toBe("precious,1");
 });

@@ -1,9 +1,8 @@
 /** Asks members for the snapshots of one backup, and remembers which of them have failed, so that others are tried. */
-import { Client, chunksFrom, type Target } from "../client/client.ts";
+import { Client, chunksFrom, formatReply, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, SimpleString } from "../reply.ts";
 import type { Snapshot } from "./backup-options.ts";
-import { jsonIn } from "./shards/layout.ts";
 import type { MemberStatus } from "./status.ts";
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
@@ -25,7 +24,7 @@ export class SnapshotSources {
     // Ask now, since damage may end the member's process. A user who may only take snapshots gets no status.
     const status = await client
       .call("STATUS")
-      .then(jsonIn<MemberStatus>)
+      .then((reply) => JSON.parse(formatReply(reply)) as MemberStatus)
       .catch(() => undefined);
     const blame = (cause: unknown): unknown => {
       if (!(cause instanceof KvStoreError)) return cause;

@@ -4,9 +4,9 @@ import type { ReplicatedLog } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { runWithin } from "../shared-timers.ts";
+import { unlessDamaged } from "../store/damage.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import { encodeEntry } from "../store/entry.ts";
-import { unlessDamaged } from "../store/integrity/damage.ts";
 import { operation } from "../store/operations.ts";
 import type { Store } from "../store/store.ts";
 

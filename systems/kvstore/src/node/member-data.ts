@@ -1,7 +1,7 @@
 /** A member's data: its store and its log, under the guard that takes them out of service and repairs them. */
 
 import { join } from "node:path";
-import { damageIn } from "@coracle/base/integrity";
+import { createPace, damageIn } from "@coracle/base/integrity";
 import { type DataGuard, guardData, LeaseLogError, type MemberLog } from "@coracle/lease-log";
 import { type HealthServer, type IntegrityMonitor, logSink, monitorIntegrity, privateFolder } from "@coracle/pod";
 import { KvStoreError } from "../errors.ts";
@@ -21,6 +21,11 @@ interface MemberData {
   readonly log: MemberLog;
   readonly disk: DiskGuard;
   readonly longWrites: LongWrites;
+}
+
+interface StoreHooks {
+  readonly query: Query;
+  readonly restart: (reason: string) => void;
 }
 
 /** Locks the data folder. Rejects with `locked`. */
@@ -66,9 +71,9 @@ export function monitorData(guard: DataGuard, health: HealthServer, options: Rep
 }
 
 /** With damaged data, this waits until an intact primary grants a repair. A lone member rejects with `damaged`. */
-export const openData = (guard: DataGuard, options: ReplicaOptions, query: Query): Promise<MemberData> =>
+export const openData = (guard: DataGuard, options: ReplicaOptions, hooks: StoreHooks): Promise<MemberData> =>
   guard
-    .open(() => openStoreAndLog(guard, options, query))
+    .open(() => openStoreAndLog(guard, options, hooks))
     .catch((cause: unknown) => {
       const damage = damageIn(cause);
       if (!damage) throw cause;
@@ -78,9 +83,14 @@ export const openData = (guard: DataGuard, options: ReplicaOptions, query: Query
       throw new KvStoreError("damaged", message, { cause });
     });
 
-async function openStoreAndLog(guard: DataGuard, options: ReplicaOptions, query: Query): Promise<MemberData> {
+async function openStoreAndLog(
+  guard: DataGuard,
+  options: ReplicaOptions,
+  { query, restart }: StoreHooks,
+): Promise<MemberData> {
   const { settings, arbiter, logger, metrics, timing } = options;
   let log: MemberLog | undefined;
+  let hasWriteFailed = false;
   const logBytes = (): number => log?.sizeBytes ?? 0;
   const reserveBytes = mibToBytes(settings.diskReserveMib);
   const disk = createDiskGuard(settings.dataDir, reserveBytes, () => ({ ...store.use, logBytes: logBytes() }));
@@ -90,6 +100,10 @@ async function openStoreAndLog(guard: DataGuard, options: ReplicaOptions, query:
     disk,
     now: () => log?.time().nowMs ?? Date.now(),
     warn: logger.warn.bind(logger),
+    onWriteFailure: () => {
+      if (!hasWriteFailed) void restartUnlessDamaged(store, restart);
+      hasWriteFailed = true;
+    },
     onDamage: (damage) => guard.onDamage(damage),
     ignoreDamage: settings.ignoreDamage,
   });
@@ -117,4 +131,10 @@ async function openStoreAndLog(guard: DataGuard, options: ReplicaOptions, query:
     await store.close();
     throw error;
   }
+}
+
+/** Damage is repaired once the scrubber reports it. Other causes, such as a spoilt lock file, end with the process. */
+async function restartUnlessDamaged(store: Store, restart: StoreHooks["restart"]): Promise<void> {
+  const damage = await store.scrub?.(createPace(1)).catch(damageIn);
+  if (!damage) restart("because the data file can't be written");
 }

@@ -32,8 +32,10 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   const limits = limitsOf(settings);
   const cursors = new ScanCursors();
   const workLimits = workLimitsOf(settings.maxCommandMib);
-  const restart = new AbortController();
-  const guard = await guardMember(options, (reason) => restart.abort(reason));
+  const restarting = new AbortController();
+  const restart = (reason: string): void => restarting.abort(reason);
+  const query = queriesWith(cursors, workLimits);
+  const guard = await guardMember(options, restart);
   const closers: (() => Promise<void> | void)[] = [() => guard.stop()];
   /** Whether connected clients regard this member as the primary. On losing that role, it closes their connections. */
   let isServingAsPrimary = false;
@@ -43,7 +45,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     closers.push(() => gate?.certificate.stop());
     const passwords = passwordsOf(settings.password, settings.passwordsFile);
     const monitor = health && monitorData(guard, health, options);
-    const { store, log, disk, longWrites } = await openData(guard, options, queriesWith(cursors, workLimits));
+    const { store, log, disk, longWrites } = await openData(guard, options, { query, restart });
     closers.push(
       () => store.close(),
       () => longWrites.stop(),
@@ -114,7 +116,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     monitor?.start();
     return {
       guard,
-      mustRestart: restart.signal,
+      mustRestart: restarting.signal,
       store,
       log,
       disk,

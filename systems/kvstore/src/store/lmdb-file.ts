@@ -12,9 +12,9 @@
 import { type Damage, damageIn } from "@coracle/base/integrity";
 import { open, type RootDatabase } from "lmdb";
 import { KvStoreError } from "../errors.ts";
+import { asDamage } from "./damage.ts";
 import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
 import { expiryRange } from "./expiry-index.ts";
-import { asDamage } from "./integrity/damage.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
 import { countOf, keyEncoder, type RowTable, read, rowTableOf, type Table, type View } from "./lmdb-rows.ts";

@@ -2,8 +2,8 @@
 import type { Database, RangeOptions } from "lmdb";
 import { copyOf, EMPTY } from "../buffers.ts";
 import { uint32At } from "./bytes.ts";
+import { corrupt } from "./damage.ts";
 import { expiringKeyIn } from "./expiry-index.ts";
-import { corrupt } from "./integrity/damage.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";

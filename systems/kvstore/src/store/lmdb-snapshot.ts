@@ -5,9 +5,9 @@
  */
 
 import type { Position } from "@coracle/lease-log";
+import { corrupt } from "./damage.ts";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { FORMAT_MARK_KEY } from "./format-mark.ts";
-import { corrupt } from "./integrity/damage.ts";
 import type { Row } from "./keyspace.ts";
 import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";

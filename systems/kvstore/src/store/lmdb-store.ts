@@ -108,7 +108,10 @@ export class LmdbStore implements Store {
       delayMs: writeDelayMs,
       disk,
       transactionChanges,
-      onWritten: (outcome) => checkWrite(lmdb, dir, outcome),
+      onWritten: (outcome) => {
+        checkWrite(lmdb, dir, outcome);
+        if (this.problem?.code === "failed") options.onWriteFailure?.();
+      },
     });
     // A write copies damaged pages into new ones, which then look sound.
     if (!options.ignoreDamage) lmdb.onDamage(() => this.#writeBehind.abandon());

@@ -12,7 +12,7 @@ import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { Damage } from "@coracle/base/integrity";
 import { compiledPath } from "@coracle/base/threads";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
-import { damagedError } from "./integrity/damage.ts";
+import { damagedError } from "./damage.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import type { StoreMetadata } from "./meta-table.ts";
 import type { RowCopy } from "./row-format.ts";

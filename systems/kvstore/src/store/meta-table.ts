@@ -8,7 +8,7 @@ import type { Position } from "@coracle/lease-log";
 import { allocate } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import type { EntryProgress } from "./applier.ts";
-import { corrupt } from "./integrity/damage.ts";
+import { corrupt } from "./damage.ts";
 import type { LmdbFile, ReadableTable } from "./lmdb-file.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 

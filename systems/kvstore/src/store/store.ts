@@ -5,9 +5,9 @@ import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
+import { asDamage } from "./damage.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
-import { asDamage } from "./integrity/damage.ts";
 import { type DamageOptions, openChecked } from "./integrity/open-checked.ts";
 import type { ChangeListener, Keyspace, ReadableDatabase, Warn } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
@@ -117,6 +117,8 @@ export interface StoreOptions extends DamageOptions {
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
   readonly warn?: Warn;
+  /** Called whenever changes can't be written, for another reason than a full disk or known damage. */
+  readonly onWriteFailure?: () => void;
 }
 
 /** The log locks its own folder in the same way. */

@@ -6,7 +6,7 @@
 
 import { usageOf } from "../../store/collections/encodings.ts";
 import { decode, isPacked } from "../../store/collections/head.ts";
-import { unlessDamaged } from "../../store/integrity/damage.ts";
+import { unlessDamaged } from "../../store/damage.ts";
 import { ROW_BYTES } from "../../store/size-counter.ts";
 import type { Store } from "../../store/store.ts";
 import { expiryIn, isCollection, isExpired } from "../../store/value.ts";

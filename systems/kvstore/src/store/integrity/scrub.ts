@@ -7,12 +7,12 @@ import { type Pace, partOf } from "@coracle/base/integrity";
 import { type CheckOptions, type CheckRow, scrubLmdbFile } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../../errors.ts";
+import { corrupt } from "../damage.ts";
 import type { ExpiringKey } from "../layer.ts";
 import { type LmdbFile, partsOf, TABLE_NAMES, type TableSet } from "../lmdb-file.ts";
 import { KEY_PREFIX } from "../lmdb-rows.ts";
 import { checkMetadata, readPosition, readRestoreState } from "../meta-table.ts";
 import { verifyChecksum } from "../row-checksum.ts";
-import { corrupt } from "./damage.ts";
 
 /** Each costs a lookup of a random row. */
 const EXPIRIES_PER_SLICE = 256;

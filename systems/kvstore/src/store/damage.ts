@@ -1,7 +1,7 @@
 /** Errors for a damaged data file. Their cause is a DamageError, by which the replicated log knows to repair the member. */
 import { type Damage, DamageError, damageIn } from "@coracle/base/integrity";
 import { asLmdbDamage, dataFileIn } from "@coracle/base/lmdb";
-import { KvStoreError } from "../../errors.ts";
+import { KvStoreError } from "../errors.ts";
 
 export const damagedError = (damage: Damage): KvStoreError =>
   new KvStoreError(
