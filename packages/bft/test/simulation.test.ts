@@ -56,18 +56,18 @@ describe("simulated consensus stays safe and live under faults and Byzantine val
 describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus core", () => {
   // Each fault has a seed to begin at, because some only show in rare courses of events, which take long to find.
   it.each<[string, number, Mutation[]]>([
-    ["votes against its lock", 1900, [FORGETS_LOCK]],
+    ["votes against its lock", 2100, [FORGETS_LOCK]],
     [
       "forgets its lock and votes when it has lost blocks",
-      1,
+      2200,
       [change("core.ts", "if (!resume(node)) pause", "if (true) pause")],
     ],
     [
       "goes on with a state that differs from the committed one",
-      1,
+      300,
       [change("check.ts", "if (!difference) return", "return")],
     ],
-    ["accepts any block time", 1, [change("rounds.ts", " && received.isTimely", "")]],
+    ["accepts any block time", 950, [change("rounds.ts", " && received.isTimely", "")]],
     ["signs before its sign state is on disk", 1, [change("signer.ts", "if (!node.signed) return;", "return;")]],
     [
       "counts validators instead of their power",
@@ -109,7 +109,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the consensus co
     ],
     [
       "signs although its sign state was lost",
-      500,
+      600,
       [
         TRUSTS_DISK,
         change("signer.ts", 'node.signingState = "stale";\n  node.signingProgress', "node.signingProgress"),

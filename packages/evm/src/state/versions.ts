@@ -74,6 +74,7 @@ export interface RowWriter {
 const MAX_UNINDEXED = 1_024;
 /** How many versions an archive lists in the row that every block writes. */
 const LISTED_VERSIONS = 16;
+const MAX_KNOWN_ABSENT = 4_096;
 
 export const isSameBlock = (a: BlockId, b: BlockId): boolean => a.number === b.number && areEqual(a.hash, b.hash);
 
@@ -90,13 +91,18 @@ export function viewOf(backend: RowStorage, version: Version): RowReader {
   const rows = rowsOf(backend, version);
   const { damaged } = backend;
   if (!damaged) return rows;
+  // A block asks for a new account or slot several times.
+  const absent = new Set<RowKey>();
   return {
     damaged,
     get(key) {
       const row = rows.get(key);
+      if (row || !isInTrie(key) || absent.has(key)) return row;
       // A row whose key or page is damaged is not found. The trie knows whether there must be one.
-      if (!row && isInTrie(key) && isReferenced(rows, version.root, key)) throw damaged(MISSING_ROW);
-      return row;
+      if (isReferenced(rows, version.root, key)) throw damaged(MISSING_ROW);
+      if (absent.size === MAX_KNOWN_ABSENT) absent.clear();
+      absent.add(key);
+      return undefined;
     },
   };
 }

@@ -128,6 +128,12 @@ export function decodeRow(row: Bytes): Branch | StoredNode {
   return { kind: "branch", path: length ? bytes.toString("latin1", 1, 1 + length) : "", children };
 }
 
+/** Tells without decoding the row that it is a branch without a path, whose child at this digit is another branch. */
+export function hasBranchAt(row: Bytes, digit: number): boolean {
+  const maskAt = digit < 8 ? 2 : 1;
+  return row[0] === 0 && ((row[maskAt] as number) & ~(row[maskAt + 2] as number) & (1 << (digit & 7))) !== 0;
+}
+
 /** Encodes a branch whose children are all stored. */
 export function encodeStoredBranch({ children }: Branch): Bytes {
   let length = 1;
