@@ -1,9 +1,11 @@
 /**
  * Rebroadcast: submits the wallet's payments to the mempool again if they are in neither a block nor the mempool. This
  * happens at the start, after a reorganisation, and with the first block after every ten minutes, when a mempool that
- * was full may have room.
+ * was full may have room. A node may also start with a chain that is older than its payments, whose coins or lock
+ * times are then still to come. So those that are left over at the start are tried with each block for ten minutes.
  */
 
+import { createSerialQueue } from "@coracle/base/async";
 import type { Transaction } from "../primitives/transaction.ts";
 import type { ChainEvent, WalletChain, WalletPool } from "./ports.ts";
 import type { TxStore } from "./tx-store/tx-store.ts";
@@ -27,6 +29,12 @@ export class Rebroadcaster {
   #current: { readonly key: string; readonly isAccepted: Promise<boolean> } | undefined;
   /** The height of the highest disconnected block that has not been replaced yet. */
   #lostHeight: number | undefined;
+  /** The keys of the transactions that were in neither a block nor the mempool after the start. */
+  #leftOver: readonly string[] = [];
+  #startedAtMs = 0;
+  #isRetryWaiting = false;
+  /** One attempt at a time, since `#current` names one payment. */
+  readonly #serially = createSerialQueue();
   #stop: (() => void) | undefined;
 
   constructor(options: RebroadcasterOptions) {
@@ -36,6 +44,11 @@ export class Rebroadcaster {
   /** Resolves after the first attempt. */
   async start(): Promise<void> {
     await this.#rebroadcast();
+    const txStore = this.#options.txStore();
+    this.#leftOver = [...txStore.wtxs()]
+      .filter((wtx) => wtx.transaction && txStore.state(wtx) === "inactive")
+      .map(({ key }) => key);
+    this.#startedAtMs = this.#options.now();
     this.#stop = this.#options.chain.subscribe((event) => this.#onEvent(event));
   }
 
@@ -54,13 +67,31 @@ export class Rebroadcaster {
       this.#lostHeight = Math.max(this.#lostHeight ?? 0, height);
       return;
     }
+    this.#retryLeftOverSoon();
     const isReplaced = this.#lostHeight !== undefined && height >= this.#lostHeight;
     if (!isReplaced && this.#options.now() - this.#lastAttemptMs < INTERVAL_MS) return;
     this.#lostHeight = undefined;
     // Set the time now, so that further blocks before the attempt don't start others.
     this.#lastAttemptMs = this.#options.now();
     // Wait until the mempool has processed the block, which may happen after this listener.
-    setImmediate(() => void (this.#stop && this.#rebroadcast()));
+    setImmediate(() => void this.#serially(async () => this.#stop && this.#rebroadcast()));
+  }
+
+  #retryLeftOverSoon(): void {
+    if (this.#options.now() - this.#startedAtMs >= INTERVAL_MS) this.#leftOver = [];
+    if (this.#leftOver.length === 0 || this.#isRetryWaiting) return;
+    this.#isRetryWaiting = true;
+    setImmediate(() => void this.#serially(() => this.#retryLeftOver()));
+  }
+
+  async #retryLeftOver(): Promise<void> {
+    this.#isRetryWaiting = false;
+    for (const key of this.#leftOver) {
+      if (!this.#stop) break;
+      this.#current = { key, isAccepted: this.#submit(key) };
+      await this.#current.isAccepted;
+    }
+    this.#current = undefined;
   }
 
   async #rebroadcast(): Promise<void> {
