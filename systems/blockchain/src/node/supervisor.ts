@@ -37,7 +37,7 @@ import { discardReplacement, installReplacement, replacementDir } from "./repair
 
 const POLL_MS = 100;
 const RETRY_MS = 2_000;
-/** A repair counts as under way for this long after the last request for a block. */
+/** A repair counts as under way for this long after its last progress. */
 const STALLED_MS = 10_000;
 const NOT_SERVING = "This node's data is damaged. Its log says more.";
 
@@ -281,6 +281,9 @@ export class NodeSupervisor implements IntegritySource {
       const options = { ...this.#options, damage: { onDamage } };
       const { chain, network } = await openReplacement(options, replacementDir(this.#dir), cleanup);
       for (const { host, port } of this.#last.peers) network.addNode(host, port);
+      chain.onSettled(() => {
+        this.#fetchedAtMs = performance.now();
+      });
       while (!isDamaged && chain.state.kind !== "failed" && (await pause(POLL_MS, this.#stopping.signal))) {
         const progress = repairProgress(chain.tip, lost, network.peers());
         if (progress !== "waiting") this.#fetchedAtMs = performance.now();

@@ -9,7 +9,8 @@ export type RepairProgress = "waiting" | "fetching" | "complete";
 
 /** `tip` is that of the new chain, and `lost` that of the damaged one, if it is known. */
 export function repairProgress(tip: LastTip, lost: LastTip | undefined, peers: readonly RepairPeer[]): RepairProgress {
-  if (peers.some(({ heightsInFlight }) => heightsInFlight.length > 0)) return "fetching";
+  // Only the next block counts: a pruned peer sends its newest ones, which lead nowhere.
+  if (peers.some(({ heightsInFlight }) => heightsInFlight.includes(tip.height + 1))) return "fetching";
   // The note of the lost tip may lag, so it is not enough to reach that. And an empty chain is no copy of anything.
   const heights = peers
     .filter(({ isReady }) => isReady)
