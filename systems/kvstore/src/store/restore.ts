@@ -5,8 +5,8 @@
 
 import type { Entry, Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
+import { corrupt } from "./damage.ts";
 import { diskFull } from "./disk-errors.ts";
-import { corrupt } from "./integrity/damage.ts";
 import type { Row } from "./keyspace.ts";
 import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { type LmdbTables, renew } from "./lmdb-table.ts";
