@@ -65,6 +65,7 @@ describe("the writes of several clients", () => {
     };
     const store = {
       timeMs: 0,
+      clockMs: Date.now,
       fill: 0,
       maxOperations: 1000,
       reader: () => ({ get: () => undefined }),

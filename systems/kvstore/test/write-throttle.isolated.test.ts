@@ -10,7 +10,14 @@ afterEach(() => void vi.useRealTimers());
 
 /** The times of one client's writes, each of which adds `addedFill`, until a flush of `flushMs` has ended. */
 async function latenciesDuring({ flushMs, fill, addedFill }) {
-  const store = { timeMs: 0, fill, maxOperations: 1000, reader: () => ({ get() {} }), freezeClock() {} };
+  const store = {
+    timeMs: 0,
+    clockMs: Date.now,
+    fill,
+    maxOperations: 1000,
+    reader: () => ({ get() {} }),
+    freezeClock() {},
+  };
   const propose = async () => {
     await new Promise((resolve) => setTimeout(resolve, COMMIT_MS));
     store.fill = Math.min(1, store.fill + addedFill);
