@@ -34,7 +34,7 @@ export const drill: ScenarioPlugin<Observation> = {
   usual: ["kill", "delete", "outage", "wipe"],
   ports: PORTS,
   scenarios: {
-    ...podScenarios("the leader's", (summary, fault) => scenario(summary, endLeader(fault))),
+    ...podScenarios("the leader's", (summary, fault) => scenario(summary, endLeader(fault)), { isLeader: true }),
     pause: scenario("the leader stopped by SIGSTOP for longer than its Lease, then resumed", pause),
     outage: scenario("the pods of all sequencers and nodes deleted at once, without grace", deleteAll("all")),
     wipe: scenario("the leader deleted together with its disk: it copies everything before it may lead", wipe),
