@@ -2,10 +2,10 @@
  * Locks a folder, so that only one process uses it. The lock is the kernel's, on a file in the folder: it holds between
  * containers that share the volume, a frozen owner keeps it, and a dead one loses it.
  */
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { codeOf, messageOf } from "@coracle/base";
+import { codeOf, isNoSpace, messageOf } from "@coracle/base";
 import { locked } from "./errors.ts";
 import { lockAmongNeighbours } from "./process-lock.ts";
 
@@ -37,7 +37,12 @@ export async function lockFolder(dir: string): Promise<Unlock> {
 async function lockFile(dir: string): Promise<Unlock> {
   const path = join(dir, LOCK_FILE);
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o660);
+    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o660).catch((error: unknown) => {
+      // A member must start on a full disk, to free space. Nobody holds a file that has yet to be created.
+      if (!isNoSpace(error) || existsSync(path)) throw error;
+      warnUnlocked(dir, error);
+    });
+    if (!file) return async () => {};
     // The last owner may have removed the file between our open and our lock.
     if ((await tryLock(file, dir)) && (await isAt(file, path))) {
       held.add(file);
@@ -55,9 +60,13 @@ async function tryLock(file: FileHandle, dir: string): Promise<boolean> {
   } catch (error) {
     // POSIX allows this code, too, for a lock that another process has.
     if (codeOf(error) === "EACCES") return false;
-    process.emitWarning(`${dir} is not locked against other containers: ${messageOf(error)}`);
+    warnUnlocked(dir, error);
     return true;
   }
+}
+
+function warnUnlocked(dir: string, error: unknown): void {
+  process.emitWarning(`${dir} is not locked against other containers: ${messageOf(error)}`);
 }
 
 async function isAt(file: FileHandle, path: string): Promise<boolean> {

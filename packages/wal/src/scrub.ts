@@ -10,8 +10,23 @@ const WINDOW_BYTES = 256 << 10;
 
 type Extent = Pick<Segment, "path" | "firstIndex" | "nextIndex" | "end">;
 
+/** Where the last scrub had an I/O error. That may pass, so it is damage only if it happens again. */
+const unreadable = new WeakSet<Extent>();
+
 /** Checks the records that it has at the call. Rejects with `corrupt`, also if the log removes one of them meanwhile. */
-export async function scrubSegment({ path, firstIndex, nextIndex, end }: Extent, pace: Pace): Promise<void> {
+export async function scrubSegment(segment: Extent, pace: Pace): Promise<void> {
+  try {
+    await checkRecords(segment, pace);
+    unreadable.delete(segment);
+  } catch (error) {
+    if (codeOf(error) !== "EIO") throw error;
+    if (unreadable.has(segment)) throw corrupt(segment.path, "the disk can't read it");
+    unreadable.add(segment);
+    throw error;
+  }
+}
+
+async function checkRecords({ path, firstIndex, nextIndex, end }: Extent, pace: Pace): Promise<void> {
   const header = headerOf(firstIndex);
   if (!header.equals(await read(path, 0, header.length))) throw corrupt(path, "its header is wrong", 0);
   let index = firstIndex;
@@ -34,8 +49,7 @@ async function read(path: string, offset: number, length: number): Promise<Buffe
     const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, offset);
     return buffer.subarray(0, bytesRead);
   } catch (error) {
-    if (codeOf(error) === "ENOENT") throw corrupt(path, "the file is missing");
-    throw codeOf(error) === "EIO" ? corrupt(path, "the disk can't read it", offset) : error;
+    throw codeOf(error) === "ENOENT" ? corrupt(path, "the file is missing") : error;
   } finally {
     await file?.close();
   }
