@@ -17,8 +17,8 @@ export interface DataGuardOptions extends MemberOptions {
   /** The log's folder, relative to `dir`; default `log`. */
   readonly logFolder?: string | undefined;
   /**
-   * Called at most once for each `open`, when the data must be opened anew: a repair was granted, or an entry is to be
-   * singled out or skipped. End the process so that it is restarted, or close the log and the state and call `open`.
+   * Called at most once for each `open`, when the data must be opened anew: a repair was granted, the log has failed,
+   * or an entry is to be skipped. End the process so that it is restarted, or close log and state and call `open`.
    */
   readonly restart: (reason: string) => void;
   /** Serve what is readable, and only log damage. For when no intact copy exists. Default: false. */

@@ -4,7 +4,9 @@ import { join } from "node:path";
 import { DamageError, unpaced } from "@coracle/base/integrity";
 import { copyVolume, tempDir, until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { systemClock } from "../src/driver/clock.ts";
 import type { GuardedLogOptions } from "../src/index.ts";
+import { FAST } from "./support/group.ts";
 import { GuardedGroup, type GuardedMember, STATE_FILE } from "./support/guarded.ts";
 
 const root = tempDir(beforeEach, afterEach);
@@ -236,6 +238,39 @@ describe("an entry that can't be applied", () => {
     await member.start({ listen: false, skipEntry });
     await group.write("four");
     await group.holds(ALL);
+  });
+});
+
+describe("a failure that is no damage", () => {
+  let skippedMs = 0;
+  const clock = { ...systemClock, now: () => systemClock.now() + skippedMs };
+
+  /** Lets the time pass in steps of `stepMs`. */
+  async function msUntilRestart(member: GuardedMember, stepMs: number): Promise<number> {
+    await until(() => member.log?.refusal()?.code === "failed", "the halt");
+    const [{ log }, haltedAt] = [member, clock.now()];
+    await until(() => {
+      if (member.log === log) skippedMs += stepMs;
+      return member.log !== log;
+    }, "the restart");
+    return clock.now() - haltedAt;
+  }
+
+  it.each(["apply", "flush"] as const)("in %s ends with a restart", async (method) => {
+    const [member] = await startGroup(1, { clock, timing: { ...FAST, compactMs: 20 } });
+    member.machine[method] = () => {
+      throw new RangeError("out of memory");
+    };
+    await group.write("four").catch(() => {});
+    expect(await msUntilRestart(member, 1000)).toBeLessThan(600_000);
+    await group.holds(ALL);
+  });
+
+  it("in the same entry again leaves the operator time to skip it", async () => {
+    const [member] = await startGroup(1, { clock });
+    await expect(group.write("poison")).rejects.toThrow();
+    await msUntilRestart(member, 60_000);
+    expect(await msUntilRestart(member, 60_000)).toBeGreaterThan(600_000);
   });
 });
 

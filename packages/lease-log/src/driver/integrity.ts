@@ -31,6 +31,10 @@ import { sendMessage } from "./transport.ts";
 /** The share of the thread for the scrub that a repair waits for. */
 const REPAIR_SCRUB_SHARE = 0.3;
 const REPAIR_SCRUB_RETRY_MS = 5000;
+/** A failure other than damage may pass, such as an I/O error or a lack of memory. So the member restarts. */
+const RESTART_MS = 10_000;
+/** For an entry that has failed before. A skip needs all members up, and the kubelet's back-off resets after 10 minutes. */
+const RESTART_AGAIN_MS = 15 * 60_000;
 
 interface Parts {
   readonly core: Core;
@@ -55,6 +59,7 @@ export class Integrity {
   #isStopped = false;
   #repairId: number | undefined;
   #nextScrubAt = -Infinity;
+  #restartAt = Infinity;
 
   readonly calls: CallHandlers = {
     clock: () => this.#settings.wallClock(),
@@ -105,11 +110,16 @@ export class Integrity {
 
   tick(): void {
     const { core } = this.#parts;
+    const { clock, guard } = this.#settings;
     this.clock.tick();
     this.#removeStaleAnnotations(!this.#isHalted && core.isEpochCommitted);
-    if (this.#isHalted) this.#skipIfRequested();
-    else if (core.needsScrub) void this.#scrubForRepair();
-    if (!this.#isHalted) this.#settings.guard?.onTick(core);
+    if (this.#isHalted) {
+      this.#skipIfRequested();
+      if (this.#repairId === undefined && clock.now() >= this.#restartAt) guard?.restart("to try the failed log again");
+      return;
+    }
+    if (core.needsScrub) void this.#scrubForRepair();
+    guard?.onTick(core);
   }
 
   async check(pace: Pace): Promise<void> {
@@ -147,6 +157,7 @@ export class Integrity {
     // Damage can make a good entry fail in any way.
     if (failure && this.#repairId === undefined) await this.#scrub(createPace(1)).catch(() => {});
     void this.#readers.exclude();
+    this.#restartAt = this.#settings.clock.now() + (failure?.isRepeated ? RESTART_AGAIN_MS : RESTART_MS);
     if (!failure || this.#isStopped || this.#repairId !== undefined) return;
     this.#settings.logger.error({}, `${this.problem?.problem}`);
     if (failure.count > 1 && failure.isNoted) this.#settings.guard?.restart("to find the entry that can't be applied");
@@ -172,7 +183,7 @@ export class Integrity {
   #whyOutOfService(): string | undefined {
     const { failure } = this.watched;
     if (failure) return `${describeFailure(failure)}: ${this.#remedy()}`;
-    if (this.#isHalted) return "the log has failed: see this member's log output, and restart it";
+    if (this.#isHalted) return "the log has failed, and this member will restart: see its log output";
     if (!this.#parts.meta.newest.isAhead) return undefined;
     return "it holds acknowledged writes that the primary has lost: save this volume, and empty it to follow the primary";
   }

@@ -20,6 +20,8 @@ export interface ApplyFailure {
   readonly count: number;
   /** Whether the next process will know of it. */
   readonly isNoted: boolean;
+  /** Whether an earlier process has failed there, too. */
+  readonly isRepeated: boolean;
 }
 
 interface Dependencies {
@@ -105,7 +107,9 @@ export class WatchedApply {
     const { epoch, index } = batch[0] as Entry;
     this.#note(batch, crashes);
     this.#marker.close();
-    this.failure = { first: { epoch, index }, count: batch.length, isNoted: this.#marker.read()?.from === index };
+    const isNoted = this.#marker.read()?.from === index;
+    const isRepeated = this.suspects.from <= index && index <= this.suspects.to;
+    this.failure = { first: { epoch, index }, count: batch.length, isNoted, isRepeated };
     return new LeaseLogError("failed", `${describeFailure(this.failure)}: ${messageOf(cause)}`, { cause });
   }
 }
