@@ -66,10 +66,18 @@ function replaceLostDisk(view: ReconcileView): Action | undefined {
     const oldMember = view.members.find(({ name, id }) => name === request.name && id !== request.id);
     if (!oldMember || oldMember.id === view.self || view.isActive(oldMember.id) || isUnwanted(view, request.name))
       continue;
+    if (mayBeSwapped(view, request)) continue;
     const action = remove(view, oldMember, `${request.name} came back with another disk`);
     if (action) return action;
   }
   return undefined;
+}
+
+/** Whether the pod has another member's volume. Its own may start in that member's pod, unless a new disk has. */
+function mayBeSwapped({ members, joinRequests }: ReconcileView, request: MemberIdentity): boolean {
+  const memberOf = ({ id }: MemberIdentity) => members.find((member) => member.id === id);
+  const formerPod = memberOf(request)?.name;
+  return formerPod !== undefined && !joinRequests.some((other) => other.name === formerPod && !memberOf(other));
 }
 
 function removeScaledDown(view: ReconcileView): Action | undefined {

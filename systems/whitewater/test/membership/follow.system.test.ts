@@ -158,3 +158,9 @@ it("trackAbsence records since when discovery misses a pod, and forgets that whe
   );
   expect(trackAbsence(first, members, new Set(["w-0", "w-1"]), 20)).toEqual(new Map([["w-2", 10]]));
 });
+
+it("a member whose pod has another member's volume is kept, unless that member's pod has a new disk", () => {
+  const moved = seat(2, "d1");
+  expect(nextAction(view({ joinRequests: [moved], away: ["d2"] }))).toBeUndefined();
+  expect(change(view({ joinRequests: [moved, seat(1, "new")], away: ["d2"] }))).toEqual({ kind: "remove", id: "d2" });
+});
