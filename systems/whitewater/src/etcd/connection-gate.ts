@@ -8,6 +8,8 @@ import type { Socket } from "node:net";
 
 /** HTTP/2 begins with `PRI`. No HTTP/1 method that is served here begins with `PR`. */
 const HTTP2_START = "PR";
+/** A paused socket does not notice that its client has left, and a damaged member may wait for days. */
+const MAX_HOLD_MS = 90_000;
 
 export class ConnectionGate {
   readonly #accept: (socket: Socket) => void;
@@ -34,7 +36,11 @@ export class ConnectionGate {
     this.#waiting.set(socket, onData);
     socket.once("data", onData);
     socket.on("error", () => socket.destroy());
-    socket.once("close", () => this.#waiting.delete(socket));
+    const timer = setTimeout(() => this.#waiting.has(socket) && socket.destroy(), MAX_HOLD_MS).unref();
+    socket.once("close", () => {
+      clearTimeout(timer);
+      this.#waiting.delete(socket);
+    });
   };
 
   /** Disconnects those that still wait. */

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { ConnectionGate } from "../../src/etcd/connection-gate.ts";
 
 const newSocket = () => new PassThrough() as unknown as Socket;
@@ -45,4 +45,14 @@ it("the connection gate buffers an HTTP/2 client's first bytes, and disconnects 
   expect(http2.destroyed).toBe(false);
   open();
   await expect.poll(() => heard).toEqual(["PRI * HTTP/2.0"]);
+});
+
+it("the connection gate holds no connection for good, and leaves admitted ones alone", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const [held, admitted] = [newSocket(), newSocket()];
+  new ConnectionGate(new Promise(() => {}), () => {}).onConnection(held);
+  new ConnectionGate(Promise.resolve(), () => {}).onConnection(admitted);
+  await vi.advanceTimersByTimeAsync(90_000);
+  expect([held.destroyed, admitted.destroyed]).toEqual([true, false]);
 });
