@@ -12,7 +12,7 @@ import { type Damage, DamageError } from "@coracle/base/integrity";
  *
  * Proposals that may still take effect: `indeterminate` (read before you retry).
  *
- * Disks: `corrupt` (open the member again, and it copies from the others; if alone, restore a backup), `wrong-cluster` (mount the
+ * Disks: `corrupt` (open the member with `selfRepair`; if it is alone, restore a backup), `wrong-cluster` (mount the
  * right volume), `locked` (stop the other process), `failed` (an I/O error; restart on a working disk).
  */
 export type RaftErrorCode =
@@ -43,10 +43,11 @@ export class RaftError extends Error {
   }
 }
 
-const NO_COPY_ADVICE = "Nothing was changed. Restore a backup, or have this member ignore the damage.";
+const DAMAGE_ADVICE =
+  "Nothing was changed. If the other members are intact, open this one with selfRepair. Otherwise restore a backup, or use ignoreDamage.";
 
 /** An error in which `damageIn` finds the damage. */
-export function corrupt(damage: Damage, advice = NO_COPY_ADVICE): RaftError {
+export function corrupt(damage: Damage, advice = DAMAGE_ADVICE): RaftError {
   const cause = new DamageError(damage);
   return new RaftError("corrupt", `${cause.message} ${advice}`, { cause });
 }

@@ -8,9 +8,9 @@ import type { RaftMember } from "./types.ts";
 
 /**
  * Opens the member in `options.dir`: checks it, repairs what a crash left, and restores the state machine from the last
- * snapshot. Call `start` of the returned member to connect it. A member with damaged files opens empty, and repairs
- * itself (`integrity`). Rejects with RaftError `corrupt` if it can't, because it is the only member or its state
- * machine is not empty; or with `wrong-cluster`, `locked`, `failed` or `invalid`.
+ * snapshot. Call `start` of the returned member to connect it. Rejects with RaftError `corrupt`, `wrong-cluster`,
+ * `locked`, `failed` or `invalid`. With `selfRepair`, damaged files are `corrupt` only if this is the only member or its
+ * state machine is not empty.
  */
 export async function openRaft(options: RaftOptions): Promise<RaftMember> {
   const settings = resolveSettings(options);

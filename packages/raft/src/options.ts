@@ -127,6 +127,11 @@ export interface RaftOptions {
     | ((from: string, method: string, payload: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>)
     | undefined;
   /**
+   * Lets a member with damaged files open with an empty state and copy from the others, instead of rejecting with
+   * `corrupt`. Read its state without a barrier only while `integrity.isStateSound`. Default: false.
+   */
+  readonly selfRepair?: boolean | undefined;
+  /**
    * For when no intact copy is left: opens what is readable of damaged files, and votes with that. Acknowledged writes
    * may be lost. What is cut off is kept in folders named `salvaged-*`.
    */
@@ -184,6 +189,7 @@ export interface Settings {
   readonly tls: WireTls | false | undefined;
   readonly proof: WireProof | undefined;
   readonly onRequest: NonNullable<RaftOptions["onRequest"]>;
+  readonly selfRepair: boolean;
   readonly ignoreDamage: boolean;
   readonly skipEntries: readonly string[];
   readonly timing: Required<RaftTiming>;
@@ -213,6 +219,7 @@ export function resolveSettings(options: RaftOptions): Settings {
     proof,
     bootstrap: options.bootstrap && checkedBootstrap(options.bootstrap, id),
     onRequest: options.onRequest ?? ((_, method) => Promise.reject(invalid(`there is no method "${method}"`))),
+    selfRepair: options.selfRepair ?? false,
     ignoreDamage: options.ignoreDamage ?? false,
     skipEntries: (options.skipEntries ?? []).map(checkedEntryName),
     timing: resolveTiming(options.timing),

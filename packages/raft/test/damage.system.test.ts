@@ -20,7 +20,8 @@ async function open(size: number, options: Partial<RaftOptions> = {}): Promise<[
   [written, logged] = [[], []];
   const log = (fields: object, message: string) => void logged.push(`${message} ${JSON.stringify(fields)}`);
   const logger = { debug() {}, info: log, warn: log, error: log };
-  group = await Group.open(size, { timing: size === 1 ? { ...TIMING, electionMs: 30 } : TIMING, logger, ...options });
+  const timing = size === 1 ? { ...TIMING, electionMs: 30 } : TIMING;
+  group = await Group.open(size, { timing, logger, selfRepair: true, ...options });
   await write(20);
   await untilWhole();
   return [await group.leader(), ...(await group.followers())] as [number, number, number];
@@ -103,6 +104,15 @@ describe("at a start", () => {
     await group.start(follower);
     await untilWhole();
     expect(integrityOf(follower).repairs).toBe(1);
+  });
+
+  it("a damaged member is refused unless its program has asked for self-repair", async () => {
+    const [, follower] = await open(3, { selfRepair: undefined });
+    await group.crash(follower);
+    overwrite(fileOf(follower, ".wal"), "command 5;");
+    const damaged = contentOf(follower);
+    await expect(group.start(follower)).rejects.toMatchObject({ code: "corrupt" });
+    expect(contentOf(follower)).toEqual(damaged);
   });
 
   it("a follower with an old volume is noticed by both sides, and catches up", async () => {

@@ -70,9 +70,9 @@ export class Folder {
     return this.#skipped;
   }
 
-  /** Checks and reads all files. Rejects with `corrupt` only if they are damaged and no peer can help. */
+  /** Checks and reads all files. Rejects with `corrupt` if they are damaged and no repair can follow. */
   async load(): Promise<RestoredState> {
-    const { dir, bootstrap, stateMachine, ignoreDamage, logger } = this.#settings;
+    const { dir, bootstrap, stateMachine, selfRepair, ignoreDamage, logger } = this.#settings;
     if (ignoreDamage) {
       await this.quarantine.clear();
       return { ...(await salvage(dir, logger, () => this.#readOrClose())), hasDiverged: false };
@@ -83,7 +83,7 @@ export class Folder {
       this.#damage = damageIn(error);
       const isAlone = (await readMark(dir))?.isAlone ?? bootstrap?.length === 1;
       // A copy from the leader may be a replay of its whole log, which needs an empty state.
-      if (!this.#damage || isAlone || stateMachine.applied() > 0) throw error;
+      if (!this.#damage || !selfRepair || isAlone || stateMachine.applied() > 0) throw error;
       logger.error({ ...this.#damage }, "this member's data is damaged; it waits for an intact majority to copy from");
       return DAMAGED;
     }

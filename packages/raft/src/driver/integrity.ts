@@ -127,7 +127,7 @@ export class Integrity implements RaftIntegrity {
     const damage = { file: settings.dir, problem: "its content differs from that of the majority" };
     await this.#track(folder.quarantine.markDamaged(damage));
     await this.#handOver();
-    fail(corrupt(damage, "Open this member again with an empty state machine: it then copies from the leader."));
+    fail(corrupt(damage, "Open this member again, with selfRepair and an empty state machine."));
   }
 
   async #handOver(): Promise<void> {

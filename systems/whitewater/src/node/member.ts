@@ -215,6 +215,7 @@ const raftOptions = (
       heartbeatMs: settings.heartbeatMs,
       startWaitMs: Math.max(1, settings.startWait),
     },
+    selfRepair: true,
     ignoreDamage: settings.ignoreDamage,
     skipEntries: settings.skipEntries?.match(/[^\s,]+/g) ?? [],
     logger: logSink(logger.child({ part: "raft" })),

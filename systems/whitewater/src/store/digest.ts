@@ -89,6 +89,7 @@ function* versionsFrom({ keys }: State, from: Cursor): Iterable<Row> {
     for (const version of block) {
       const { modRevision, sub } = version;
       if (modRevision > from.end) return;
+      // Not `isDeadAt`: snapshots of the first release lack the deletions at the compact revision itself.
       const isVisible = modRevision > compactRevision || version.isAliveAt(compactRevision);
       if (isVisible && !isPassed(version)) yield { at: modRevision, sub, bytes: versionRow.encode(version) };
     }
