@@ -25,7 +25,7 @@ it("checked JSON never gives another value after any flipped bit", () => {
     } catch (error) {
       if (damageIn(error)?.file === "meta.json") continue;
     }
-    expect(read).toMatchObject(fields);
+    expect(read).toEqual(fields);
   }
 });
 

@@ -10,8 +10,14 @@ export const checkedJson = (fields: object): string => JSON.stringify({ ...field
 /** Returns the fields without the checksum. A text that has none is not checked. Throws DamageError. */
 export function parseCheckedJson(text: string, file: string): Record<string, unknown> {
   const { checksum, ...fields } = parseObject(text, file);
-  if (checksum === undefined || checksum === checksumOf(fields)) return fields;
+  if (checksum === undefined ? !hasMisnamedChecksum(fields) : checksum === checksumOf(fields)) return fields;
   throw new DamageError({ file, problem: "its checksum does not match" });
+}
+
+/** Damage to the field's name must not turn the check off. */
+function hasMisnamedChecksum(fields: object): boolean {
+  const entries = Object.entries(fields);
+  return entries.at(-1)?.[1] === checksumOf(Object.fromEntries(entries.slice(0, -1)));
 }
 
 function parseObject(text: string, file: string): Record<string, unknown> {
