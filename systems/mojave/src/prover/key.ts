@@ -1,8 +1,9 @@
 /** The key with which a prover signs. */
+
+import { access } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes, fromHex, randomAccounts, toHex } from "@coracle/evm";
 import { privateFolder } from "@coracle/pod";
-import { MojaveError } from "../errors.ts";
 import { type KeyFormat, readKeyFile, scrubKeyFile } from "../integrity/key-file.ts";
 import { createSecretFile } from "../secret-file.ts";
 
@@ -20,9 +21,8 @@ export async function readOrCreateKey(dir: string): Promise<Bytes> {
     await privateFolder(dir);
     await createSecretFile(file, `${toHex(randomAccounts(1)[0]?.privateKey as Bytes)}\n`);
   }
-  const key = await readKeyFile(file, FORMAT);
-  if (key) return key;
-  throw new MojaveError("config", `${file} is a link to a file that does not exist.`);
+  await access(file); // Rejects if it is a broken symbolic link.
+  return (await readKeyFile(file, FORMAT)) as Bytes;
 }
 
 export const scrubKey = (dir: string, key: Bytes): Promise<void> => scrubKeyFile(fileIn(dir), FORMAT, key);
