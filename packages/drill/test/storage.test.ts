@@ -65,6 +65,14 @@ describe.concurrent("the members' data in a drill", () => {
     expect((await drill(() => states.b.push("unchecked"))).noVerdict).toContain("not compared (b: why)");
   });
 
+  it("does not cost the drill its report if the pods can't be listed in the end", async () => {
+    const { drill, dataChecks } = group();
+    const { noVerdict } = await drill(() => {
+      dataChecks.reports = () => Promise.reject(new Error("no API server"));
+    });
+    expect(noVerdict).toContain("not compared (no API server)");
+  });
+
   it("is said not to be compared if no member reports", async () => {
     const { drill, dataChecks } = group();
     dataChecks.reports = async () => [{ member: "a" }];

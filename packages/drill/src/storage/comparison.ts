@@ -5,7 +5,7 @@ export interface Comparison {
   /** `skipped`: the members were not asked. */
   readonly verdict: Verification["verdict"] | "skipped";
   readonly members: readonly MemberResult[];
-  /** Why it was skipped, as a lower-case phrase. */
+  /** Why the members were not asked, as a lower-case phrase. */
   readonly reason?: string;
   /** Damage and repairs during the whole drill that no disk fault explains, as sentences. They fail the drill. */
   readonly unexplained: readonly string[];

@@ -5,7 +5,7 @@
 import type { IntegrityReport } from "@coracle/base/integrity";
 import { DrillError } from "../errors.ts";
 import type { Verification } from "../verify/assess.ts";
-import { type WaitLimits, waitUntilNone } from "../wait.ts";
+import { reasonOf, type WaitLimits, waitUntilNone } from "../wait.ts";
 import { type Comparison, doubtsOf } from "./comparison.ts";
 
 /** Reaches members that run `monitorIntegrity` of `@coracle/pod`. */
@@ -100,10 +100,14 @@ export class DataWatch {
     return this.#notes.splice(0);
   }
 
-  /** Undefined for a system without `dataChecks`. */
+  /** Undefined for a system without `dataChecks`. Rejects only on an abort, so that the drill keeps its report. */
   async compare({ hasEndedEarly }: { readonly hasEndedEarly: boolean }): Promise<Comparison | undefined> {
     if (!this.#options.dataChecks) return undefined;
-    const found = hasEndedEarly ? void (await this.#readReports()) : await this.#verify();
+    const checking = hasEndedEarly ? this.#readReports().then(() => undefined) : this.#verify();
+    const found = await checking.catch((error) => {
+      this.#options.signal?.throwIfAborted();
+      return { verdict: "inconclusive", members: [], reason: reasonOf(error) } as const;
+    });
     const reason = hasEndedEarly ? "the drill ended early" : "no member reports on its data";
     return { ...(found ?? { verdict: "skipped", members: [], reason }), unexplained: [...this.#unexplained.values()] };
   }
