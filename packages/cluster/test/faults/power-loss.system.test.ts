@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { hasProc } from "../../src/kubelet/process/proc.ts";
 import { isolationLevels } from "../kubelet/cluster-fixture.ts";
-import { openCluster, restarted, startAgent, whileArmed } from "./agent.ts";
+import { agentContainer, openCluster, restarted, startAgent, whileArmed } from "./agent.ts";
 
 const OLD = { file: "old" };
 const SYNC = `fs.fsyncSync(fs.openSync(file))`;
@@ -17,7 +17,7 @@ const cases: Record<string, [code: string, expected: Record<string, string>]> = 
     { file: "" },
   ],
   "rename with both syncs": [
-    `${DRAFT}; await fs.promises.rename(draft, file); await (await fs.promises.open(dir)).sync()`,
+    `${DRAFT}; await fs.promises.rename(draft, file); await (kept.folder = await fs.promises.open(dir)).sync()`,
     { file: "new" },
   ],
   "new file that is synced": [`await fs.promises.writeFile(draft, "new", { flush: true })`, { ...OLD, draft: "new" }],
@@ -41,7 +41,10 @@ const cases: Record<string, [code: string, expected: Record<string, string>]> = 
     `await require("stream/promises").pipeline(["a", "b"], fs.createWriteStream(file, { flush: true }))`,
     { file: "ab" },
   ],
-  writev: [`await (await fs.promises.open(file, "r+")).writev([Buffer.from("x"), Buffer.from("yz")], 1)`, OLD],
+  writev: [
+    `await (kept.file = await fs.promises.open(file, "r+")).writev([Buffer.from("x"), Buffer.from("yz")], 1)`,
+    OLD,
+  ],
   truncate: [`await fs.promises.truncate(file, 1)`, OLD],
   copyFile: [`fs.copyFileSync("/etc/hosts", file)`, OLD],
   "write after a sync": [
@@ -54,6 +57,9 @@ const cases: Record<string, [code: string, expected: Record<string, string>]> = 
   ],
   "sync by another descriptor": [`fs.appendFileSync(file, "+"); ${SYNC}`, { file: "old+" }],
   O_DSYNC: [`await kept.log.write("new", 0)`, { file: "new" }],
+  "O_SYNC with a callback": [`await promisify(fs.appendFile)(file, "+", { flag: "as" })`, { file: "old+" }],
+  "O_SYNC with a promise": [`await fs.promises.appendFile(file, "+", { flag: "as" })`, { file: "old+" }],
+  "synced append": [`await fs.promises.appendFile(file, "2b", "hex"); ${SYNC}`, { file: "old+" }],
   "write of a worker": [inWorker(`fs.appendFileSync(file, "+")`), OLD],
   "sync of a worker": [`fs.appendFileSync(file, "+"); ${inWorker(SYNC)}`, { file: "old+" }],
   blocked: [
@@ -87,7 +93,11 @@ describe.runIf(hasProc).each(isolationLevels)("power-loss with isolation %s", (i
   test("drops what was not synced, and nothing that was", async ({ onTestFinished }) => {
     const cluster = await openCluster({ isolation });
     onTestFinished(() => cluster.stop());
-    const agent = await startAgent(cluster, "db", { securityContext: { runAsUser: 1000, fsGroup: 1000 } });
+    const container = agentContainer();
+    // With these, a warning about `process.binding` would end the program.
+    container.command.splice(1, 0, "--pending-deprecation", "--throw-deprecation");
+    const securityContext = { runAsUser: 1000, fsGroup: 1000 };
+    const agent = await startAgent(cluster, "db", { securityContext, containers: [container] });
     for (const name of Object.keys(cases))
       await agent.run(inFolder(name, `fs.mkdirSync(dir); fs.writeFileSync(file, "old")`));
     await agent.run(

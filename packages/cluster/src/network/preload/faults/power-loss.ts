@@ -2,7 +2,7 @@
  * While a `power-loss` is armed, records how to undo this thread's changes of files.
  *
  * This wraps the binding below `node:fs`, and not its public functions. Callbacks, promises, FileHandles, streams and
- * `flush` all end in these few calls, so no sync is missed. And Node.js looks them up at each call, so nothing needs to
+ * `flush` all end in these few calls, so no sync is missed. And Node.js looks them up at each call, so they need not
  * be wrapped until a fault is armed. A write by a call that is not listed here is kept, like one of native code.
  */
 import { constants } from "node:fs";
@@ -12,6 +12,7 @@ import { type Method, wrap } from "../wrap.ts";
 import { ARMING_MS } from "./journal-records.ts";
 import { type AfterCall, JournalWriter } from "./journal-writer.ts";
 import type { PodFaults } from "./pod-faults.ts";
+import { splitWriteFile } from "./split-write-file.ts";
 
 type Path = string | Uint8Array;
 type BeforeCall = (journal: JournalWriter, ...args: never[]) => AfterCall;
@@ -56,6 +57,7 @@ const calls: Readonly<Record<string, BeforeCall>> = {
  */
 export function followPowerLoss(faults: FollowedFile<PodFaults>, dir: string): () => void {
   const recorder = new Recorder();
+  splitWriteFile(() => recorder.isArmed);
   const follow = ({ journal }: PodFaults): void => recorder.recordTo(journal && join(dir, journal));
   faults.onChange(() => follow(faults.current()));
   follow(faults.current());
@@ -75,6 +77,10 @@ class Recorder {
   /** Set during the journal's own calls, which are not recorded. */
   #isRecording = false;
 
+  get isArmed(): boolean {
+    return this.#journal !== undefined;
+  }
+
   recordTo(path: string | undefined): void {
     if (path === this.#path) return;
     this.#path = path;
@@ -90,7 +96,7 @@ class Recorder {
   }
 
   #wrapBinding(): void {
-    const binding = (process as unknown as { binding(name: string): object }).binding("fs");
+    const binding = fsBinding();
     this.#hasWrapped = true;
     for (const [name, before] of Object.entries(calls))
       wrap(binding, name, (original) => this.#recorded(original.bind(binding), before));
@@ -115,6 +121,18 @@ class Recorder {
     } finally {
       this.#isRecording = false;
     }
+  }
+}
+
+/** Without the warning of `--pending-deprecation`, which `--throw-deprecation` turns into a crash. */
+function fsBinding(): object {
+  const { noDeprecation } = process;
+  // An assignment would throw with `--no-deprecation`, which makes the property read-only.
+  Reflect.set(process, "noDeprecation", true);
+  try {
+    return (process as unknown as { binding(name: string): object }).binding("fs");
+  } finally {
+    Reflect.set(process, "noDeprecation", noDeprecation);
   }
 }
 
