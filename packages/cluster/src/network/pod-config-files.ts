@@ -10,7 +10,7 @@ import { replaceFileSync } from "@coracle/base/files";
 export function emptyPodFolder(dir: string): void {
   mkdirSync(dir, { recursive: true });
   chmodSync(dir, 0o755);
-  for (const name of readdirSync(dir)) rmSync(join(dir, name), { force: true });
+  for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true });
 }
 
 /** Files are written synchronously. They are small, and a pod must not start before its file exists. */

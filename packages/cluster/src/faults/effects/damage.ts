@@ -9,7 +9,7 @@ import type { Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
 import { type Corruption, chooseFile, findDataFiles } from "../storage/corrupt.ts";
 import { restoreSnapshot, takeSnapshot } from "../storage/snapshot.ts";
-import { listTree, matcherOf, type TreeEntry, type Volume } from "../storage/tree.ts";
+import { listTree, matcherOf, type TreeEntry, unsharedFiles, type Volume } from "../storage/tree.ts";
 import { keptFilesOf } from "../storage/volumes.ts";
 import { podsOf, qualifiedNameOf, refOf, requireSamePods } from "../targets.ts";
 import { mulberry32 } from "../trigger.ts";
@@ -24,7 +24,8 @@ export const corruptFile =
     const target = targetOf(settings, environment);
     const isWanted = matcherOf(settings.files ?? ["*"]);
     const choose = async (random: () => number) => {
-      const file = chooseFile(await findDataFiles((await target.list()).filter(({ name }) => isWanted(name))), random);
+      const wanted = unsharedFiles(await target.list()).filter(({ name }) => isWanted(name));
+      const file = chooseFile(await findDataFiles(wanted), random);
       if (file) return file;
       throw new FaultError("no-target", `${qualifiedNameOf(target.pod)} has no file with data that may be damaged.`);
     };

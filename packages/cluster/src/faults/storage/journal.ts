@@ -13,7 +13,7 @@ const FIRST_LINE = "undo journal";
 
 /** Everybody may write to it, since a pod can run as any user. */
 export async function createJournal(path: string): Promise<void> {
-  await writeFile(path, FIRST_LINE);
+  await writeFile(path, FIRST_LINE, { flag: "wx" });
   await chmod(path, 0o666);
 }
 

@@ -10,12 +10,17 @@ import {
   type RemovedFile,
   type WriteRecord,
 } from "../../network/preload/faults/journal-records.ts";
-import { openToChange, setPermissions, type TreeEntry } from "./tree.ts";
+import { openToChange, setPermissions, type TreeEntry, unsharedFiles } from "./tree.ts";
 import type { Change } from "./unsynced.ts";
 
 type Location = Pick<TreeEntry, "name" | "hostPath">;
 
-/** Changes outside of `tree` are left alone. Resolves with one entry for each affected file. */
+/** Stands for a folder, a symbolic link or a shared file. No record can name it. */
+const UNTOUCHABLE = Symbol("untouchable");
+/** A path, or a name with a lone surrogate, which is another name on disk. */
+const NO_FILE_NAME = /^\.{0,2}$|[/\p{Surrogate}]/u;
+
+/** Nothing outside of `tree` changes, whatever the pod has recorded. Resolves with one entry for each affected file. */
 export async function rollBack(changes: readonly Change[], tree: readonly TreeEntry[]): Promise<FileDamage[]> {
   const files = new FileTable(tree);
   const counts = new Map<string, number>();
@@ -37,16 +42,19 @@ export async function rollBack(changes: readonly Change[], tree: readonly TreeEn
 
 /** Knows files by the ids that they had for the pod, also after they were made anew. */
 class FileTable {
-  readonly #idByName = new Map<string, FileId>();
+  readonly #idByName = new Map<string, FileId | symbol>();
+  /** These never move, so no symbolic link can get into their paths. */
+  readonly #foldersById = new Map<FileId, Location>();
   readonly #locationsById = new Map<FileId, Location[]>();
   /** Set once a name has changed without a record. That change stays, and so must those before it. */
   #areNamesFinal = false;
 
   constructor(tree: readonly TreeEntry[]) {
     for (const entry of tree) {
-      if (entry.stats.isFile() || entry.stats.isDirectory()) this.#add(entry, idOf(entry.stats));
-      else this.#idByName.set(entry.name, "neither file nor folder");
+      this.#idByName.set(entry.name, UNTOUCHABLE);
+      if (entry.stats.isDirectory()) this.#foldersById.set(idOf(entry.stats), entry);
     }
+    for (const file of unsharedFiles(tree)) this.#add(file, idOf(file.stats));
   }
 
   /** Resolves with the file's name, unless it is gone or lies elsewhere. */
@@ -82,14 +90,15 @@ class FileTable {
     if (otherName) await link(otherName.hostPath, location.hostPath);
     else {
       await writeFile(location.hostPath, removed.bytes, { encoding: "base64", flag: "wx" });
-      await setPermissions(location.hostPath, removed);
+      await setPermissions(location.hostPath, { ...removed, mode: removed.mode & 0o777 });
       this.#locationsById.delete(removed.file);
     }
     this.#add(location, removed.file);
   }
 
   #locate({ folder, name }: FolderEntry): Location | undefined {
-    const [parent] = this.#locationsOf(folder);
+    if (NO_FILE_NAME.test(name)) return undefined;
+    const parent = this.#foldersById.get(folder);
     return parent && { name: `${parent.name}/${name}`, hostPath: join(parent.hostPath, name) };
   }
 

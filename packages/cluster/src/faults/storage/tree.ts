@@ -3,6 +3,7 @@ import type { BigIntStats } from "node:fs";
 import { chmod, type FileHandle, lchown, lstat, open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { codeOf } from "@coracle/base";
+import { idOf } from "../../network/preload/faults/journal-records.ts";
 
 export interface Volume {
   /** Its name in the pod. */
@@ -33,6 +34,13 @@ export async function listTree(volumes: readonly Volume[]): Promise<TreeEntry[]>
   };
   for (const { name, hostPath } of volumes) await visit(name, hostPath);
   return entries;
+}
+
+/** The files that may be changed in place: those without a hard link outside of `entries`. */
+export function unsharedFiles(entries: readonly TreeEntry[]): TreeEntry[] {
+  const links = new Map<string, number>();
+  for (const { stats } of entries) links.set(idOf(stats), (links.get(idOf(stats)) ?? 0) + 1);
+  return entries.filter(({ stats }) => stats.isFile() && links.get(idOf(stats)) === Number(stats.nlink));
 }
 
 export type NameFilter = (name: string) => boolean;

@@ -1,6 +1,6 @@
 /** Decides which volumes and files a fault may change, and keeps it away from the last copy of the data. */
 import { rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { createSerialQueue } from "@coracle/base/async";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ProcessControl } from "../../kubelet/types.ts";
@@ -69,7 +69,7 @@ export class FaultVolumes {
     const shared = this.#othersOf(pod).flatMap((other) => this.#writable(other).map(({ hostPath }) => hostPath));
     return this.#writable(pod).filter(
       ({ name, hostPath }) =>
-        names.includes(name) && hostPath.startsWith(`${this.#clusterDir}/`) && !shared.includes(hostPath),
+        names.includes(name) && normalize(hostPath).startsWith(`${this.#clusterDir}/`) && !shared.includes(hostPath),
     );
   }
 
