@@ -23,7 +23,9 @@ export function dataPodsOf(rule: IntegrityRule | undefined, pods: readonly Pod[]
   });
 }
 
-function selects({ labels }: PortRule, { metadata, spec }: Pod): boolean {
+function selects({ labels }: PortRule, { metadata, spec, status }: Pod): boolean {
+  // An evicted pod stays listed beside its successor.
+  if (status?.phase === "Failed" && metadata?.ownerReferences?.[0]?.kind === "ReplicaSet") return false;
   if (metadata?.ownerReferences?.some(({ kind }) => kind === "Job")) return false;
   return labels
     ? Object.entries(labels).every(([key, value]) => metadata?.labels?.[key] === value)

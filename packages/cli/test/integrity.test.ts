@@ -1,0 +1,31 @@
+import { expect, it } from "vitest";
+import { dataPodsOf } from "../src/data-pods.ts";
+import { dataLines } from "../src/integrity/status.ts";
+
+const pod = (name, kind, { phase = "Running", volumes = [{ persistentVolumeClaim: {} }] } = {}) => ({
+  metadata: { name, ownerReferences: [{ kind }] },
+  spec: { volumes, containers: [{ ports: [{ name: "health", containerPort: 8080 }] }] },
+  status: { phase },
+});
+
+it("a pending member counts as holding data, but a backup's pod, an evicted one and one without a PVC don't", () => {
+  const pods = [
+    pod("member", "StatefulSet", { phase: "Pending" }),
+    pod("backup", "Job"),
+    pod("evicted", "ReplicaSet", { phase: "Failed" }),
+    pod("stateless", "ReplicaSet", { volumes: [] }),
+  ];
+  expect(dataPodsOf({ port: "health" }, pods)).toEqual([{ pod: pods[0], port: 8080 }]);
+});
+
+const scrubbed = { member: "a", repairs: 0, intactAgoMs: 200_000 };
+const problem = { state: "damaged", file: "data.mdb", problem: "it is cut" };
+
+it.each([
+  ["Data: not scrubbed yet", [{ member: "a", repairs: 0 }]],
+  ["Data: no member reports", [{ member: "a" }]],
+  ["Data: no damage found on 1 of 2 members, scrubbed within 4 min; no report from b", [scrubbed, { member: "b" }]],
+  ["Data: a problem on 1 of 1 members\n  a is damaged: data.mdb: it is cut", [{ ...scrubbed, problem }]],
+])("status says only what was checked: %j", (text, members) => {
+  expect(dataLines(members).join("\n")).toBe(text);
+});
