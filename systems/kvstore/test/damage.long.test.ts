@@ -2,12 +2,14 @@
  * Damages one file of one member, chosen by a seed. No acknowledged write may be lost, no answer may be wrong, and the
  * member must come back by itself with the same data as the others. DAMAGE_SEEDS=n runs more seeds.
  */
-import { statSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { Random } from "@coracle/sim";
 import { copyVolume, damageFile, damageSeeds, dataFiles, eventually, FILE_DAMAGES } from "@coracle/testing";
-import { afterAll, expect, it, onTestFailed } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
 import { callOnce } from "../src/client/client.ts";
+import { bundleMember } from "./support/bundled-member.ts";
 import { many } from "./support/every-type.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { IDS, SupervisedGroup, targetOf } from "./support/supervised-group.ts";
@@ -15,6 +17,13 @@ import { IDS, SupervisedGroup, targetOf } from "./support/supervised-group.ts";
 const KINDS = [...FILE_DAMAGES, "old-volume"] as const;
 const MOMENTS = ["while it runs", "while the others run", "before all start together"] as const;
 const KEYS_PER_ROUND = 300;
+
+let program: string;
+beforeAll(async () => {
+  const dir = mkdtempSync(join(tmpdir(), "kvstore-program-"));
+  program = await bundleMember(dir);
+  return () => rmSync(dir, { recursive: true });
+});
 
 const tally: Record<string, Record<string, number>> = {};
 afterAll(() => console.table(tally));
@@ -56,7 +65,7 @@ it.each(damageSeeds(3))("seed %i: one damaged member loses nothing", { timeout: 
   const pick = <T>(items: readonly T[]) => items[random.int(items.length)] as T;
   const kind = KINDS[seed % KINDS.length] as (typeof KINDS)[number];
   const moment = kind === "old-volume" ? pick(MOMENTS.slice(1)) : MOMENTS[seed % MOMENTS.length];
-  const group = await SupervisedGroup.start();
+  const group = await SupervisedGroup.start([], program);
   const workload = new Workload(group);
   await workload.write();
   const primary = await group.settled();

@@ -27,6 +27,8 @@ export interface ProcessGroupOptions {
   readonly flags?: readonly string[];
   /** Flags of Node, such as `--cpu-prof`. */
   readonly nodeFlags?: readonly string[];
+  /** The path of a bundle of member.js, which is run instead. */
+  readonly program?: string | undefined;
   /** Called for each line that a member logs. */
   readonly onLine?: (id: string, line: string) => void;
 }
@@ -92,7 +94,7 @@ export class ProcessGroup implements AsyncDisposable {
     const { leaseMs = 1000, flags = [], nodeFlags = [], replicationPorts, onLine } = this.#options;
     const ports = ["--port", "0", "--health-port", "0", "--replication-port", String(replicationPorts?.[id] ?? 0)];
     const argv = ["--data-dir", this.dirOf(id), ...ports, ...flags];
-    const child = fork(PROGRAM, [id, String(leaseMs), ...argv], {
+    const child = fork(this.#options.program ?? PROGRAM, [id, String(leaseMs), ...argv], {
       execArgv: [...nodeFlags],
       env: { PATH: process.env.PATH, HOME: process.env.HOME },
       stdio: ["ignore", "pipe", "pipe", "ipc"],

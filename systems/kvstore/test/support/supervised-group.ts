@@ -10,6 +10,8 @@ import { tempDir } from "./fixtures.ts";
 
 export const IDS = ["kvstore-0", "kvstore-1", "kvstore-2"];
 const TIMEOUT_MS = 60_000;
+/** Members end too soon for optimized code to pay for its compilation. */
+const NODE_FLAGS = ["--no-opt"];
 
 export const targetOf = ({ port }: MemberProcess): Target => ({ host: "127.0.0.1", port, timeoutMs: 5000 });
 
@@ -23,13 +25,21 @@ export class SupervisedGroup {
   }
 
   /** The group ends with the test, and prints its log if that fails. `flags` is read at each start of a member. */
-  static async start(flags: readonly string[] = []): Promise<SupervisedGroup> {
+  static async start(flags: readonly string[] = [], program?: string): Promise<SupervisedGroup> {
     const ports = await freePorts(IDS.length);
     const replicationPorts = Object.fromEntries(IDS.map((id, i) => [id, ports[i] as number]));
     const lines: string[] = [];
     const onLine = (id: string, line: string) => lines.push(`${id} ${line}`);
     const group = new SupervisedGroup(
-      new ProcessGroup({ dir: tempDir(), replicationPorts, flags, onLine, leaseMs: 2000 }),
+      new ProcessGroup({
+        dir: tempDir(),
+        replicationPorts,
+        flags,
+        nodeFlags: NODE_FLAGS,
+        program,
+        onLine,
+        leaseMs: 2000,
+      }),
     );
     onTestFailed(() => console.log(lines.slice(-60).join("\n")));
     onTestFinished(() => group.killAll());
