@@ -188,6 +188,18 @@ describe("LevelDB's files", () => {
     expect(dataFiles(dir)).toContain(`${file}.damaged`);
   });
 
+  it("a migration leaves no second copy of the rows, which pruning would count", async () => {
+    const range = { gte: Buffer.of(1), lt: Buffer.of(2) };
+    await editRows(async (level) => {
+      for (let n = 0; n < 100; n++) await level.put(Buffer.of(1, n), Buffer.alloc(10_000));
+      await level.compactRange(range.gte, range.lt);
+    });
+    await (await openDatabase({ dir })).close();
+    const database = await openDatabase({ dir });
+    onTestFinished(() => database.close());
+    expect(await database.sizeOf(range)).toBeLessThan(1_100_000);
+  });
+
   it("compactions during a scrub are no damage", async () => {
     await store(line);
     const database = await openDatabase({ dir });

@@ -11,6 +11,7 @@ const CHECKSUM_BYTES = 4;
 const PROGRESS_KEY = Buffer.from("\0checksums", "latin1");
 const EMPTY = Buffer.alloc(0);
 const MIGRATED_ROWS = 10_000;
+const COMPACT_EVERY_BYTES = 32 * 2 ** 20;
 const SCRUBBED_ROWS = 500;
 const MAX_READ_BYTES = 2 ** 20;
 /** A buffer for each small length. Allocating one for a row takes longer than its checksum. */
@@ -51,18 +52,26 @@ export async function scrubRows(level: Level, pace: Pace): Promise<void> {
 /**
  * Adds checksums to the rows of an earlier version, and continues where a crash has stopped that. The chain's format
  * row is in the first batch, so earlier versions refuse the database from then on.
+ *
+ * Without compactions, the replaced rows would stay. They could fill the disk, and pruning would count them as blocks.
  */
 export async function addChecksums(level: Level): Promise<void> {
   const stored = await level.get(PROGRESS_KEY);
   let last = stored && checkedValue(PROGRESS_KEY, stored);
   if (last?.length === 0) return;
+  let uncompacted = { from: last ?? PROGRESS_KEY, sizeBytes: 0 };
   for await (const rows of rowsAfter(level, last ?? PROGRESS_KEY, MIGRATED_ROWS)) {
     if (!last && rows.slice(0, 3).some((row) => valueIfIntact(...row))) throw damagedError("its first row is missing");
     const batch = level.batch();
     for (const [key, value] of rows) batch.put(key, withChecksum(key, value));
     last = rows.at(-1)![0];
     await batch.put(PROGRESS_KEY, withChecksum(PROGRESS_KEY, last)).write();
+    for (const [key, value] of rows) uncompacted.sizeBytes += key.length + value.length;
+    if (uncompacted.sizeBytes < COMPACT_EVERY_BYTES) continue;
+    await level.compactRange(uncompacted.from, last);
+    uncompacted = { from: last, sizeBytes: 0 };
   }
+  if (last) await level.compactRange(uncompacted.from, last);
   await level.batch().put(PROGRESS_KEY, withChecksum(PROGRESS_KEY, EMPTY)).write();
 }
 
