@@ -140,7 +140,7 @@ spec:
                   name: blockchain-secrets
                   key: WALLET_PASSPHRASE
                   optional: true
-          # The node opens and checks its chain before it listens. After a crash, that may take a while.
+          # The node opens and checks its chain before it listens. If that takes long, it answers the probes meanwhile.
           startupProbe:
             tcpSocket:
               port: 2001

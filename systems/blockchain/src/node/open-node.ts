@@ -34,9 +34,10 @@ import { CleanupStack } from "./cleanup-stack.ts";
 import { type NodeClock, nodeClock } from "./clock.ts";
 import { dropFutureBlocks } from "./future-blocks.ts";
 import { miningPolicy, miningSetting, noMining } from "./mining.ts";
-import { openFilterIndex, openState, openWalletFile, unlock } from "./open-stores.ts";
+import { openFilterIndex, openState, openStores, unlock } from "./open-stores.ts";
 import { nodeDir, type OpenNodeOptions } from "./options.ts";
 import { followDiscovery, startDiscovery } from "./peers.ts";
+import { answeringProbesIfSlow, peerAddresses, probedAddresses } from "./repair/probe-server.ts";
 import { followSnapshot } from "./snapshot.ts";
 import { VERSION } from "./version.ts";
 
@@ -74,13 +75,14 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   const ownAddress = hostPort(settings.nodeAddr);
   const dir = nodeDir(options);
   await privateFolder(dir);
-  const { chain, mempool } = await openState(options, dir, clock, cleanup);
-  const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
+  const probed = identity.inKubernetes ? probedAddresses(options) : [];
+  const { chain, mempool, wallets, filters } = await answeringProbesIfSlow(probed, () =>
+    openStores(options, dir, clock, cleanup),
+  );
   // The miner is opened before the network, but asks it whether the node is syncing.
   const late: { network?: PeerNetwork } = {};
   const isSyncing = (): boolean => late.network?.isSyncing ?? false;
   const miner = await openMining(options, { chain, mempool, wallets, clock, isSyncing }, cleanup);
-  const filters = await openFilterIndex(options, dir, chain, cleanup);
   cleanup.add("pruning", pruneWhatNobodyNeeds(chain, wallets, filters, logger));
   const network = await joinNetwork(options, ownAddress, dir, { chain, mempool, filters, clock }, cleanup);
   late.network = network;
@@ -124,9 +126,9 @@ export async function openReplacement(
   const clock = clockOf(options);
   await privateFolder(dir);
   await syncPath(dirname(dir));
-  const { chain, mempool } = await openState(options, dir, clock, cleanup);
-  const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
-  const filters = await openFilterIndex(options, dir, chain, cleanup);
+  const { chain, mempool, wallets, filters } = await answeringProbesIfSlow(peerAddresses(options), () =>
+    openStores(options, dir, clock, cleanup),
+  );
   cleanup.add("pruning", pruneWhatNobodyNeeds(chain, wallets, filters, options.logger));
   const ownAddress = hostPort(options.settings.nodeAddr);
   const network = await joinNetwork(options, ownAddress, nodeDir(options), { chain, mempool, filters, clock }, cleanup);

@@ -32,12 +32,31 @@ const UNLOCK_SECONDS = 100_000_000;
 /** Up to this size, the rows and coins of a chain are checked before it is used, besides its files. */
 const SMALL_CHAIN_BYTES = 8 * 2 ** 20;
 
+export interface Stores {
+  readonly chain: Chain;
+  readonly mempool: Mempool;
+  readonly wallets: Wallets;
+  readonly filters: FilterFollower | undefined;
+}
+
+export async function openStores(
+  options: OpenNodeOptions,
+  dir: string,
+  clock: NodeClock,
+  cleanup: CleanupStack,
+): Promise<Stores> {
+  const { chain, mempool } = await openState(options, dir, clock, cleanup);
+  const wallets = await openWalletFile(options, chain, mempool, clock, cleanup);
+  const filters = await openFilterIndex(options, dir, chain, cleanup);
+  return { chain, mempool, wallets, filters };
+}
+
 export async function openState(
   options: OpenNodeOptions,
   dir: string,
   clock: NodeClock,
   cleanup: CleanupStack,
-): Promise<{ readonly chain: Chain; readonly mempool: Mempool }> {
+): Promise<Pick<Stores, "chain" | "mempool">> {
   const { settings, logger, damage, tuning = {} } = options;
   const threads = settings.verificationThreads || Math.max(1, availableParallelism() - 1);
   const verifier = createVerifier({ threads });
@@ -83,7 +102,7 @@ const withClockJumpConfirmation = (
   },
 });
 
-export async function openWalletFile(
+async function openWalletFile(
   { settings, logger, tuning }: OpenNodeOptions,
   chain: Chain,
   mempool: Mempool,

@@ -18,7 +18,7 @@ import {
   type Pace,
   Quarantine,
 } from "@coracle/base/integrity";
-import { type IntegritySource, listenHost, privateFolder } from "@coracle/pod";
+import { type IntegritySource, privateFolder } from "@coracle/pod";
 import { lockFolder } from "@coracle/wal";
 import { closedError, damagedFileError, lockedError } from "../chain/errors.ts";
 import { openDatabase } from "../chain/store/database.ts";
@@ -31,7 +31,7 @@ import { type BlockchainNode, checkDatabases, openNode, openReplacement } from "
 import { chainFolderOf, nodeDir, type OpenNodeOptions } from "./options.ts";
 import { type CountedRun, countRun } from "./repair/crash-loop.ts";
 import { keepLastTip, type LastTip, readLastTip } from "./repair/last-tip.ts";
-import { whileAnsweringProbes } from "./repair/probe-server.ts";
+import { probedAddresses, webAddresses, whileAnsweringProbes } from "./repair/probe-server.ts";
 import { repairProgress } from "./repair/progress.ts";
 import { discardReplacement, installReplacement, replacementDir } from "./repair/replacement.ts";
 
@@ -174,12 +174,12 @@ export class NodeSupervisor implements IntegritySource {
   async #checkIfSuspect(): Promise<void> {
     if (this.quarantine.phase === "damaged") {
       // Since the last run, an operator may have put back a copy of the database, or removed it.
-      await whileAnsweringProbes(this.#probedAddresses(), NOT_SERVING, () => checkDatabases(this.#options));
+      await whileAnsweringProbes(probedAddresses(this.#options), NOT_SERVING, () => checkDatabases(this.#options));
       await this.quarantine.clear();
     } else if (!this.quarantine.phase && this.#countedRun?.isCrashLoop) {
       const dir = join(this.#dir, chainFolderOf(this.#options));
       const check = async () => (await openDatabase({ dir, startCheck: "full" })).close();
-      await whileAnsweringProbes(this.#probedAddresses(), "This node checks its data.", check);
+      await whileAnsweringProbes(probedAddresses(this.#options), "This node checks its data.", check);
     }
   }
 
@@ -249,13 +249,13 @@ export class NodeSupervisor implements IntegritySource {
 
   async #repair(): Promise<void> {
     if (this.#walletDamage)
-      await whileAnsweringProbes(this.#probedAddresses(), NOT_SERVING, () => this.#awaitWallets());
+      await whileAnsweringProbes(probedAddresses(this.#options), NOT_SERVING, () => this.#awaitWallets());
     const damage = this.#chainDamage;
     if (!damage || this.#stopping.signal.aborted) return;
     const { logger } = this.#options;
     logger.error(damagedFileError(damage.file, damage.problem).message);
     if (this.#needsNoPeer(damage)) await discardReplacement(this.#dir);
-    else if (!(await whileAnsweringProbes(this.#webAddresses(), NOT_SERVING, () => this.#fetchChain()))) return;
+    else if (!(await whileAnsweringProbes(webAddresses(this.#options), NOT_SERVING, () => this.#fetchChain()))) return;
     await this.quarantine.approve();
     logger.info("the damaged database goes into quarantine, and a new one takes its place");
   }
@@ -300,20 +300,6 @@ export class NodeSupervisor implements IntegritySource {
       if (isDamaged) await discardReplacement(this.#dir);
     }
     return false;
-  }
-
-  #probedAddresses(): readonly HostPort[] {
-    const { host, port } = hostPort(this.#options.settings.nodeAddr);
-    return [
-      ...(this.#options.identity.inKubernetes ? [{ host: listenHost(host), port }] : []),
-      ...this.#webAddresses(),
-    ];
-  }
-
-  #webAddresses(): readonly HostPort[] {
-    const { settings, identity } = this.#options;
-    const host = listenHost(settings.webHost ?? (identity.inKubernetes ? "0.0.0.0" : "127.0.0.1"));
-    return settings.nodeIsWebServer ? [{ host, port: settings.webPort }] : [];
   }
 }
 

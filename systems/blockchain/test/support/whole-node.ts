@@ -23,7 +23,7 @@ export async function openWholeNode(flags: readonly string[] = [], options: Whol
     ...["--tree-dir", join(dir, "data"), "--wallet-file", join(dir, "wallets", "wallets.dat"), ...flags],
   ];
   const settings = loadConfig(SETTINGS, { argv, env });
-  const identity = podIdentity({ POD_NAME: "miner-0" });
+  const identity = podIdentity({ POD_NAME: "miner-0", ...env });
   const node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
   onTestFinished(() => node.stop());
   const credentials = await readFile(join(dir, "data", "blocks", ".cookie"), "utf8");
