@@ -1,72 +1,26 @@
-/** Throws at every step of every operation, and finds the store unchanged. `TEST_SEED=n` varies the data. */
+/** Throws at every step of some operations, and finds the store unchanged. atomicity.long.test.ts has all others. */
+
 import { DamageError } from "@coracle/base/integrity";
 import { describe, expect, it, vi } from "vitest";
 import { ReplyError } from "../src/reply.ts";
-import { queriesWith } from "../src/server/commands/commands.ts";
-import { ScanCursors } from "../src/server/cursors.ts";
 import { SLOTS } from "../src/shards/slot.ts";
 import { EDITS } from "../src/store/edits.ts";
-import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
-import type { LayeredKeyspace } from "../src/store/layered-keyspace.ts";
-import { NO_LIMITS } from "../src/store/meter.ts";
-import { OPERATIONS, operation, runOperation, transactionOf } from "../src/store/operations.ts";
-import { SizeCounter } from "../src/store/size-counter.ts";
+import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { OPERATIONS, operation, transactionOf } from "../src/store/operations.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
 import { restoreOperation } from "../src/store/staged-restore.ts";
 import { storedValue } from "../src/store/value.ts";
-import { many } from "./support/every-type.ts";
+import { failAtEachStep, join, scratchOf, slots, WORKLOADS } from "./support/fail-each-step.ts";
 import { redisClient, soloPerTest } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 import { arm, disarm, NEIGHBOUR, OUT_OF_MEMORY, REFUSAL, stateOf } from "./support/step-faults.ts";
-import { COMMAND_WORKLOADS, INTERNAL_WORKLOADS, NOW, operationOf, prepare, SEED } from "./support/workloads.ts";
+import { NOW, operationOf, prepare, SEED } from "./support/workloads.ts";
 
-const WORKLOADS = [...COMMAND_WORKLOADS, ...INTERNAL_WORKLOADS];
-const query = queriesWith(new ScanCursors(), NO_LIMITS);
 const onDamage = vi.fn();
 const solo = soloPerTest({}, { onDamage });
 
 const live = () => solo.store.ownership.space;
-const scratchOf = (space: LayeredKeyspace) => Object.assign(space.scratch(), { now: space.now });
 const apply = (...operations: Operation[]) => solo.log.propose(encodeEntry(NOW, operations));
-const slots = (change: object, batch = Buffer.alloc(0)) => operation("slots", JSON.stringify(change), batch);
-const join = (shard: number) => slots({ type: "join", storeId: "store", shard, incarnation: `shard ${shard}` });
-
-function outcomeOf(space: LayeredKeyspace, write: Operation): unknown {
-  try {
-    return runOperation(space, write, query);
-  } catch (error) {
-    return error;
-  }
-}
-
-/** After all failures, the write must do the same as on a twin that has seen none. Returns its reply. */
-function failAtEachStep(space: LayeredKeyspace, write: Operation, title: string, stride = 1): unknown {
-  const rowsOf = (one: LayeredKeyspace) => stateOf(Object.assign(scratchOf(one), { hasCollections: true }));
-  const twin = scratchOf(space);
-  const expected = [outcomeOf(twin, write), rowsOf(twin)];
-  let notifications = 0;
-  space.onChange = () => notifications++;
-  for (const table of [space.ownership.keys, space.parts]) {
-    table.sizeCounter = new SizeCounter(table);
-    table.sizeCounter.advance(Number.POSITIVE_INFINITY);
-  }
-  const before = stateOf(space);
-  for (let step = 0; ; step += stride)
-    for (const error of [REFUSAL, OUT_OF_MEMORY]) {
-      arm(step, error);
-      const outcome = outcomeOf(space, write);
-      if (!disarm()) {
-        expect([outcome, rowsOf(space)], title).toEqual(expected);
-        return outcome;
-      }
-      const answer = error === REFUSAL ? new ReplyError(error.message) : error;
-      expect([[outcome].flat(), notifications, stateOf(space)], `${title}, step ${step}`).toEqual([
-        [answer],
-        0,
-        before,
-      ]);
-    }
-}
 
 it("every operation has a workload", () => {
   const writes = [...WORKLOADS.map((words) => operationOf(words, NOW)), transactionOf([], []), join(0)];
@@ -76,38 +30,10 @@ it("every operation has a workload", () => {
 });
 
 describe("an operation that throws at any step changes nothing, and only a refusal becomes its reply", () => {
-  it.each([
-    ["as a log entry", 0, live, (write) => write],
-    ["in a transaction on another database", 5, live, (write) => transactionOf([], [inDatabase(write, 5)])],
-    ["in a dry run or a prepared entry", 0, () => scratchOf(live()), (write) => write],
-  ])("%s", async (path, database, spaceOf, wrap) => {
-    const random = seededRandom(SEED + path.length);
-    for (const words of WORKLOADS) {
-      await prepare(solo, words, random, database);
-      const reply = failAtEachStep(spaceOf(), wrap(operationOf(words, NOW)), words.join(" "));
-      expect(
-        [reply].flat(9).filter((one) => one instanceof ReplyError || one instanceof Error),
-        words[0],
-      ).toEqual([]);
-    }
-  });
-
-  it("in a frozen slot, whose move a write aborts, and after some slots have moved away", async () => {
-    const random = seededRandom(SEED);
-    for (const words of WORKLOADS) {
-      await prepare(solo, words, random);
-      for (const hasMoved of [false, true]) {
-        const space = scratchOf(live());
-        const count = hasMoved ? SLOTS / 4 + random(SLOTS / 2) : SLOTS;
-        const steps = [{ type: "begin", version: 1, count, to: 1, target: "shard 1" }, { type: "freeze" }];
-        if (hasMoved) steps.push({ type: "release", keys: 1, bytes: 1 });
-        for (const change of [join(0), ...steps.map((step) => slots({ ...step, id: "move" }))])
-          expect(outcomeOf(space, change)).toBe(1);
-        const before = stateOf(scratchOf(space));
-        const reply = failAtEachStep(space, operationOf(words, NOW), words.join(" "));
-        if (reply instanceof ReplyError) expect(stateOf(scratchOf(space)), words[0]).toBe(before);
-      }
-    }
+  it.each(["mset K a H b new c", "rename L H", "lmove L L2 left right", "flushall"])("in %s", async (line) => {
+    const words = line.split(" ");
+    await prepare(solo, words, seededRandom(SEED));
+    expect(failAtEachStep(live(), operationOf(words, NOW), line)).not.toBeInstanceOf(ReplyError);
   });
 
   it("in each step of a shard that receives slots, which takes keys of those slots only", async () => {
@@ -121,13 +47,6 @@ describe("an operation that throws at any step changes nothing, and only a refus
     const notMoving = new ReplyError("ERR A move has sent a key of a slot that is not moving.");
     expect(steps.map((step) => failAtEachStep(live(), step, String(step.args[0])))).toEqual([1, notMoving, 1, 1]);
     expect(live().size).toBe(4);
-  });
-
-  it("when it changes more rows in place than the undo log can copy", async () => {
-    const zadd = (factor: number) =>
-      operationOf(["zadd", "Z", ...many(600, (i) => [`${(i * factor) % 601}`, `@${i}`])], NOW);
-    await apply(zadd(1), zadd(3));
-    expect(failAtEachStep(live(), zadd(7), "zadd", 2003)).toBe(0);
   });
 
   it("in a batch of a restore, which can then be sent again", async () => {

@@ -1,12 +1,72 @@
+/** Throws at every step of every operation, and finds the store unchanged. `TEST_SEED=n` varies the data. */
+
 import { describe, expect, it } from "vitest";
+import { ReplyError } from "../src/reply.ts";
+import { SLOTS } from "../src/shards/slot.ts";
+import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
+import { transactionOf } from "../src/store/operations.ts";
 import type { Words } from "./support/conversation.ts";
+import { many } from "./support/every-type.ts";
+import { failAtEachStep, join, outcomeOf, scratchOf, slots, WORKLOADS } from "./support/fail-each-step.ts";
 import { redisClient, soloPerTest } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 import { arm, disarm, NEIGHBOUR, REFUSAL, stateOf } from "./support/step-faults.ts";
-import { BLOCKING_WORKLOADS, COMMAND_WORKLOADS, expanded, prepare, SEED } from "./support/workloads.ts";
+import {
+  BLOCKING_WORKLOADS,
+  COMMAND_WORKLOADS,
+  expanded,
+  NOW,
+  operationOf,
+  prepare,
+  SEED,
+} from "./support/workloads.ts";
 
 const solo = soloPerTest();
 const live = () => solo.store.ownership.space;
+const apply = (...operations: Operation[]) => solo.log.propose(encodeEntry(NOW, operations));
+
+describe("an operation that throws at any step changes nothing, and only a refusal becomes its reply", () => {
+  it.each([
+    ["as a log entry", 0, live, (write) => write],
+    ["in a transaction on another database", 5, live, (write) => transactionOf([], [inDatabase(write, 5)])],
+    ["in a dry run or a prepared entry", 0, () => scratchOf(live()), (write) => write],
+  ])("%s", async (path, database, spaceOf, wrap) => {
+    const random = seededRandom(SEED + path.length);
+    for (const words of WORKLOADS) {
+      await prepare(solo, words, random, database);
+      const reply = failAtEachStep(spaceOf(), wrap(operationOf(words, NOW)), words.join(" "));
+      expect(
+        [reply].flat(9).filter((one) => one instanceof ReplyError || one instanceof Error),
+        words[0],
+      ).toEqual([]);
+    }
+  });
+
+  it("in a frozen slot, whose move a write aborts, and after some slots have moved away", async () => {
+    const random = seededRandom(SEED);
+    for (const words of WORKLOADS) {
+      await prepare(solo, words, random);
+      for (const hasMoved of [false, true]) {
+        const space = scratchOf(live());
+        const count = hasMoved ? SLOTS / 4 + random(SLOTS / 2) : SLOTS;
+        const steps = [{ type: "begin", version: 1, count, to: 1, target: "shard 1" }, { type: "freeze" }];
+        if (hasMoved) steps.push({ type: "release", keys: 1, bytes: 1 });
+        for (const change of [join(0), ...steps.map((step) => slots({ ...step, id: "move" }))])
+          expect(outcomeOf(space, change)).toBe(1);
+        const before = stateOf(scratchOf(space));
+        const reply = failAtEachStep(space, operationOf(words, NOW), words.join(" "));
+        if (reply instanceof ReplyError) expect(stateOf(scratchOf(space)), words[0]).toBe(before);
+      }
+    }
+  });
+
+  it("when it changes more rows in place than the undo log can copy", async () => {
+    const zadd = (factor: number) =>
+      operationOf(["zadd", "Z", ...many(600, (i) => [`${(i * factor) % 601}`, `@${i}`])], NOW);
+    await apply(zadd(1), zadd(3));
+    expect(failAtEachStep(live(), zadd(7), "zadd", 2003)).toBe(0);
+  });
+});
 
 describe("a client's command that is refused at any step changes nothing, and keeps the writes around it", () => {
   const SCRIPT = "redis.call('incr', KEYS[1]) local r = redis.pcall(unpack(ARGV)) redis.call('incr', KEYS[1]) return r";
