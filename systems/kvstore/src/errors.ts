@@ -68,10 +68,13 @@ export const WRONG_TYPE = new KvStoreError(
   "WRONGTYPE Operation against a key holding the wrong kind of value",
 );
 
-/** The rows of a collection are intact, but contradict each other. All members have the same rows, so this is a reply. */
+/**
+ * The rows of a collection contradict each other. Earlier versions left such rows on all members, so this is a reply.
+ * A damaged page that hides a row looks the same until it is scrubbed, and then the other members have the whole key.
+ */
 export const INCONSISTENT_COLLECTION = new KvStoreError(
   "corrupt",
-  "this collection has lost members; nothing was changed. Copy what is readable, and delete the key",
+  "this collection has lost members; run coracle verify. If the error stays, copy what is readable, and delete the key",
 );
 
 export { codeOf as systemCode, messageOf } from "@coracle/pod/reason";

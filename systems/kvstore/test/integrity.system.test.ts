@@ -97,6 +97,16 @@ describe("damage", () => {
     expect(reported[0]?.file).toBe(path);
   });
 
+  it.each([3, 12])("in byte %i of the key of a list's node is not answered as a refusal", async (offset) => {
+    const [source, { store, path, reported }] = [await open(), await open()];
+    apply(source.store, operation("edit", "rpush", "jobs", ...many(100, (i) => [`job${i}.`.padEnd(100)])));
+    const node = [...source.store.ownership.space.parts.rows({})].find(({ stored }) => stored.includes("job99."));
+    await store.restore({ epoch: 1, index: 1 }, Readable.from(await chunksOf(source.store)));
+    flipInRow(path, node.key, offset);
+    expect(() => apply(store, operation("edit", "rpop", "jobs"))).toThrow("is damaged");
+    expect(reported[0]?.file).toBe(path);
+  });
+
   it("fails a backup, which names the member and the file", async () => {
     await using solo = await startSolo();
     await callOnce(solo.target, "MSET", ...many(300, (i) => [`key${i}`, `value${i}.`.padEnd(100)]));

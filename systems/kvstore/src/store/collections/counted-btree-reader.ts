@@ -119,12 +119,12 @@ export class CountedBTreeReader {
 
   protected nodeBytes(id: number): Span {
     const node = this.#parts.find(NODES, id);
-    if (!node && this.itemCount > 0) throw INCONSISTENT_COLLECTION;
+    if (!node && this.itemCount > 0) this.#parts.throwMissing(NODES, id);
     return node ?? EMPTY_SPAN;
   }
 
   protected innerNode(id: number): InnerNode {
-    return new InnerNode(this.nodeBytes(id), this.#parts.find(COUNTS, id) ?? EMPTY_SPAN);
+    return new InnerNode(this.nodeBytes(id), this.#parts.find(COUNTS, id) ?? this.#parts.throwMissing(COUNTS, id));
   }
 }
 

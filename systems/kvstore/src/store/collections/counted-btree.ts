@@ -5,17 +5,7 @@
 
 import { allocate, copyInto, EMPTY } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import {
-  type Span,
-  setUint32,
-  setUint48,
-  sizedLength,
-  spanOf,
-  varintAt,
-  varintEnd,
-  viewOf,
-  writeSized,
-} from "../bytes.ts";
+import { type Span, setUint32, setUint48, sizedLength, varintAt, varintEnd, viewOf, writeSized } from "../bytes.ts";
 import {
   CHILD_BYTES,
   type Child,
@@ -39,8 +29,6 @@ import {
   spliceRun,
   splitToFit,
 } from "./runs.ts";
-
-const EMPTY_SPAN = spanOf(EMPTY);
 
 /** From this height on, `#maxChildBytes` always applies its cap, since the root's height must fit into one byte. */
 const TALL_HEIGHT = 224;
@@ -166,7 +154,10 @@ export class CountedBTree extends CountedBTreeReader {
   }
 
   #writableInner(id: number): InnerNode {
-    return new InnerNode(this.nodeBytes(id), this.#parts.findWritable(COUNTS, id) ?? EMPTY_SPAN);
+    return new InnerNode(
+      this.nodeBytes(id),
+      this.#parts.findWritable(COUNTS, id) ?? this.#parts.throwMissing(COUNTS, id),
+    );
   }
 
   /** Adds levels above the nodes until there is a single root. */

@@ -10,6 +10,7 @@
 
 import { Buffer } from "node:buffer";
 import { allocate, EMPTY } from "../../buffers.ts";
+import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
@@ -45,6 +46,17 @@ export class PartsReader {
   /** Like `get`, but returns a span, which is cheaper than a view. */
   find(table: number, key: Uint8Array | number): Span | undefined {
     return this.#parts.find(partKey(this.id, table, key));
+  }
+
+  /**
+   * Throws for a part that must exist, but was not found. A search that a damaged row's key has misled ends beside that
+   * row. So both neighbours are read first, which throws `damaged` if their checksum is wrong.
+   */
+  throwMissing(table: number, id: number): never {
+    const key = partKey(this.id, table, uint48Bytes(id));
+    for (const side of [{ start: key }, { end: key, isReverse: true }])
+      Array.from(this.#parts.range({ ...side, limit: 1 }));
+    throw INCONSISTENT_COLLECTION;
   }
 
   /** Reads by a key that `keyFor` made. */
