@@ -1,6 +1,8 @@
 /** After a clock that was ahead, the log's time is ahead of the primary's until it is set back. */
 import { expect, it } from "vitest";
+import { SLOTS } from "../src/shards/slot.ts";
 import { encodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { many } from "./support/every-type.ts";
 import { redisClient } from "./support/fixtures.ts";
@@ -54,6 +56,31 @@ it("after CLOCK RESET keys expire again, and none returns that clients have seen
   await client.set("session", "v", "PXAT", NOW + DAY_MS);
   now += 1000;
   expect(await client.keys("*")).toEqual(["session"]);
+});
+
+it("CLOCK RESET waits for a move of slots that keeps an expired key from being removed", async () => {
+  await using solo = await startSolo({}, {}, () => NOW);
+  const client = redisClient(solo.server.port);
+  const change = (step: object) =>
+    solo.log.propose(encodeEntry(LATER, [operation("slots", JSON.stringify({ ...step, id: "move" }))]));
+  await client.set("lock", "v", "EX", 100);
+  await change({ type: "join", storeId: "store", shard: 0, incarnation: "shard 0" });
+  await change({ type: "begin", version: 1, count: SLOTS, to: 1, target: "shard 1" });
+  await change({ type: "freeze" });
+  const reset = async () => [await client.call("clock", "reset").catch(String), await client.get("lock")];
+  expect(await reset()).toEqual([expect.stringContaining("TRYAGAIN"), null]);
+  await change({ type: "abort" });
+  expect(await reset()).toEqual([LATER, null]);
+});
+
+it("a stream entry that was delivered while the time was ahead is still listed, and can be claimed", async () => {
+  await using solo = await startSolo({}, {}, () => NOW);
+  const client = redisClient(solo.server.port);
+  await solo.log.propose(encodeEntry(LATER, []));
+  const lines = ["xadd s 1-0 f v", "xgroup create s g 0", "xreadgroup group g c streams s >", "clock reset"];
+  await send(solo.server.port, ...lines.map(wordsOf));
+  expect(await client.xpending("s", "g", "-", "+", 9)).toEqual([["1-0", "c", 0, 1]]);
+  expect(await client.xclaim("s", "g", "d", 0, "1-0", "JUSTID")).toEqual(["1-0"]);
 });
 
 it("CLOCK REBASE restarts the times to live that count from the wrong time, in all databases", async () => {

@@ -50,8 +50,8 @@ function attempt({ backend, proposer }: RewindContext, toMs: number): Promise<bo
     proposer.propose([reap, operation("rewind", String(toMs))], {
       endsBatch: true,
       acknowledged: (replies, first) => {
-        const reaped = replies[first];
-        resolve(reaped instanceof ReplyError ? reaped : replies[first + 1] === 1);
+        const refusal = replies.slice(first, first + 2).find((reply) => reply instanceof ReplyError);
+        resolve(refusal ?? replies[first + 1] === 1);
       },
       failed: (error) => resolve(failureReply(backend, error)),
     });

@@ -164,5 +164,6 @@ export interface KeyspaceSavepoint {
 /** The methods of `SlotOwnership` (slot-ownership.ts) that operations on all keys or on metadata must call. */
 export interface KeyspaceOwnership {
   endFreeze(): void;
+  mayKeepExpired(): boolean;
   preserveSlotsDuring(wipe: () => void, mayBringForeignKeys?: boolean): void;
 }

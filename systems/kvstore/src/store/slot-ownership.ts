@@ -162,6 +162,14 @@ export class SlotOwnership implements KeyspaceOwnership {
     }
   }
 
+  /** Whether one of this shard's own keys may have expired. Unlike `reapable`, this counts the frozen ones too. */
+  mayKeepExpired(): boolean {
+    let skipped = 0;
+    for (const { key } of this.keys.byExpiry(this.space.now + 1))
+      if (!this.isForeign(key) || ++skipped > MAX_SKIPPED_KEYS) return true;
+    return false;
+  }
+
   /** Calls `wipe` to remove or replace all keys, but keeps the record. Throws `wrong-slot` in an incoming handover. */
   preserveSlotsDuring(wipe: () => void, mayBringForeignKeys = false): void {
     const before = this.record;

@@ -50,9 +50,10 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
   const replies: Reply[] = [];
   for (const entry of groups.pending(group.name, span.start)) {
     if (entry.id > span.end || replies.length >= span.maxCount) break;
-    const age = space.now - entry.deliveredAt;
+    // The store's time may have been set back since.
+    const age = Math.max(0, space.now - entry.deliveredAt);
     if (age < span.minIdle || (span.consumer && Buffer.compare(span.consumer, entry.consumer) !== 0)) continue;
-    replies.push([textOfId(entry.id), entry.consumer, Math.max(0, age), entry.deliveries]);
+    replies.push([textOfId(entry.id), entry.consumer, age, entry.deliveries]);
   }
   return replies;
 };
@@ -209,8 +210,8 @@ const infoConsumers: InfoHandler = (space, [, key, name]) => {
     return new ReplyMap([
       ["name", consumerName],
       ["pending", owned],
-      ["idle", space.now - seenAt],
-      ["inactive", activeAt ? space.now - activeAt : -1],
+      ["idle", Math.max(0, space.now - seenAt)],
+      ["inactive", activeAt ? Math.max(0, space.now - activeAt) : -1],
     ]);
   });
 };
