@@ -6,13 +6,18 @@
 import { writeFileSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { codeOf } from "../errors.ts";
 import { createPace } from "../integrity/pace.ts";
 import { type CheckOptions, checkClosedFile, dataFileBytes } from "./check.ts";
+import { unreadable } from "./data-file.ts";
 
 const COUNT_FILE = "early-ends";
 /** A crash after this much uptime does not count. */
 const STEADY_MS = 30_000;
 const MAX_EARLY_CRASHES = 2;
+/** After an I/O error, the check is repeated in this process, since the next one would not know of the error. */
+const REREAD_DELAY_MS = 60_000;
 
 export interface BeforeOpenOptions extends CheckOptions {
   /** A file up to this size is checked in full at every start. Default: 64 MiB. */
@@ -34,7 +39,7 @@ export async function checkBeforeOpen(dir: string, options: BeforeOpenOptions = 
   const crashes = Number(await readFile(path, "utf8").catch(() => 0)) || 0;
   const isFullyChecked = crashes >= MAX_EARLY_CRASHES || dataFileBytes(dir) <= maxFullCheckBytes;
   // A long check lets the event loop run, so that the process answers its probes.
-  await checkClosedFile(dir, isFullyChecked ? "whole" : "start", options, createPace(1));
+  await outlastingOutage(dir, () => checkClosedFile(dir, isFullyChecked ? "whole" : "start", options, createPace(1)));
   writeCount(path, crashes + 1);
   let isSuspect = false;
   const resetCount = async (): Promise<void> => (isSuspect ? undefined : rm(path, { force: true }));
@@ -50,6 +55,18 @@ export async function checkBeforeOpen(dir: string, options: BeforeOpenOptions = 
       return resetCount();
     },
   };
+}
+
+async function outlastingOutage(dir: string, check: () => Promise<void>): Promise<void> {
+  try {
+    return await check();
+  } catch (error) {
+    if (codeOf(error) !== "EIO") throw error;
+  }
+  await sleep(REREAD_DELAY_MS);
+  await check().catch((error: unknown) => {
+    throw codeOf(error) === "EIO" ? unreadable(dir, error) : error;
+  });
 }
 
 function writeCount(path: string, crashes: number): void {

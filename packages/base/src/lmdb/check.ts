@@ -6,8 +6,9 @@
  */
 import { statSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
+import { codeOf } from "../errors.ts";
 import { type Pace, unpaced } from "../integrity/pace.ts";
-import { DataFile, dataFileIn } from "./data-file.ts";
+import { DataFile, dataFileIn, unreadable } from "./data-file.ts";
 import { FreePages } from "./free-pages.ts";
 import type { Tree } from "./layout.ts";
 import { currentVersion, type Version, versionToOpen } from "./meta.ts";
@@ -62,6 +63,9 @@ export async function checkClosedFile(
   }
 }
 
+/** Where the last scrub had an I/O error. */
+const failedToRead = new WeakSet<LmdbEnvironment>();
+
 /**
  * Checks a file that `env` has open, while writes go on. Rejects with DamageError. `pace` must reject before `env`
  * closes. Every row that exists throughout is visited once. The counts of a table that changes meanwhile aren't checked.
@@ -85,6 +89,12 @@ export async function scrubLmdbFile(
   };
   try {
     await new FileCheck(file, withVersion, pace).run("whole", options);
+    failedToRead.delete(env);
+  } catch (error) {
+    if (codeOf(error) !== "EIO") throw error;
+    if (failedToRead.has(env)) throw unreadable(dir, error);
+    failedToRead.add(env);
+    throw error;
   } finally {
     file.close();
   }

@@ -24,16 +24,12 @@ export class DataFile {
 
   /** Fills `target`, and returns it. */
   read(target: Buffer, position: number): Buffer {
-    try {
-      for (let filled = 0; filled < target.length; ) {
-        const count = readSync(this.#fd, target, filled, target.length - filled, position + filled);
-        if (count === 0) throw this.truncated();
-        filled += count;
-      }
-      return target;
-    } catch (error) {
-      throw codeOf(error) === "EIO" ? this.damaged(`the disk can't read it at byte ${position}`) : error;
+    for (let filled = 0; filled < target.length; ) {
+      const count = readSync(this.#fd, target, filled, target.length - filled, position + filled);
+      if (count === 0) throw this.truncated();
+      filled += count;
     }
+    return target;
   }
 
   damaged(problem: string): DamageError {
@@ -48,6 +44,10 @@ export class DataFile {
     closeSync(this.#fd);
   }
 }
+
+/** For an I/O error that has outlasted one check. A single one may be a brief outage that all members share. */
+export const unreadable = (dir: string, cause: unknown): DamageError =>
+  new DamageError({ file: dataFileIn(dir), problem: "the disk can't read it" }, { cause });
 
 /** MDB_BAD_TXN and MDB_PROBLEM are not among these, because they also follow a write to a full disk. */
 const DAMAGE_CODES = /^MDB_(PAGE_NOTFOUND|CORRUPTED|INVALID|CURSOR_FULL|PAGE_FULL|INCOMPATIBLE|ENV_ENCRYPTION)\b/;
