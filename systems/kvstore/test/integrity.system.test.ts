@@ -183,9 +183,10 @@ describe("the digest", () => {
   it("does not depend on how many changes are in memory, or in how many memtables", async () => {
     const { store } = await open({ transactionChanges: 2000 });
     const random = seededRandom(1);
-    for (const removedOfTen of [0, 1, 9]) {
+    for (const removedOfTen of [0, 1, 9, 5]) {
       const change = (key: string) =>
         random(10) < removedOfTen ? operation("remove", key) : put(key, `${random(99)}`);
+      if (removedOfTen === 5) apply(store, operation("clear"));
       for (let entry = 0; entry < 3; entry++)
         apply(store, ...Array.from({ length: 3000 }, () => change(`${random(9000) || ""}`)));
       const digests = await digestsOf(store);

@@ -11,10 +11,12 @@ const DIGITS = 257;
 /** Fewer rows than this are sorted by insertion. */
 const MIN_RADIX_ROWS = 16;
 
-/** The newest row of each key, in key order. The rows are views of the copy. */
-export function* newestRows({ parts: chunks, positions }: RowCopy): Generator<ChangedRow> {
+/** The newest row of each key after `after`, in key order, as views. It sorts only as far as the rows are read. */
+export function* newestRows({ parts: chunks, positions }: RowCopy, after?: Buffer): Generator<ChangedRow> {
   const views = chunks.map((chunk) => new Views(chunk));
-  for (const position of new RowSorter(views, positions).sort()) {
+  const sorter = new RowSorter(views, positions, after);
+  for (let rank = 0; rank < sorter.count; rank++) {
+    const position = sorter.at(rank);
     const chunk = views[position >>> CHUNK_BITS] as Views;
     const key = chunk.of(keyStart(chunk.bytes, position), keyLength(chunk.bytes, position));
     const value = valueSpanIn(chunk.bytes, position & (CHUNK_BYTES - 1), 0);
@@ -27,27 +29,40 @@ type Bucket = readonly [from: number, to: number, depth: number];
 
 /** No two rows may have the same key. */
 class RowSorter {
+  readonly count: number;
   readonly #chunks: readonly Buffer[];
   readonly #positions: Int32Array;
+  /** The lowest keys come last. */
   readonly #unsorted: Bucket[];
   readonly #scratch: Int32Array;
   readonly #offsets = new Int32Array(DIGITS);
 
-  constructor(chunks: readonly Views[], positions: Int32Array) {
+  constructor(chunks: readonly Views[], all: Int32Array, after: Buffer | undefined) {
     this.#chunks = chunks.map(({ bytes }) => bytes);
+    const positions = after ? all.filter((position) => this.#isAfter(position, after)) : all;
+    this.count = positions.length;
     // The sort is stable, so from this order on, every pass walks forward through memory.
     this.#positions = positions.toSorted();
     this.#unsorted = [[0, positions.length, 0]];
     this.#scratch = new Int32Array(positions.length);
   }
 
-  sort(): Int32Array {
-    for (let bucket = this.#unsorted.pop(); bucket; bucket = this.#unsorted.pop()) {
-      const [from, to, depth] = bucket;
+  /** The position of the row with this rank. Ranks must be asked for in ascending order. */
+  at(rank: number): number {
+    while ((this.#unsorted.at(-1)?.[0] ?? Number.POSITIVE_INFINITY) <= rank) {
+      const [from, to, depth] = this.#unsorted.pop() as Bucket;
       if (to - from < MIN_RADIX_ROWS) this.#sortByInsertion(from, to, depth);
       else this.#split(from, to, this.#commonPrefixLength(from, to, depth));
     }
-    return this.#positions;
+    return this.#positions[rank] as number;
+  }
+
+  #isAfter(position: number, key: Buffer): boolean {
+    const chunk = this.#chunks[position >>> CHUNK_BITS] as Buffer;
+    const [start, length] = [keyStart(chunk, position), keyLength(chunk, position)];
+    for (let i = 0; i < length && i < key.length; i++)
+      if (chunk[start + i] !== key[i]) return (chunk[start + i] as number) > (key[i] as number);
+    return length > key.length;
   }
 
   #commonPrefixLength(from: number, to: number, depth: number): number {
@@ -63,11 +78,11 @@ class RowSorter {
     const positions = this.#positions;
     const offsets = this.#offsets.fill(0);
     for (let i = from; i < to; i++) (offsets[this.#digit(positions[i] as number, depth)] as number)++;
-    for (let digit = 0, start = from; digit < DIGITS; digit++) {
-      const end = start + (offsets[digit] as number);
+    for (let digit = DIGITS - 1, end = to; digit >= 0; digit--) {
+      const start = end - (offsets[digit] as number);
       if (end - start > 1 && digit > 0) this.#unsorted.push([start, end, depth + 1]);
       offsets[digit] = start;
-      start = end;
+      end = start;
     }
     for (let i = from; i < to; i++) {
       const position = positions[i] as number;

@@ -7,6 +7,8 @@
 import { createHash } from "node:crypto";
 import type { PartDigest } from "@coracle/base/integrity";
 import type { Memtables } from "../lmdb-layers.ts";
+import type { ChangedRow } from "../row-format.ts";
+import { newestRows } from "../row-sort.ts";
 
 /** Increase it whenever the same entries may give another digest. Members of different versions are not compared. */
 export const DIGEST_VERSION = 1;
@@ -21,7 +23,7 @@ type Cursor = readonly [table: number, rows: number, lastKey?: string];
 
 export function digestPart(tables: readonly Memtables[], cursor: string | undefined): PartDigest {
   const [table, rowsBefore, lastKey]: Cursor = cursor === undefined ? [0, 0] : JSON.parse(cursor);
-  const from = lastKey !== undefined && { start: Buffer.from(lastKey, "base64"), afterStart: true };
+  const after = lastKey === undefined ? undefined : Buffer.from(lastKey, "base64");
   const hash = createHash("sha256");
   const lengths = Buffer.alloc(8);
   let [rows, sizeBytes] = [rowsBefore, 0];
@@ -30,7 +32,8 @@ export function digestPart(tables: readonly Memtables[], cursor: string | undefi
     next: next && JSON.stringify(next),
     progress: Math.min(1, rows / tables.reduce((sum, { lmdb }) => sum + lmdb.size, 1)),
   });
-  for (const { key, stored } of tables[table]?.top.rows({ ...from, reusesBuffers: true }) ?? []) {
+  for (const { key, stored } of tables[table] ? rowsAfter(tables[table], after) : []) {
+    if (!stored) continue;
     lengths.writeUInt32BE(stored.length, lengths.writeUInt32BE(key.length));
     hash.update(lengths).update(key).update(stored);
     rows++;
@@ -38,4 +41,28 @@ export function digestPart(tables: readonly Memtables[], cursor: string | undefi
     if (sizeBytes >= PART_BYTES) return partBefore([table, rows, key.toString("base64")]);
   }
   return partBefore(table + 1 < tables.length ? [table + 1, rows] : undefined);
+}
+
+/** With tombstones. A layer's own scan would first sort all of its changes, and then track each new key. */
+function rowsAfter({ lmdb, overlays }: Memtables, after: Buffer | undefined): Iterable<ChangedRow> {
+  return overlays.reduce<Iterable<ChangedRow>>(
+    (lower, { rows, hidesLower }) => {
+      const changes = newestRows(
+        { parts: rows.image.parts.map(({ bytes }) => bytes), positions: rows.positions() },
+        after,
+      );
+      return hidesLower ? changes : merged(changes, lower);
+    },
+    lmdb.rows({ ...(after && { start: after, afterStart: true }), reusesBuffers: true }),
+  );
+}
+
+function* merged(changes: Generator<ChangedRow>, lower: Iterable<ChangedRow>): Generator<ChangedRow> {
+  let change: ChangedRow | undefined = changes.next().value;
+  for (const row of lower) {
+    for (; change && change.key.compare(row.key) < 0; change = changes.next().value) yield change;
+    if (!change?.key.equals(row.key)) yield row;
+  }
+  if (change) yield change;
+  yield* changes;
 }
