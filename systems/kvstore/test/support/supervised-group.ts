@@ -110,7 +110,7 @@ export class SupervisedGroup {
     const targets = IDS.map((name) => ({
       name,
       report: () => this.report(name),
-      requestCheck: () => this.#fetch(name, "POST", VERIFY_PATH),
+      requestCheck: () => this.#fetch<{ run: string; check: number }>(name, "POST", VERIFY_PATH),
     }));
     return verifyMembers(targets, { pollMs: 50, timeoutMs: 20_000 });
   }
@@ -122,8 +122,8 @@ export class SupervisedGroup {
     return Object.fromEntries(members.map(({ name, repairs }) => [name, repairs]));
   }
 
-  async #fetch(id: string, method: string, path: string) {
+  async #fetch<T>(id: string, method: string, path: string): Promise<T> {
     const url = `http://127.0.0.1:${this.processes.healthPortOf(id)}${path}`;
-    return (await fetch(url, { method, signal: AbortSignal.timeout(5000) })).json();
+    return (await fetch(url, { method, signal: AbortSignal.timeout(5000) })).json() as Promise<T>;
   }
 }
