@@ -325,6 +325,13 @@ it.each([
 });
 
 describe("a switchover", () => {
+  it("waits until a successor that has just started trusts its disk", () => {
+    const node = opened();
+    node.ack("b", 5, 11, { isComplete: false });
+    expect(node.step({ type: "handover", to: "b" })).toMatchObject({ stepDown: undefined, handoverFailed: undefined });
+    expect(node.ack("b", 5, 11).stepDown).toEqual({ reason: "switchover", to: "b" });
+  });
+
   it("waits until everything is committed, and the successor has it", () => {
     const node = opened();
     node.step({ type: "propose", count: 1 });

@@ -315,3 +315,19 @@ describe("a primary with fast failover", () => {
     expect(node.core.isUndisputed(100, node.now)).toBe(false);
   });
 });
+
+it.each([
+  ["takes the Lease that its primary has released", { commit: 10, epoch: 5 }, false],
+  ["waits if it has not caught up", { commit: 11, epoch: 5 }, true],
+  ["waits if another epoch's Lease was released", { commit: 10, epoch: 6 }, true],
+])("a process that has just started %s", (_, { commit, epoch }, isBound) => {
+  const node = new Stepper({ config: { fastFailover: true } });
+  node.now = 100;
+  node.probe("b", 5);
+  node.append("b", 5, { epoch: 4, index: 10 }, 0);
+  node.heartbeat("b", 5, { commit, until: 1, forMs: 1 });
+  const released = { ...recordOf(epoch, ["a", "b"]), holder: undefined };
+  expect(node.core.candidacy(released, 110)).toMatchObject(
+    isBound ? { abstain: "this replica promised the primary to wait" } : { epochAbove: 5 },
+  );
+});

@@ -113,7 +113,6 @@ it.for(damageSeeds(4))(
       copyVolume(dir, snapshot);
       await rollup.start([victim]);
       await rollup.healed();
-      await rollup.pay();
     }
     // After a flush, the log no longer replays what the stores have lost.
     if (random.chance(0.5)) for (const { state } of sequencers.members) await state.flush();

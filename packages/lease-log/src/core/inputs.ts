@@ -149,6 +149,7 @@ function handleAck(step: Step, leading: LeaderState, from: string, ack: Ack): vo
   const replica = leading.replicas.get(from);
   if (!replica || !onAck(step, leading, replica, ack)) {
     if (ack.isLeaving) reviewInSync(step, leading);
+    else completeHandover(step, leading);
     return;
   }
   advanceCommit(step, leading);

@@ -225,12 +225,16 @@ function whyCannotHandOver({ node, at }: Step, to: string): string | undefined {
   return undefined;
 }
 
-/** Hands over once the successor holds every entry and every proposal is answered, so that no outcome is in doubt. */
+/**
+ * Hands over once the successor holds every entry and every proposal is answered, so that no outcome is in doubt. A
+ * successor that has just started must also know that it has caught up, or it would decline the Lease.
+ */
 export function completeHandover(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { handover } = leading;
   if (!handover || node.commit < node.log.last) return;
-  if ((leading.replicas.get(handover.to)?.match ?? 0) < node.log.last) return;
+  const successor = leading.replicas.get(handover.to);
+  if (!successor?.isComplete || successor.match < node.log.last) return;
   resign(step, "switchover", handover.to);
 }
 

@@ -15,7 +15,8 @@
  * 1. Nobody begins to lead while bound by a promise to an earlier epoch, and nobody promises anything once it leads
  *    (`isBoundByPromise`, `grantPromise`).
  * 2. A process that has just started may be bound by an earlier process's promise, so it does not take the Lease for as
- *    long as a promise lasts.
+ *    long as a promise lasts, unless it has caught up with a primary that then releases the Lease. That primary led
+ *    after this process started, so no earlier promise is to a newer epoch.
  * 3. Releasing the Lease frees members of promises to that very epoch, and of no others. The same applies when that
  *    epoch's primary says that it no longer leads, which it does if the API refuses to release the Lease. The Lease may
  *    then be taken early, too.
@@ -91,6 +92,7 @@ export function promiseLeftMs(node: NodeState, observed: ObservedLease | undefin
   const isFreed =
     promise.epoch === node.endedEpoch || (isLeaseFree && (!config.fastFailover || observed.epoch === promise.epoch));
   const leftMs = isFreed ? 0 : promise.until - now;
+  if (isLeaseFree && node.isVerified && observed.epoch === promise.epoch) return 0;
   if (!mayHavePromised(node, observed)) return leftMs;
   return Math.max(leftMs, startedAt + promiseMs(config) - now);
 }
