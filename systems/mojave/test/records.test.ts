@@ -99,3 +99,16 @@ it.each([
   }).toThrow("is damaged");
   copy?.close();
 });
+
+it("an earlier version's large records get their checksums in several transactions", async () => {
+  const path = join(dir, "large");
+  const sizes = Array(3).fill(8 << 20);
+  const db = open({ path, encoding: "binary", noSync: true });
+  db.transactionSync(() => sizes.map((size, index) => db.putSync(`post/${index}`, Buffer.alloc(size, 1))));
+  const before = db.getStats().lastTxnId;
+  const records = openRecords(path, { isTemporary: true });
+  expect(db.getStats().lastTxnId - before).toBeGreaterThanOrEqual(sizes.length);
+  expect(Array.from(records.list(""), ([, bytes]) => bytes.length)).toEqual(sizes);
+  await records.close();
+  await db.close();
+});

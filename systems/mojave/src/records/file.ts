@@ -19,6 +19,7 @@ export const FORMAT_KEY = Buffer.from(" checksums");
 export const FORMAT_ROW: Bytes = withChecksum(FORMAT_KEY, EMPTY);
 
 const ROWS_PER_TRANSACTION = 20_000;
+const BYTES_PER_TRANSACTION = 8 << 20;
 /** If one of the first rows has a checksum, the file is not an earlier version's, but has lost its first row. */
 const SAMPLE_ROWS = 4;
 const WRONG_CHECKSUM = "a record's checksum does not match";
@@ -107,7 +108,7 @@ export class RecordsFile {
     const db = this.#db;
     for (let start = after; start.length > 0; ) {
       start = db.transactionSync(() => {
-        const rows = [...db.getRange({ start, exclusiveStart: true, limit: ROWS_PER_TRANSACTION })];
+        const rows = [...this.#batchAfter(start)];
         for (const { key, value } of rows) db.putSync(key, withChecksum(key, value));
         const last = rows.at(-1)?.key ?? EMPTY;
         db.putSync(FORMAT_KEY, withChecksum(FORMAT_KEY, last));
@@ -115,6 +116,16 @@ export class RecordsFile {
       });
     }
     db.resetReadTxn();
+  }
+
+  /** Also bounded in bytes, since a record may hold a whole transaction of Bitcoin. */
+  *#batchAfter(start: Bytes): Generator<Row> {
+    let bytes = 0;
+    for (const row of this.#db.getRange({ start, exclusiveStart: true, limit: ROWS_PER_TRANSACTION })) {
+      yield row;
+      bytes += row.value.length;
+      if (bytes >= BYTES_PER_TRANSACTION) return;
+    }
   }
 
   #verified(row: Row): Row {
