@@ -10,7 +10,7 @@ import { readBackup } from "../src/operator/client.ts";
 import { pay } from "../src/operator/pay.ts";
 import { serveOperator } from "../src/operator/serve.ts";
 import { recordNames } from "../src/records/names.ts";
-import { needsRestart } from "../src/sequencer/integrity.ts";
+import { watchLog } from "../src/sequencer/watch-log.ts";
 import { flip } from "./support/flip.ts";
 import { GuardedNode, isIntact } from "./support/guarded-node.ts";
 import { TestSequencers } from "./support/sequencers.ts";
@@ -89,7 +89,7 @@ it("a damaged node moves nothing while it has no source, and keeps its archive a
 }, 60_000);
 
 it.each([
-  ["waits for the operator if an entry can't be applied", new TypeError("a fault"), false],
+  ["closes its interfaces if an entry can't be applied", new TypeError("a fault"), false],
   ["restarts if its disk takes no writes", new EvmError("disk", "no space left"), true],
 ])("a sequencer %s", async (_, error, isRestarted) => {
   await using sequencers = await TestSequencers.create();
@@ -98,5 +98,15 @@ it.each([
     throw error;
   };
   await vi.waitUntil(() => log.refusal()?.code === "failed", SOON);
-  expect(needsRestart(log.refusal(), guard.problem())).toBe(isRestarted);
+  const closed = new AbortController();
+  const watching = watchLog({ log, guard }, { stop: async () => closed.abort() }, () => undefined, closed.signal);
+  await (isRestarted ? expect(watching).rejects.toThrow(error.message) : expect(watching).resolves.toBeUndefined());
+});
+
+it("a sequencer whose problem has passed does not stay without interfaces", async ({ signal }) => {
+  await using sequencers = await TestSequencers.create();
+  const sequencer = await sequencers.start("a");
+  const problem = vi.spyOn(sequencer.guard, "problem").mockReturnValue({ state: "damaged", file: "log", problem: "" });
+  const watching = watchLog(sequencer, { stop: async () => problem.mockRestore() }, () => undefined, signal);
+  await expect(watching).rejects.toThrow("to open its interfaces again");
 });

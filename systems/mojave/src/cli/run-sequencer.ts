@@ -1,6 +1,5 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
 import { existsSync } from "node:fs";
-import { pause } from "@coracle/base/async";
 import { type HealthServer, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
@@ -14,14 +13,14 @@ import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { liveness, readiness } from "../sequencer/health.ts";
-import { needsRestart } from "../sequencer/integrity.ts";
 import { followLeadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
-import { type Servers, serversOf } from "../sequencer/servers.ts";
+import { serversOf } from "../sequencer/servers.ts";
 import type { SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
+import { watchLog } from "../sequencer/watch-log.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
 import { notifyStarted } from "./background.ts";
@@ -92,24 +91,4 @@ function registerReports(health: HealthServer, sequencer: Sequencer, status: () 
   health.serveJson("/status", status);
   // Mojave's own programs have their status at this path.
   health.serveJson("/health", status);
-}
-
-const POLL_MS = 500;
-
-/** Closes the interfaces of a damaged sequencer. Rejects if the log can do nothing more until the process restarts. */
-async function watchLog(
-  { log, guard }: Sequencer,
-  servers: Servers,
-  restartReason: () => string | undefined,
-  signal: AbortSignal,
-): Promise<void> {
-  while (!signal.aborted) {
-    const [reason, refusal] = [restartReason(), log.refusal()];
-    if (reason !== undefined) throw new MojaveError("refused", `The sequencer must restart: ${reason}.`);
-    const problem = guard.problem();
-    if (refusal && needsRestart(refusal, problem))
-      throw new MojaveError("refused", refusal.message, { cause: refusal });
-    if (problem?.state === "damaged") await servers.stop();
-    await pause(POLL_MS, signal);
-  }
 }

@@ -1,9 +1,8 @@
 /** What a sequencer reports about its stored data. */
 
-import type { Damage } from "@coracle/base/integrity";
 import type { DataGuard } from "@coracle/lease-log";
 import type { IntegritySource } from "@coracle/pod";
-import { codeOf, MojaveError } from "../errors.ts";
+import { MojaveError } from "../errors.ts";
 import type { Sequencer } from "./open.ts";
 
 /**
@@ -27,7 +26,3 @@ export const integrityOf = (guard: DataGuard, opened: () => Sequencer | undefine
     if (missed) throw new MojaveError("refused", `the records were not compared with those of ${missed.id}`);
   },
 });
-
-/** A failed log needs a restart, unless it waits for the operator to skip an entry. A full disk is not the entry's fault. */
-export const needsRestart = (refusal: Error, reported: Damage | undefined): boolean =>
-  codeOf(refusal) === "failed" && (codeOf(refusal.cause) === "disk" || !reported?.problem.includes("skip"));
