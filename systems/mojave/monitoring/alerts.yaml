@@ -29,14 +29,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.pod }} has corrupt data, and is not repaired yet."
-          action: "coracle verify mojave names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-storage.md."
+          action: "coracle verify mojave names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-data-integrity.md."
       - alert: MojaveDataDiverged
         expr: mojave_data_diverged > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.pod }} has other data than its peers, and nothing says who is right."
-          action: "Pause the blocks and back up each sequencer before you choose one: see docs/guides/mojave-storage.md."
+          action: "Pause the blocks and back up each sequencer before you choose one: see docs/guides/mojave-data-integrity.md."
       - alert: MojaveDataRepaired
         expr: increase(mojave_data_repairs_total[1d]) > 0
         labels: { severity: warning }
