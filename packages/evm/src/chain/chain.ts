@@ -199,7 +199,7 @@ export class Chain {
       writer.canonical(number, packed.hash);
       writer.mark("latest", packed.hash);
       // This block may have been added and undone before. Drop what `changeState` did on top of it then.
-      if (this.#deps.store.changedState(packed.hash)) writer.changedState(packed.hash, undefined);
+      writer.changedState(packed.hash, undefined);
       for (const [index, { hash }] of block.transactions.entries())
         writer.position(hash, { block: packed.hash, index });
       this.#markFinal(writer, number, packed.hash);

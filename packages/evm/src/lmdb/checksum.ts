@@ -9,12 +9,14 @@ const checksumOf = (key: Bytes, value: Bytes): number => (value.length === 0 ? c
 
 /** Returns the row to store. It is a part of `scratch` if it fits there. */
 export function withChecksum(key: Bytes, value: Bytes, scratch?: Buffer): Buffer {
-  const size = value.length + CHECKSUM_BYTES;
-  const row = scratch && size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size);
-  row.set(value);
-  // Native code reads the copy faster: it would first have to move a short value off V8's heap.
-  row.writeUInt32BE(checksumOf(key, new Uint8Array(row.buffer, row.byteOffset, value.length)), value.length);
-  return row;
+  const end = key.length + value.length;
+  const size = end + CHECKSUM_BYTES;
+  const bytes = scratch && size <= scratch.length ? scratch : Buffer.allocUnsafe(size);
+  // One native call on a copy is faster than two, which would first have to move short arrays off V8's heap.
+  bytes.set(key);
+  bytes.set(value, key.length);
+  bytes.writeUInt32BE(crc32(bytes.subarray(0, end)), end);
+  return bytes.subarray(key.length, size);
 }
 
 /** Returns a view of the row's value, or undefined if the checksum is wrong. */

@@ -128,10 +128,13 @@ export function decodeRow(row: Bytes): Branch | StoredNode {
   return { kind: "branch", path: length ? bytes.toString("latin1", 1, 1 + length) : "", children };
 }
 
-/** Tells without decoding the row that it is a branch without a path, whose child at this digit is another branch. */
-export function hasBranchAt(row: Bytes, digit: number): boolean {
+/** The kind of a branch's child, without decoding the row. Undefined if the row has a path, or is a lone leaf. */
+export function childKindAt(row: Bytes, digit: number): "none" | "leaf" | "branch" | undefined {
+  if (row[0] !== 0) return undefined;
   const maskAt = digit < 8 ? 2 : 1;
-  return row[0] === 0 && ((row[maskAt] as number) & ~(row[maskAt + 2] as number) & (1 << (digit & 7))) !== 0;
+  const bit = 1 << (digit & 7);
+  if (((row[maskAt] as number) & bit) === 0) return "none";
+  return (row[maskAt + 2] as number) & bit ? "leaf" : "branch";
 }
 
 /** Encodes a branch whose children are all stored. */

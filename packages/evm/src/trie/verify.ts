@@ -2,7 +2,7 @@
 import { areEqual } from "../bytes/bytes.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { DIGITS, digitAt, EMPTY_ROOT, encodeExtension, encodeLeaf, referenceTo, rootFrom } from "./node.ts";
-import { decodeRow, encodeStoredBranch, hasBranchAt, type StoredNode, type TrieRows } from "./subtree.ts";
+import { childKindAt, decodeRow, encodeStoredBranch, type StoredNode, type TrieRows } from "./subtree.ts";
 
 /** Whether the trie refers to the leaf with this key, or to a row at this position. Undefined if it has no top node. */
 export function leadsTo(rows: TrieRows, target: string): boolean | undefined {
@@ -10,7 +10,9 @@ export function leadsTo(rows: TrieRows, target: string): boolean | undefined {
     const row = rows.node(path);
     if (!row) return undefined;
     if (path === target) return true;
-    if (hasBranchAt(row, digitAt(target, path.length))) {
+    const kind = childKindAt(row, digitAt(target, path.length));
+    if (kind === "none") return false;
+    if (kind === "branch") {
       path = target.slice(0, path.length + 1);
       continue;
     }
