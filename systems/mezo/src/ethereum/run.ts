@@ -1,4 +1,5 @@
 /** `mezod testnet ethereum`: runs a local Ethereum chain with the bridge's contracts, for tests. */
+import { MAX_TIMER_MS } from "@coracle/base/async";
 import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
 import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/networks.ts";
 import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts";
@@ -11,6 +12,8 @@ export async function runEthereum(options: EthereumOptions): Promise<PodRuntime>
   return runPod({
     logger,
     health,
+    // The chain of an earlier release is verified first, which starts over if it is interrupted.
+    startDeadlineMs: MAX_TIMER_MS,
     phases: [
       { name: "health", stop: () => health.stop() },
       {
