@@ -28,7 +28,7 @@ export const packBlock = ({ block, receipts, packedReceipts }: ExecutedBlock): S
 export const unpackBlock = ({ block, senders }: Pick<StoredBlock, "block" | "senders">): Block =>
   decodeBlock(block, splitSenders(senders));
 
-const splitSenders = (senders: Bytes): readonly Address[] =>
+export const splitSenders = (senders: Bytes): readonly Address[] =>
   Array.from({ length: senders.length / 20 }, (_, index) => senders.slice(index * 20, index * 20 + 20));
 
 export const unpackReceipts = (packed: Bytes): readonly Receipt[] =>

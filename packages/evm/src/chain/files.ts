@@ -153,7 +153,7 @@ export class ChainFiles {
   /** Without this, a row that is damaged already would get a checksum, and pass for intact from then on. */
   async #verifyByHashes(pace: Pace): Promise<void> {
     const { store, disk } = this;
-    // A development chain has blocks from dumps, and senders who never signed.
+    // A development chain may have blocks from dumps, which need not match their headers.
     const isDevelopment = this.#options.keepsPreimages || !store.file.isEmpty("changed");
     if (!isDevelopment && !store.file.hasChecksums) await verifyBlocks(store, pace);
     await verifyNewestState(disk, pace);

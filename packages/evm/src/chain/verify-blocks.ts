@@ -6,9 +6,11 @@ import { bodyRootsOf, requireSame } from "../block/process.ts";
 import { receiptsRootOf } from "../block/receipt.ts";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { keccak256 } from "../crypto/keccak.ts";
+import { setSender } from "../transaction/codec.ts";
+import { impersonates } from "../transaction/impersonation.ts";
 import { recoverSenders } from "../transaction/senders.ts";
 import type { Bytes, Hash } from "../types.ts";
-import { unpackReceipts } from "./codec.ts";
+import { splitSenders, unpackReceipts } from "./codec.ts";
 import type { ChainStore } from "./store.ts";
 
 export interface VerifiedBlock {
@@ -70,9 +72,14 @@ function isIndexed(store: ChainStore, { hash, header, body }: VerifiedBlock): bo
   if (!areEqual(store.hashAt(header.number) ?? EMPTY, hash)) return false;
   if (!body) return true;
   const { transactions } = body.block;
-  recoverSenders(transactions);
   const senders = store.read("senders", hash);
-  if (!senders || !areEqual(senders, Buffer.concat(transactions.map(({ sender }) => sender)))) return false;
+  if (!senders) return false;
+  for (const [index, sender] of splitSenders(senders).entries()) {
+    const transaction = transactions[index];
+    if (transaction && impersonates(transaction, sender)) setSender(transaction, sender);
+  }
+  recoverSenders(transactions);
+  if (!areEqual(senders, Buffer.concat(transactions.map(({ sender }) => sender)))) return false;
   return transactions.every((transaction, index) => {
     const position = store.position(transaction.hash);
     return position?.index === index && areEqual(position.block, hash);

@@ -16,6 +16,7 @@ import type { CallArguments } from "../rpc/call/arguments.ts";
 import { fieldsOf, requireSignable } from "../rpc/call/transaction.ts";
 import { failed, invalidParameters } from "../rpc/errors.ts";
 import { decodeTransaction, signTransaction, withSignature } from "../transaction/codec.ts";
+import { fakeSignature } from "../transaction/impersonation.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Account, AccountChange, Address, Bytes, Hash } from "../types.ts";
 import type { DevelopmentAccount } from "./accounts.ts";
@@ -390,5 +391,3 @@ function ignoringRefusal(addToPool: () => void): void {
 }
 
 const seconds = (): bigint => BigInt(Math.floor(Date.now() / 1000));
-/** For impersonated accounts. Contains the sender, so that the same transaction from two accounts has two hashes. */
-const fakeSignature = (sender: Address) => ({ r: BigInt(toHex(sender)) || 1n, s: 1n, yParity: 0 });

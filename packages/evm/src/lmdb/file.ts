@@ -115,7 +115,7 @@ export class CheckedFile implements TableFile {
     for (let position = this.#position ?? positionOf(0, FIRST_KEY); position.length > 0; await pace()) {
       const [number, start] = [position[0] as number, position.subarray(1)];
       const table = tables[number] as RawTable<Bytes>;
-      this.#env.transactionSync(() => {
+      this.#commitBatch(() => {
         const { rows, next } = batchOf(table.getRange({ start }));
         for (const { key, value } of rows) table.putSync(key, withChecksum(key, value));
         if (next) position = positionOf(number, next);
@@ -123,6 +123,17 @@ export class CheckedFile implements TableFile {
         format.putSync(FORMAT_KEY, withChecksum(FORMAT_KEY, position));
       });
       this.#position = position;
+    }
+  }
+
+  #commitBatch(change: () => void): void {
+    try {
+      this.#env.transactionSync(change);
+    } catch (error) {
+      const cause = this.classify(error);
+      if (damageIn(cause)) throw cause;
+      const message = `The upgrade of ${this.#options.dir} has stopped: ${(cause as Error).message}. Nothing is lost. Make room on its disk for twice the chain's size, and start this version again.`;
+      throw new EvmError("disk", message, { cause });
     }
   }
 

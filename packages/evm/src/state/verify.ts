@@ -4,9 +4,10 @@ import { EMPTY_ROOT } from "../trie/node.ts";
 import { archivedVersion, blockKey, rootKey } from "./archive.ts";
 import { hasRoot, isConsistent } from "./consistency.ts";
 import type { DiskStorage } from "./disk.ts";
+import { HistoryCursor } from "./history-cursor.ts";
 import { RowCache } from "./row-cache.ts";
 import type { RowKey, RowReader } from "./rows.ts";
-import { isSameBlock, type Version, versionAt, viewOf } from "./versions.ts";
+import { isSameBlock, type Version, versionAt } from "./versions.ts";
 
 /** A few milliseconds of work. */
 const ROWS_PER_SLICE = 32;
@@ -45,18 +46,25 @@ export async function verifyHistory(disk: DiskStorage, pace: Pace): Promise<void
   const { versions, archive } = disk;
   const first = versions[0]?.sequence ?? 0;
   requireTrue(disk, problem, () => versions.every(({ sequence }, index) => sequence === first + index));
+  const cursor = new HistoryCursor(disk);
   for (let sequence = first + versions.length - 1; sequence > (archive?.oldest ?? first); sequence--) {
     const [before, after] = disk.file.verify(
       problem,
       () => [versionAt(disk, sequence - 1), versionAt(disk, sequence)] as [Version, Version],
     );
-    const [rows, laterRows] = [cached(viewOf(disk, before).get), viewOf(disk, after)];
+    const undoData = disk.file.verify(problem, () => disk.undoData(sequence));
+    for (const [key, row] of undoData) {
+      // A row that the block has added must exist afterwards, or else this key is damaged.
+      requireTrue(disk, problem, () => (row ?? cursor.get(key)) !== undefined);
+      await pace();
+    }
+    cursor.stepBack(undoData);
+    const rows = cached((key) => cursor.get(key));
     requireTrue(disk, problem, () => hasRoot(rows, before.root) && (!archive || isArchived(disk, after)));
-    for (const [key, row] of disk.file.verify(problem, () => disk.undoData(sequence))) {
+    for (const [key, row] of undoData) {
       requireTrue(disk, problem, () => {
         const isIndexed = !archive || sequence <= archive.indexedAfter || disk.nextIndexed(key, sequence) === sequence;
-        // A leaf that the block has added must exist afterwards, or else this key is damaged.
-        return isIndexed && isConsistent(rows, before.root, key, row) && (row ?? laterRows.get(key)) !== undefined;
+        return isIndexed && isConsistent(rows, before.root, key, row);
       });
       await pace();
     }

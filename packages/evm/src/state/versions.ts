@@ -118,12 +118,16 @@ function rowsOf(backend: RowStorage, version: Version): RowReader {
         if (!kept || !areEqual(kept.root, version.root)) throw notKept(version);
         checkedVersions = versions;
       }
-      const newest = (versions.at(-1) as Version).sequence;
-      const row = version.sequence < newest ? firstUndoRowAfter(backend, key, version.sequence, newest) : undefined;
-      if (row) return row.length ? row : undefined; // An empty undo row means that the row did not exist yet.
-      return backend.get(key);
+      return rowAt(backend, key, version.sequence, (versions.at(-1) as Version).sequence);
     },
   };
+}
+
+/** Reads a row of a kept version. `newest` is the sequence number of the last one. */
+export function rowAt(backend: RowStorage, key: RowKey, sequence: number, newest: number): Bytes | undefined {
+  const row = sequence < newest ? firstUndoRowAfter(backend, key, sequence, newest) : undefined;
+  if (row) return row.length ? row : undefined; // An empty undo row means that the row did not exist yet.
+  return backend.get(key);
 }
 
 /** Returns the `undoRow` of the first version after `sequence` that has changed the row. */

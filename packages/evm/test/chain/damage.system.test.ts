@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { damageIn, unpaced } from "@coracle/base/integrity";
 import { until } from "@coracle/testing";
 import { open } from "lmdb";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Block } from "../../src/block/block.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { openCopy } from "../../src/chain/copy.ts";
@@ -15,10 +15,12 @@ import { openChain } from "../../src/chain/open.ts";
 import { BLOCK_TABLES, ChainStore } from "../../src/chain/store.ts";
 import { verifyCopy } from "../../src/chain/verify-copy.ts";
 import { keccak256 } from "../../src/crypto/keccak.ts";
+import { DevelopmentNode } from "../../src/dev/node.ts";
 import { WriteQueue } from "../../src/lmdb/write-queue.ts";
 import { openDisk, STATE_TABLES } from "../../src/state/disk.ts";
 import { accountKey, hashedHex } from "../../src/state/rows.ts";
 import { openStateStore } from "../../src/state/store.ts";
+import { verifyHistory } from "../../src/state/verify.ts";
 import { snapshotVerifier } from "../../src/state/verify-snapshot.ts";
 import { accounts, folder, mineTransfers, genesis as plain, testFolder, transfer } from "./support.ts";
 
@@ -184,11 +186,11 @@ it.each([1, 300, 2000])("a snapshot in chunks of %i bytes is verified from the t
 });
 
 describe("files without checksums", () => {
-  async function released() {
+  async function released(original = intact.path) {
     const dir = testFolder();
     const binary = { encoding: "binary", keyEncoding: "binary", noSync: true };
     for (const [file, tables] of Object.entries({ blocks: BLOCK_TABLES, state: STATE_TABLES })) {
-      const [from, to] = [intact.path, dir].map((parent) => open({ path: join(parent, file), ...binary }));
+      const [from, to] = [original, dir].map((parent) => open({ path: join(parent, file), ...binary }));
       for (const name of tables) {
         const [source, target] = [from, to].map((env) => env.openDB({ name, ...binary }));
         for (const { key, value } of source.getRange({ start: Buffer.of(0) }))
@@ -219,6 +221,36 @@ describe("files without checksums", () => {
     await copy.close();
     const [migrated, original] = [await opened(dir), await opened(copyOfIntact())];
     for (const [, , , read] of DAMAGES) expect(read(migrated)).toEqual(read(original));
+  });
+
+  it("may have senders that were impersonated", async () => {
+    const dir = copyOfIntact();
+    const chain = await openChain({ ...options, dir });
+    const node = new ChainNode(chain);
+    const development = new DevelopmentNode(node, { accounts: [] });
+    development.impersonate(PAYEE);
+    await development.service.signer.send({ ...payment(0), sender: PAYEE });
+    development.stop();
+    node.mine({});
+    await chain.close();
+    const { reader } = await opened(await released(dir));
+    expect(toHex(reader.block(reader.hashAt(3n)).transactions[0].sender)).toBe(toHex(PAYEE));
+  });
+
+  it("have a history without an index verified with no search in vain", async () => {
+    const dir = testFolder();
+    const chain = await openChain({ ...options, dir, history: 1000 });
+    const { reader } = await opened(copyOfIntact());
+    for (const number of [1n, 2n]) chain.import(reader.block(reader.hashAt(number)));
+    mineTransfers(chain, 20);
+    await chain.close();
+    const legacy = await released(dir);
+    const disk = openDisk({ dir: join(legacy, "state") });
+    const searches = vi.spyOn(disk, "undoRow").mock.results;
+    await verifyHistory(disk, unpaced).finally(disk.close);
+    expect(new Set(searches.map(({ value }) => value !== undefined))).toEqual(new Set([true]));
+    const file = flip(legacy, "state", FIRST_BALANCE);
+    expect(await damagedFileOf(() => opened(legacy))).toBe(file);
   });
 
   it.each(DAMAGES)("get none if %s is damaged already", async (_, name, bytes) => {
