@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { memoryTmpdir, tempDir } from "@coracle/testing";
 import fc from "fast-check";
@@ -338,7 +338,7 @@ it("a log opens after a power loss that kept a new segment's size, but not its h
 
 it("a read during a reset that fails rejects with the log's failure", async () => {
   const wal = await open();
-  await rm(join(dir, (await segments())[0]));
+  await mkdir(join(dir, "00000000000005.wal"));
   const results = await Promise.allSettled([wal.reset(5), wal.append([text("new")]), wal.read(5, 50)]);
   await wal.close();
   expect(results.map(({ reason }) => reason.code ?? reason)).toEqual(["failed", "failed", "failed"]);
