@@ -24,7 +24,7 @@ const problem = { state: "damaged", file: "data.mdb", problem: "it is cut" };
 it.each([
   ["Data: not scrubbed yet", [{ member: "a", repairs: 0 }]],
   ["Data: no member reports", [{ member: "a" }]],
-  ["Data: no damage found on 1 of 2 members, scrubbed within 4 min; no report from b", [scrubbed, { member: "b" }]],
+  ["Data: 1 of 2 members scrubbed within 4 min, no damage found; no report from b", [scrubbed, { member: "b" }]],
   ["Data: a problem on 1 of 1 members\n  a is damaged: data.mdb: it is cut", [{ ...scrubbed, problem }]],
 ])("status says only what was checked: %j", (text, members) => {
   expect(dataLines(members).join("\n")).toBe(text);

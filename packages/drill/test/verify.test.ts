@@ -33,6 +33,11 @@ it.each([
     [good("a", (n) => n === 1 && { digests: [] }), good("b")],
     "intact: intact intact",
   ],
+  [
+    "damage that the member ignores",
+    [good("a", (number) => ({ lastCheck: { number, failure: "no", damage } }))],
+    "damaged: damaged",
+  ],
   ["no members", [], "inconclusive: "],
 ])("verifyMembers judges %s", async (_, targets, expected) => {
   const { verdict, members } = await verifyMembers(targets, { pollMs: 1, timeoutMs: 50 });

@@ -26,8 +26,10 @@ export interface IntegrityReport {
   readonly problem?: IntegrityProblem | undefined;
   /** Of the check that is under way, from 0 to 1. */
   readonly progress?: number | undefined;
-  /** The last check that ended, with the reason if it could not be completed. */
-  readonly lastCheck?: { readonly number: number; readonly failure?: string | undefined } | undefined;
+  /** The last check that ended, with the reason if it could not be completed, and the damage if it found some. */
+  readonly lastCheck?:
+    | { readonly number: number; readonly failure?: string | undefined; readonly damage?: Damage | undefined }
+    | undefined;
   /** Since the end of the last complete check that found nothing. Absent if there was none in this run. */
   readonly intactAgoMs?: number | undefined;
   readonly digests: readonly MemberDigest[];

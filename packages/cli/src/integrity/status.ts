@@ -39,7 +39,7 @@ function headline(members: readonly DataStatus[]): string {
   const found =
     ages.length === 0
       ? "not scrubbed yet"
-      : `no damage found on ${share(ages.length)}, scrubbed within ${ageText(Math.max(...ages))}`;
+      : `${share(ages.length)} scrubbed within ${ageText(Math.max(...ages))}, no damage found`;
   return silent.length === 0 ? found : `${found}; no report from ${silent.join(", ")}`;
 }
 

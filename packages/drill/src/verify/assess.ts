@@ -1,5 +1,5 @@
 /** Decides from members' reports whether their data is intact and equal. Pure. */
-import { type IntegrityReport, judgeDigests, type MemberDigest } from "@coracle/base/integrity";
+import { type Damage, type IntegrityReport, judgeDigests, type MemberDigest } from "@coracle/base/integrity";
 
 /** What is known of one member since its check was requested. */
 export interface Observation {
@@ -27,14 +27,14 @@ export interface Verification {
   readonly members: readonly MemberResult[];
 }
 
+export const findingOf = (damage: Damage | undefined): Observation["finding"] =>
+  damage && { state: "damaged", detail: `${damage.file}: ${damage.problem}` };
+
 /** `repairsBefore` is from the member's first report: a repair may begin and end between two of them. */
 export function findingIn(report: IntegrityReport, repairsBefore: number): Observation["finding"] {
   const { problem, repairs, lastRepair } = report;
-  if (problem && problem.state !== "diverged")
-    return { state: "damaged", detail: `${problem.file}: ${problem.problem}` };
-  if (lastRepair && repairs > repairsBefore)
-    return { state: "damaged", detail: `${lastRepair.file}: ${lastRepair.problem}` };
-  return undefined;
+  if (problem && problem.state !== "diverged") return findingOf(problem);
+  return findingOf(repairs > repairsBefore ? lastRepair : undefined);
 }
 
 export function assess(observations: readonly Observation[]): Verification {

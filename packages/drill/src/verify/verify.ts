@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { IntegrityReport } from "@coracle/base/integrity";
 import { reasonOf } from "../wait.ts";
-import { assess, findingIn, type Observation, type Verification } from "./assess.ts";
+import { assess, findingIn, findingOf, type Observation, type Verification } from "./assess.ts";
 
 /** A member that runs `monitorIntegrity` of `@coracle/pod`. Both calls must end by themselves. */
 export interface VerifyTarget {
@@ -103,8 +103,11 @@ class MemberCheck implements Observation {
       this.#request = await this.#target.requestCheck();
       this.#requests++;
       this.progress = 0;
-    } else if (lastCheck && lastCheck.number >= this.#request.check) return this.#end(lastCheck.failure);
-    else this.progress = progress;
+    } else if (lastCheck && lastCheck.number >= this.#request.check) {
+      // A member that ignores damage reports no problem.
+      this.finding = findingOf(lastCheck.damage);
+      return this.#end(lastCheck.failure);
+    } else this.progress = progress;
     this.pending = `${Math.floor(this.progress * 100)} % checked`;
   }
 

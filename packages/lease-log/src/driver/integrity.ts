@@ -125,7 +125,8 @@ export class Integrity {
   async check(pace: Pace): Promise<void> {
     const scrubShare = this.#parts.core.isLeading ? 0.5 : 1;
     await this.#scrub(partOf(pace, 0, scrubShare));
-    await this.comparison.run(partOf(pace, scrubShare, 1));
+    // A member that has become the primary meanwhile goes back to the half, so that its progress still moves.
+    await this.comparison.run(partOf(pace, 0.5, 1));
   }
 
   /** Runs `install`, which replaces the state, while nothing reads it. */

@@ -111,10 +111,11 @@ class Monitor implements IntegrityMonitor {
       const damage = damageIn(error);
       if (damage) {
         logger.error("the scrubber found corrupt data", { ...damage });
+        this.#intactAt = undefined;
         source.onDamage(damage);
       } else if (signal.aborted) return;
       else logger.warn("the data could not be checked", { error });
-      this.#lastCheck = { number, failure: damage?.problem ?? messageOf(error) };
+      this.#lastCheck = { number, failure: damage?.problem ?? messageOf(error), damage };
     }
   }
 }
