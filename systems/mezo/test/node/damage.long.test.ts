@@ -58,10 +58,12 @@ describe("one of four validators", { timeout: 180_000 }, () => {
       answers.add(await victim.balance(blockNumber).catch(() => balance));
       return victim.verify();
     };
-    const report = await eventually(
-      check,
-      (report) => isIntact(report) || report.problem?.file === victim.home.signState,
-    );
+    const isOver = (report) => isIntact(report) || report.problem?.file === victim.home.signState;
+    const heightOf = (report) => report?.digests[0]?.index;
+    // A repair fetches the whole chain, which grows with each seed. So only the time without progress is bounded.
+    let report = await eventually(check);
+    while (!isOver(report))
+      report = await eventually(check, (next) => isOver(next) || heightOf(next) !== heightOf(report));
     expect([...answers]).toEqual([balance]);
     return report;
   }
