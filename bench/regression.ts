@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { root } from "@coracle/testing";
+import { eventually, root } from "@coracle/testing";
 import { fromHex } from "../packages/evm/dist/index.js";
 import type { ProcessGroup } from "../systems/kvstore/dist/testing/process-group.js";
 import { KINDS, makeChain } from "./blockchain/fixture.ts";
@@ -98,10 +98,8 @@ async function* kvstore(): AsyncIterable<Row> {
 async function killPrimary(group: ProcessGroup): Promise<number> {
   const primary = await settledPrimary(group);
   await primary.kill("SIGKILL");
-  const write = async () => String(await callRedis((await group.holder())?.port ?? 0, "SET", "probe", "1"));
-  const { seconds } = await timed(async () => {
-    while ((await write().catch(String)) !== "OK") await sleep(5);
-  });
+  const write = async () => callRedis((await group.holder())?.port ?? 0, "INCR", "probe");
+  const { seconds } = await timed(() => eventually(write, (reply) => typeof reply === "number"));
   await group.start(primary.id);
   await settledPrimary(group);
   return 1000 * seconds;
