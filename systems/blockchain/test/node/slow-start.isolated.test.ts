@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 import { eventually, freePort, until } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { addChecksums } from "../../src/chain/store/row-checksums.ts";
+import { openNode } from "../../src/node/open-node.ts";
 import { openWholeNode } from "../support/whole-node.ts";
 
 vi.mock("../../src/chain/store/row-checksums.ts", { spy: true });
@@ -16,7 +17,10 @@ it("a pod is alive but not ready during a long migration, and then serves", { ti
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
   onTestFinished(() => void vi.useRealTimers());
   addChecksums.mockImplementationOnce(() => new Promise((resolve) => (finish = resolve)));
-  const opening = openWholeNode(flags, { env: { KUBERNETES_SERVICE_HOST: "127.0.0.1", NODE_IS_WEB_SERVER: "true" } });
+  const opening = openWholeNode(flags, {
+    open: openNode,
+    env: { KUBERNETES_SERVICE_HOST: "127.0.0.1", NODE_IS_WEB_SERVER: "true" },
+  });
   await until(() => finish !== undefined, "the migration");
   await vi.advanceTimersByTimeAsync(10_000);
   vi.useRealTimers();

@@ -13,18 +13,20 @@ interface WholeNodeOptions {
   /** By default a new folder. */
   readonly dir?: string | undefined;
   readonly env?: Readonly<Record<string, string>>;
+  /** A test with mocks passes its own import, because this file may load the compiled code, which sees none. */
+  readonly open?: typeof openNode;
 }
 
 /** Opens a node that is stopped after the test. */
 export async function openWholeNode(flags: readonly string[] = [], options: WholeNodeOptions = {}) {
-  const { dir = await newTempDir(), env = {} } = options;
+  const { dir = await newTempDir(), env = {}, open = openNode } = options;
   const argv = [
     ...["--network", "regtest", "--node-addr", "127.0.0.1:0", "--rpc-port", "0", "--verification-threads", "1"],
     ...["--tree-dir", join(dir, "data"), "--wallet-file", join(dir, "wallets", "wallets.dat"), ...flags],
   ];
   const settings = loadConfig(SETTINGS, { argv, env });
   const identity = podIdentity({ POD_NAME: "miner-0", ...env });
-  const node = await openNode({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
+  const node = await open({ settings, logger: silentLogger, identity, env: {}, onStop: () => undefined });
   onTestFinished(() => node.stop());
   const credentials = await readFile(join(dir, "data", "blocks", ".cookie"), "utf8");
   const target = { host: "127.0.0.1", port: node.rpc.port, credentials };
