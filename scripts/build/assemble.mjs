@@ -18,7 +18,7 @@ const workspaceDirs = ["packages", "systems"].flatMap((kind) =>
 );
 
 /** Files and folders that are copied to the same path, because programs read or run them there. */
-const copiedPaths = ["package.json", "k8s", "pages/dist", "shell"];
+const copiedPaths = ["package.json", "k8s", "backup-agent.yaml", "pages/dist", "shell"];
 const dataFile = /\.(bin|wasm|cjs)$/;
 
 /**

@@ -23,12 +23,13 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/bft": ["wal", "wire"],
   "packages/evm": [],
   "packages/cluster": ["wal"],
-  "packages/drill": ["kube", "sim"],
+  "packages/backup": ["kube", "pod"],
+  "packages/drill": ["backup", "kube", "sim"],
   "packages/bridge": ["sim"],
-  "packages/cli": ["bridge", "cluster", "drill", "kube"],
+  "packages/cli": ["backup", "bridge", "cluster", "drill", "kube"],
 };
 /** Systems may only use `drill` in their drill modules, which no program of a pod imports. */
-const allowedToSystems = ["drill", "pod", "kube", "lease-log", "raft", "bft", "evm", "bridge", "wal", "wire"];
+const allowedToSystems = ["backup", "drill", "pod", "kube", "lease-log", "raft", "bft", "evm", "bridge", "wal", "wire"];
 
 /**
  * The code that makes decisions. It receives time, randomness and messages from outside, so that one seeded simulator

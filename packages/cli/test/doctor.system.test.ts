@@ -43,7 +43,7 @@ const node = {
   isReady: true,
   isSchedulable: true,
   architecture: "amd64",
-  images: ["docker.io/library/whitewater:1", "docker.io/coracle/kvstore:0.1.0"],
+  images: ["docker.io/library/whitewater:1", "docker.io/coracle/kvstore:0.2.0"],
   free: { cpu: 4000, memoryBytes: 8 * 2 ** 30 },
 };
 const isDefault = { "storageclass.kubernetes.io/is-default-class": "true" };
@@ -77,7 +77,7 @@ const running = (image: string, imagePullPolicy?: string) => {
   return [{ ...system, items: [item("CronJob", { jobTemplate: { spec: { template } } })] }];
 };
 
-it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
+it.each(["coracle/mezo:0.2.0", "blockchain-node:latest", "docker.io/starkgiwook/mojave-sequencer:latest"])(
   "doctor reports that %s would be pulled from Docker Hub",
   (image) => {
     const systems = running(image);
@@ -96,7 +96,7 @@ it.each(["coracle/mezo:0.1.0", "blockchain-node:latest", "docker.io/starkgiwook/
   },
 );
 
-it.each(["whitewater:1", "coracle/kvstore:0.1.0", "registry.example/coracle/mezo:0.1.0", "redis:7-alpine"])(
+it.each(["whitewater:1", "coracle/kvstore:0.2.0", "registry.example/coracle/mezo:0.2.0", "redis:7-alpine"])(
   "doctor accepts the image %s, which is on the nodes or in its publisher's registry",
   (image) => expect(applyRules(clusterRules, { ...good, systems: running(image) })).toEqual([]),
 );

@@ -15,17 +15,18 @@
  * (`BackupModule`).
  */
 
-export type { Model } from "@coracle/sim";
 export {
   type BackupContext,
   type BackupModule,
   type BackupResult,
+  claimOf,
   copyOutput,
   readOutput,
   saveFolder,
-  until,
   untilRunning,
-} from "./backup.ts";
+  volumePodOf,
+} from "@coracle/backup";
+export type { Model } from "@coracle/sim";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
 export {
   amongThemselves,
@@ -96,6 +97,5 @@ export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export type { MemberResult, Verification } from "./verify/assess.ts";
 export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify/verify.ts";
-export { claimOf, volumePodOf } from "./volume-pod.ts";
-export { unreachable, waitUntilNone } from "./wait.ts";
+export { unreachable, until, waitUntilNone } from "./wait.ts";
 export { findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

@@ -58,3 +58,7 @@ export const unreachable = (member: string, cause?: unknown): DrillError =>
 /** `fetch` has the reason in the cause of its errors. */
 export const reasonOf = (error: unknown): string =>
   error instanceof Error ? (error.cause instanceof Error ? error.cause : error).message : String(error);
+
+/** Waits until a condition holds. Rejects with `not-settled` after five minutes. */
+export const until = (what: string, condition: () => Promise<boolean>): Promise<void> =>
+  waitUntilNone(async () => ((await condition()) ? undefined : what), { timeoutMs: 300_000, pollMs: 250 });

@@ -1,5 +1,5 @@
 /** Operations on StatefulSets, Deployments and PersistentVolumeClaims, shared by faults and scenarios. */
-import { isKubeError, type KubeClient, type Resource, resources } from "@coracle/kube";
+import { ifFound, type KubeClient, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
@@ -27,15 +27,7 @@ const KINDS: Readonly<Record<string, Resource<StatefulSet | Deployment>>> = {
   deployment: resources.deployments,
 };
 
-/** For `catch`: turns "not found" into undefined, and throws any other error again. */
-export const ifFound = (error: unknown): undefined => {
-  if (!isKubeError(error, "not-found")) throw error;
-};
-
-/** For `catch` after `create`: ignores that the object exists already, and throws any other error again. */
-export const ignoreExisting = (error: unknown): undefined => {
-  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
-};
+export { ifFound, ignoreExisting } from "@coracle/kube";
 
 /** Finds a StatefulSet or Deployment. Rejects with `impossible` if there is none. */
 export async function findWorkload({ kube, namespace, waitFor }: WorkloadContext, name: string): Promise<Workload> {

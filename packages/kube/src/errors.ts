@@ -110,3 +110,13 @@ export function errorFromConnection(operation: string, cause: unknown): KubeErro
   const text = messageOf(cause);
   return new KubeError("unreachable", `${operation}: the API server can't be reached: ${text}`, { cause });
 }
+
+/** For `catch`: turns "not found" into undefined, and throws any other error again. */
+export const ifFound = (error: unknown): undefined => {
+  if (!isKubeError(error, "not-found")) throw error;
+};
+
+/** For `catch` after `create`: ignores that the object exists already, and throws any other error again. */
+export const ignoreExisting = (error: unknown): undefined => {
+  if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
+};

@@ -22,7 +22,7 @@ export { inCluster, isInCluster } from "./config/in-cluster.ts";
 export { fromKubeconfig } from "./config/kubeconfig.ts";
 export { type LoadOptions, loadConnection } from "./config/load.ts";
 export type { Credentials, KubeConnection, TlsSettings } from "./config/types.ts";
-export { isKubeError, KubeError, type KubeErrorCode } from "./errors.ts";
+export { ifFound, ignoreExisting, isKubeError, KubeError, type KubeErrorCode } from "./errors.ts";
 export { isPodReady, nameOf, servesTls } from "./pods.ts";
 export { quantity } from "./quantity.ts";
 export { resource, resources } from "./resources.ts";

@@ -44,7 +44,7 @@ spec:
                     app: kvstore
       initContainers:
         - name: init-kvstore
-          image: coracle/kvstore:0.1.0
+          image: coracle/kvstore:0.2.0
           imagePullPolicy: IfNotPresent
           args: ["init-role", "--dir", "/pod-info"]
           env:
@@ -73,7 +73,7 @@ spec:
               mountPath: /pod-info
       containers:
         - name: kvstore
-          image: coracle/kvstore:0.1.0
+          image: coracle/kvstore:0.2.0
           imagePullPolicy: IfNotPresent
           args: ["server"]
           ports:

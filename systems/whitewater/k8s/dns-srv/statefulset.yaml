@@ -40,7 +40,7 @@ spec:
                     app: whitewater
       containers:
         - name: whitewater
-          image: whitewater:1
+          image: whitewater:0.2.0
           imagePullPolicy: IfNotPresent
           args: ["server"]
           ports:

@@ -2,7 +2,7 @@
 import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
-import { DrillError } from "./errors.ts";
+import { BackupError } from "../errors.ts";
 
 /** Ends by itself after a day, in case nobody deletes it. */
 const IDLE_COMMAND = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
@@ -11,7 +11,7 @@ const IDLE_COMMAND = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
 export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {
   const spec = set.spec?.template.spec;
   const [container] = spec?.containers ?? [];
-  if (!spec || !container) throw new DrillError("impossible", `statefulset/${nameOf(set)} has no container`);
+  if (!spec || !container) throw new BackupError("bad-setting", `statefulset/${nameOf(set)} has no container`);
   const { args: _args, readinessProbe: _ready, livenessProbe: _live, startupProbe: _startup, ...rest } = container;
   const claimName = nameOf(claimOf(set, ordinal));
   const volume = { name: nameOf(templateOf(set)), persistentVolumeClaim: { claimName } };
@@ -41,6 +41,6 @@ export const claimOf = (set: StatefulSet, ordinal = 0): PersistentVolumeClaim =>
 
 function templateOf(set: StatefulSet): PersistentVolumeClaim {
   const [claim] = set.spec?.volumeClaimTemplates ?? [];
-  if (!claim) throw new DrillError("impossible", `statefulset/${nameOf(set)} has no volume`);
+  if (!claim) throw new BackupError("bad-setting", `statefulset/${nameOf(set)} has no volume`);
   return claim;
 }

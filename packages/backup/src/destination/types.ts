@@ -1,0 +1,32 @@
+export type Chunks = AsyncIterable<Uint8Array>;
+
+export interface StoredObject {
+  readonly key: string;
+  readonly sizeBytes: number;
+}
+
+/**
+ * A folder or a bucket. Keys are relative paths of letters, digits and `._-`. Calls reject with `BackupError`:
+ * `unavailable`, `denied` or `full`. None waits for ever.
+ */
+export interface Destination extends Disposable {
+  /** For messages; it has no credentials. */
+  readonly url: string;
+  readonly kind: "folder" | "bucket";
+  /** The object appears whole and durable, or not at all. If `content` throws, this rejects with the same error. */
+  put(key: string, content: Uint8Array | Chunks, signal?: AbortSignal): Promise<void>;
+  /** Throws `missing` if there is no such object. */
+  get(key: string, signal?: AbortSignal): Chunks;
+  /** All objects below `folder`, which is empty or ends with a slash, in the order of their keys. */
+  list(folder: string, options?: ListOptions): AsyncIterable<StoredObject>;
+  /** The names of the folders directly below `folder`, sorted. */
+  folders(folder: string, signal?: AbortSignal): Promise<readonly string[]>;
+  /** Ignores keys that don't exist. If it fails, any of the objects may be gone. */
+  delete(keys: readonly string[], signal?: AbortSignal): Promise<void>;
+}
+
+export interface ListOptions {
+  /** Lists only greater keys. */
+  readonly after?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}

@@ -1,0 +1,19 @@
+/**
+ * Backups of stateful systems. This entry point has what a system needs to save and restore itself through its pods.
+ * `@coracle/backup/archive` has scheduled backups to a folder or an S3 bucket, and point-in-time recovery.
+ */
+
+export { BackupError, type BackupErrorCode, isBackupError } from "./errors.ts";
+export type {
+  BackupContext,
+  BackupModule,
+  BackupResult,
+  DestructiveAction,
+  Loss,
+  RestoreOptions,
+  SaveOptions,
+} from "./module.ts";
+export { copyOutput, readOutput } from "./pods/output.ts";
+export { claimOf, volumePodOf } from "./pods/volume-pod.ts";
+export { untilRunning, waitFor } from "./pods/wait.ts";
+export { saveFolder } from "./save-folder.ts";

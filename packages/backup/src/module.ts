@@ -1,0 +1,82 @@
+/**
+ * The interface that a system implements for `coracle backup`, `restore` and `down`. The system's package.json names the
+ * module (`coracle.backup`).
+ */
+import type { Readable, Writable } from "node:stream";
+import type { KubeClient } from "@coracle/kube";
+
+export interface BackupContext {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  /** How long one step may wait for pods. Default: five minutes. */
+  readonly timeoutMs?: number;
+  /** Runs a command in a container and connects its standard streams. */
+  pipe(
+    pod: { readonly name: string; readonly container: string },
+    command: readonly string[],
+    streams: { readonly input?: Readable; readonly output: Writable },
+  ): Promise<{
+    readonly code: number;
+    readonly stderr: string;
+    /** @deprecated Use `stderr`. */
+    readonly said: string;
+  }>;
+  log(line: string): void;
+  /** @deprecated Use `log`. */
+  say(line: string): void;
+}
+
+/** `--json` prints the whole object; without it, only `text` is printed. */
+export interface BackupResult {
+  readonly text: string;
+}
+
+export interface SaveOptions {
+  readonly parent: string;
+  readonly withKeys: boolean;
+  /** Saves the other shards if one is lost. */
+  readonly allowMissingSlots?: boolean;
+}
+
+export interface RestoreOptions {
+  /** The backup's folder, or the file of a backup that has only one. */
+  readonly folder: string;
+  /** The name of a pod, if only that one is to be restored. */
+  readonly only: string | undefined;
+  /** Set if only this shard is to be restored. */
+  readonly shard?: number | undefined;
+  /** The operator has accepted the losses of the kind `unsafe`. */
+  readonly isForced?: boolean;
+}
+
+/** What a command is about to do. `pods` lose their volumes; without it, the whole system does, with its Secrets. */
+export type DestructiveAction =
+  | ({ readonly kind: "restore" } & RestoreOptions)
+  | { readonly kind: "delete"; readonly pods?: readonly string[] };
+
+export interface Loss {
+  /**
+   * - `data`: the last copy of data that `save` can keep.
+   * - `keys`: private keys that may hold coins, which `saveKeys` can keep.
+   * - `unsafe`: harm that no copy undoes, such as paying a withdrawal twice. The command refuses.
+   */
+  readonly kind: "data" | "keys" | "unsafe";
+  /** Whole sentences with figures. For `unsafe`, also what to do instead. */
+  readonly text: string;
+}
+
+export interface BackupModule {
+  /** Creates the backup as a folder in `parent`; see `saveFolder`. */
+  save(context: BackupContext, options: SaveOptions): Promise<BackupResult>;
+  restore(context: BackupContext, options: RestoreOptions): Promise<BackupResult>;
+  /**
+   * What would be lost? Changes nothing, and answers also if pods are down or gone: what it can't see counts as lost. For
+   * a restore, it rejects if the backup fails its checks.
+   */
+  findLosses?(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]>;
+  /**
+   * Writes every private key that may hold coins into an existing folder, also from volumes without a running pod.
+   * Rejects if one can't be read. The result says how to import them.
+   */
+  saveKeys?(context: BackupContext, options: { readonly folder: string }): Promise<BackupResult>;
+}

@@ -1,0 +1,108 @@
+/** What a system supplies for scheduled backups and point-in-time recovery. */
+import type { Chunks } from "./destination/types.ts";
+
+/** An entry of a log. `epoch` is Raft's term. Together they identify the history up to that entry. */
+export interface Position {
+  readonly epoch: number;
+  readonly index: number;
+}
+
+export interface LogEntry extends Position {
+  /** Milliseconds since 1970, between the client's request and its acknowledgement. */
+  readonly timeMs: number;
+  readonly data: Uint8Array;
+}
+
+/** A mass deletion or a restore, which an operator may want to go back before. It is stored unencrypted. */
+export interface LogEvent {
+  readonly index: number;
+  readonly timeMs: number;
+  /** Such as "FLUSHALL" or "12,000 keys deleted". It must not contain keys or values. */
+  readonly text: string;
+}
+
+export interface LogBatch {
+  /** Committed entries with consecutive indexes: a few MiB at most, or one entry. */
+  readonly entries: readonly LogEntry[];
+  readonly events: readonly LogEvent[];
+  /** Set if the batch reaches the log's end: no later entry was acknowledged by this time, on the entries' clock. */
+  readonly completeAtMs?: number | undefined;
+}
+
+/** What a base backup holds. It is stored unencrypted. */
+export interface BaseFacts {
+  /** Its last entry. A chain gives its height as the index. */
+  readonly position: Position;
+  /** A time at which the system had this content, and not before that of its last entry. */
+  readonly timeMs: number;
+  /** Of the logical content, such as a block's hash; see `BackupSystem.digest`. */
+  readonly digest: string;
+  /** Such as "1,204 keys" or "block 310". */
+  readonly summary: string;
+  readonly isEmpty?: boolean;
+}
+
+/** A running system, as its backup agent sees it. The agent retries every call that rejects. */
+export interface BackupSource extends AsyncDisposable {
+  /**
+   * `store` identifies the installation's data, in letters, digits and dashes: it survives failovers and resharding, and
+   * differs after a new installation. `shards` includes those that are down; a system without shards has `[0]`.
+   */
+  describe(signal: AbortSignal): Promise<{ readonly store: string; readonly shards: readonly number[] }>;
+  /** Calls `write` for each file of a base backup. Rejects unless the copy passes the checks of a restore. */
+  takeBase(
+    shard: number,
+    write: (name: string, content: Chunks) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<BaseFacts>;
+  /**
+   * Only for systems with a log. Resolves without waiting for new entries. Rejects with `log-gap` if the entry at `after`
+   * is no longer kept, or is not part of the shard's history.
+   */
+  readLog?(shard: number, after: Position, signal: AbortSignal): Promise<LogBatch>;
+}
+
+/** A shard's base backup and the archived log after it. Reading throws `missing`, `damaged` or `wrong-key`. */
+export interface ShardHistory {
+  readonly shard: number;
+  readonly base: BaseFacts & { readonly files: readonly string[] };
+  /** A file of the base backup. It may throw after its last chunk, so read it to the end. */
+  read(name: string): Chunks;
+  /** The entries from the base to the target, in batches. */
+  entries(): AsyncIterable<readonly LogEntry[]>;
+  /** What was archived after the target, to settle a slot move that was under way. */
+  entriesBeyond(): AsyncIterable<readonly LogEntry[]>;
+}
+
+export interface RecoveryContext {
+  /** An empty folder, which is deleted afterwards. */
+  readonly scratch: string;
+  readonly signal: AbortSignal;
+  /** Reports progress. */
+  log(line: string): void;
+}
+
+export interface RebuildTarget {
+  /** Empty, and made by the caller. */
+  readonly folder: string;
+  readonly timeMs: number;
+  /** Set if only this shard is wanted. */
+  readonly shard?: number | undefined;
+}
+
+export interface BackupSystem {
+  readonly name: string;
+  /** If so, backups reach a bucket only encrypted. */
+  readonly hasPrivateKeys: boolean;
+  /** Runs in the agent's pod. */
+  connect(context: RecoveryContext): Promise<BackupSource>;
+  /** Writes and checks the backup that `BackupModule.restore` takes, without a running system. Resolves with a summary. */
+  rebuild(context: RecoveryContext, shards: readonly ShardHistory[], target: RebuildTarget): Promise<string>;
+  /** Restores a history into the scratch folder. A base backup taken at its last entry has the same digest. */
+  digest(context: RecoveryContext, history: ShardHistory): Promise<string>;
+  /**
+   * Replaces the running system's data by a rebuilt backup, from inside the cluster, and resolves with a summary. Only
+   * for systems that can do so without stopping pods.
+   */
+  load?(context: RecoveryContext, target: RebuildTarget & { readonly isDryRun: boolean }): Promise<string>;
+}
