@@ -1,14 +1,7 @@
 /** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
-import type { CommandDefinition, CommandOption } from "./types.ts";
-
-const context: CommandOption = {
-  flags: "--context <name>",
-  description: "use this context of your kubeconfig instead of the embedded cluster",
-};
-const variant: CommandOption = {
-  flags: "--variant <name>",
-  description: "which set of manifests, where a system has several",
-};
+import { backupCommands, upCommand } from "./backup-commands.ts";
+import { context, namespace, variant } from "./common-options.ts";
+import type { CommandDefinition } from "./types.ts";
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
@@ -18,18 +11,11 @@ const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outag
 mojave: kill, delete, outage, wipe. A wipe deletes one member's data`;
 
 export const commands: readonly CommandDefinition[] = [
-  {
-    usage: "up <system>",
-    summary: "apply a system (or a file or folder of manifests), and wait until it serves",
-    options: [context, variant, { flags: "--timeout <seconds>", description: "how long to wait (default 300)" }],
-    examples: ["coracle up kvstore", "coracle up ./my-manifests", "coracle up kvstore --context staging"],
-    json: true,
-    run: async (...call) => (await import("./up.ts")).up(...call),
-  },
+  upCommand,
   {
     usage: "status [system]",
     summary: "show the pods, roles and addresses of running systems",
-    options: [context, { flags: "-w, --watch", description: "refresh every two seconds" }],
+    options: [context, namespace, { flags: "-w, --watch", description: "refresh every two seconds" }],
     examples: ["coracle status", "coracle status kvstore --json", "coracle status kvstore --watch"],
     json: true,
     run: async (...call) => (await import("./status.ts")).status(...call),
@@ -37,7 +23,7 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "dashboard",
     summary: "print the address of a page that shows all pods, breaks them and runs drills",
-    options: [context],
+    options: [context, namespace],
     examples: ["coracle dashboard", "coracle dashboard --context staging"],
     json: true,
     run: async (call) => (await import("./dashboard.ts")).dashboard(call),
@@ -47,6 +33,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "delete a system but keep its volumes and their data",
     options: [
       context,
+      namespace,
       variant,
       { flags: "--delete-data", description: "delete its claims, volumes and namespace too" },
       { flags: "--yes", description: "do not ask before deleting keys that no backup has" },
@@ -61,6 +48,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "print the logs of all pods of a system",
     options: [
       context,
+      namespace,
       variant,
       { flags: "-f, --follow", description: "keep printing new lines" },
       { flags: "--tail <lines>", description: "how many of each pod's last lines to print (default 50)" },
@@ -72,7 +60,7 @@ export const commands: readonly CommandDefinition[] = [
     usage: "doctor [system]",
     summary:
       "check this machine or cluster before anything is applied, and say what to change (exit code 1 if something will not work)",
-    options: [context],
+    options: [context, namespace],
     examples: ["coracle doctor", "coracle doctor --context staging", "coracle doctor kvstore --context staging --json"],
     json: true,
     run: async (...call) => (await import("./doctor.ts")).doctor(...call),
@@ -83,6 +71,7 @@ export const commands: readonly CommandDefinition[] = [
       "inject faults into a running system (or a folder of manifests) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
     options: [
       context,
+      namespace,
       {
         flags: "--fault <names>",
         description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
@@ -133,7 +122,11 @@ export const commands: readonly CommandDefinition[] = [
     usage: "verify <system>",
     summary:
       "check all members' files for corruption now, and compare their data (exit code 1 if one is damaged or differs, 3 without a verdict)",
-    options: [context, { flags: "--timeout <seconds>", description: "how long to wait without progress (default 60)" }],
+    options: [
+      context,
+      namespace,
+      { flags: "--timeout <seconds>", description: "how long to wait without progress (default 60)" },
+    ],
     examples: ["coracle verify kvstore", "coracle verify mezo --context staging --json"],
     json: true,
     run: async (...call) => (await import("./verify.ts")).verify(...call),
@@ -144,6 +137,7 @@ export const commands: readonly CommandDefinition[] = [
       "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",
     options: [
       context,
+      namespace,
       { flags: "--shards <count>", description: "how many shards" },
       { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
       { flags: "--timeout <seconds>", description: "how long to wait without progress (default 3600)" },
@@ -157,6 +151,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "hand leadership to another pod without losing a write",
     options: [
       context,
+      namespace,
       { flags: "--to <pod>", description: "the next leader (default: an in-sync replica)" },
       { flags: "--shard <number>", description: "in which shard (default: that of --to, or else 0)" },
     ],
@@ -167,7 +162,7 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "transfer <system> <id>",
     summary: "show how far a deposit or withdrawal of a bridge is, by its number or its transaction's hash",
-    options: [context],
+    options: [context, namespace],
     examples: ["coracle transfer mezo 1", "coracle transfer mojave 0 --json"],
     json: true,
     run: async (...call) => (await import("./bridge.ts")).transfer(...call),
@@ -175,49 +170,12 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "audit <system>",
     summary: "compare both chains of a bridge (exit code 1 if they differ, 3 if one can't be read)",
-    options: [context],
+    options: [context, namespace],
     examples: ["coracle audit mezo", "coracle audit mojave --context staging --json"],
     json: true,
     run: async (...call) => (await import("./bridge.ts")).audit(...call),
   },
-  {
-    usage: "backup <system>",
-    summary: "take a backup now",
-    options: [
-      context,
-      { flags: "--timeout <seconds>", description: "how long to wait for the system's backup job (default 600)" },
-      {
-        flags: "--out <folder>",
-        description: "where backups of mezo, mojave and whitewater go (default $CORACLE_HOME/backups)",
-      },
-      { flags: "--no-keys", description: "leave the keys out of mezo's backup" },
-      { flags: "--allow-missing-slots", description: "if a shard of kvstore is lost, save the others" },
-    ],
-    examples: ["coracle backup kvstore", "coracle backup mezo --no-keys"],
-    json: true,
-    run: async (...call) => (await import("./backup.ts")).backup(...call),
-  },
-  {
-    usage: "restore <system>",
-    summary: "replace a running system's data with a backup, and verify it",
-    options: [
-      context,
-      {
-        flags: "--from <name>",
-        description: "name of the backup (default latest; required for that of another cluster)",
-      },
-      { flags: "--only <pod>", description: "restore only this validator of mezo while the others go on" },
-      { flags: "--yes", description: "replace all present data without asking" },
-      { flags: "--timeout <seconds>", description: "how long to wait (default 600)" },
-    ],
-    examples: [
-      "coracle restore kvstore --yes",
-      "coracle restore kvstore --from kvstore-20260101T020000Z-e3-i9.kvbackup --yes",
-      "coracle restore mezo --only mezo-node-2-0",
-    ],
-    json: true,
-    run: async (...call) => (await import("./backup.ts")).restore(...call),
-  },
+  ...backupCommands,
   {
     usage: "cluster start",
     summary: "start the embedded cluster",

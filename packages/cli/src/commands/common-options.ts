@@ -1,0 +1,16 @@
+/** Options that many commands share. */
+import type { CommandOption } from "./types.ts";
+
+export const context: CommandOption = {
+  flags: "--context <name>",
+  description: "use this context of your kubeconfig instead of the embedded cluster",
+};
+export const variant: CommandOption = {
+  flags: "--variant <name>",
+  description: "which set of manifests, where a system has several",
+};
+
+export const namespace: CommandOption = {
+  flags: "-n, --namespace <name>",
+  description: "the system's namespace (default: the context's, or else that of its manifests)",
+};
