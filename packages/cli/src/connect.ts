@@ -4,19 +4,20 @@ import { existsSync } from "node:fs";
 import type { RequestOptions } from "node:https";
 import { defined } from "@coracle/base";
 import { joinNetwork } from "@coracle/cluster/ports";
-import { createClient, fromKubeconfig, type KubeClient, type KubeConnection } from "@coracle/kube";
+import { createClient, fromKubeconfig, type KubeConnection } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { runningDaemon } from "./daemon-record.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, isCoracleShell, userKubeconfig } from "./hints.ts";
 import { coracleHome, type Home } from "./home.ts";
+import type { ScopedClient } from "./namespaces/choose.ts";
 
 /** `using` closes it. */
-export type ClusterClient = KubeClient & Disposable;
+export type ClusterClient = ScopedClient & Disposable;
 
-function clientOf(connection: KubeConnection): ClusterClient {
+function clientOf(connection: KubeConnection, flagNamespace?: string, contextNamespace?: string): ClusterClient {
   const kube = createClient(connection, { userAgent: "coracle" });
-  return Object.assign(kube, { [Symbol.dispose]: () => kube.close() });
+  return Object.assign(kube, { flagNamespace, contextNamespace, [Symbol.dispose]: () => kube.close() });
 }
 
 let leaveNetwork: (() => void) | undefined;
@@ -25,17 +26,21 @@ let leaveNetwork: (() => void) | undefined;
  * Connects to the embedded cluster. From then on, this process reaches its pods and Services at their addresses on any
  * machine. Rejects with CliError if it is not running.
  */
-export async function connectEmbedded(home: Home): Promise<ClusterClient> {
+export async function connectEmbedded(home: Home, namespace?: string): Promise<ClusterClient> {
   if (!(await runningDaemon(home)))
     throw new CliError("No cluster runs here. Start one: coracle cluster start (or: coracle up kvstore).");
   leaveNetwork?.();
   leaveNetwork = joinNetwork(home.clusterDir);
-  return clientOf(await fromKubeconfig([home.kubeconfig]));
+  const connection = await fromKubeconfig([home.kubeconfig]);
+  return clientOf(connection, namespace, connection.namespace === "default" ? undefined : connection.namespace);
 }
 
 /** Connects to the cluster that `--context` names, otherwise to the embedded one. */
-export const connect = async ({ home, context }: ClusterRef): Promise<ClusterClient> =>
-  context === undefined ? connectEmbedded(home) : clientOf(await connectionOf(await userConfig(context)));
+export async function connect({ home, context, namespace }: ClusterRef): Promise<ClusterClient> {
+  if (context === undefined) return connectEmbedded(home, namespace);
+  const config = await userConfig(context);
+  return clientOf(await connectionOf(config), namespace, config.getContextObject(context)?.namespace || undefined);
+}
 
 /** Chooses the same cluster for the official client, which is needed for exec and port-forward. */
 export async function officialConfig({ home, context }: ClusterRef): Promise<OfficialConfig> {

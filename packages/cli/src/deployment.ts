@@ -3,11 +3,13 @@
  * "Deployment" here means this whole set, not Kubernetes' kind.
  */
 
-import { type KubeClient, type Resource, resources } from "@coracle/kube";
+import { type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { definedResource } from "./definitions.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
+import { chooseMove, type ScopedClient } from "./namespaces/choose.ts";
+import { type Move, moveManifest } from "./namespaces/move.ts";
 import { selectorText } from "./objects.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
@@ -22,31 +24,43 @@ export interface DeployedObject {
 
 export interface SystemDeployment {
   readonly system: System;
-  readonly kube: KubeClient;
+  readonly kube: ScopedClient;
   /** In the order in which they are applied. */
   readonly items: readonly DeployedObject[];
   /** The namespaces that contain its objects. */
   readonly namespaces: readonly string[];
+  /** Set if it is not in the namespace of its manifests. */
+  readonly move?: Move | undefined;
 }
 
 /**
- * Reads the manifests and adds `others`. Finds the resource of every object before anything is written, so that a
- * misspelt kind changes nothing.
+ * Reads the manifests, adds `others`, and moves them all to the namespace that the user means. Finds the resource of
+ * every object before anything is written, so that a misspelt kind changes nothing.
  */
 export async function planDeployment(
-  kube: KubeClient,
+  kube: ScopedClient,
   system: System,
   others: readonly Manifest[] = [],
+  namespace = kube.flagNamespace,
 ): Promise<SystemDeployment> {
   const find = resourceFinder(kube);
-  const objects = inApplyOrder([...(await readManifests(system.manifests)), ...others]);
-  const items = await Promise.all(
-    objects.map(async (object) =>
-      item(object, definedResource(objects, object) ?? (await find(object)), kube.namespace),
-    ),
-  );
-  return { system, kube, items, namespaces: [...new Set(items.map(({ namespace }) => namespace))].filter(Boolean) };
+  const manifests = await readManifests(system.manifests);
+  const move = await chooseMove(kube, system, manifests, namespace);
+  const objects = inApplyOrder([...manifests, ...others]);
+  const planned = objects.map(async (object) => {
+    const resource = definedResource(objects, object) ?? (await find(object));
+    const placed = move ? moveManifest(object, move, resource.namespaced) : object;
+    return placed ? item(placed, resource, namespace ?? move?.to ?? kube.namespace) : [];
+  });
+  const items = (await Promise.all(planned)).flat();
+  return { system, kube, items, move, namespaces: [...new Set(items.map((each) => each.namespace))].filter(Boolean) };
 }
+
+/** The namespace of its members. */
+export const namespaceOf = (deployment: SystemDeployment): string =>
+  ofKind(deployment, "StatefulSet")[0]?.namespace ?? deployment.namespaces[0] ?? deployment.kube.namespace;
+
+export const objectsOf = ({ items }: SystemDeployment): Manifest[] => items.map(({ object }) => object);
 
 function item(object: Manifest, resource: Resource, defaultNamespace: string): DeployedObject {
   return { object, resource, namespace: resource.namespaced ? (object.metadata.namespace ?? defaultNamespace) : "" };

@@ -3,60 +3,56 @@
  * namespace, and numbered StatefulSets such as mezo's validators come and go.
  */
 
-import { type KubeClient, resources } from "@coracle/kube";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { type DeployedObject, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
+import { nameOf, resources } from "@coracle/kube";
+import { namespaceOf, objectsOf, planDeployment, type SystemDeployment } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import type { Manifest } from "./manifests.ts";
-import { ignoring } from "./objects.ts";
+import { refuseMismatch, type ScopedClient } from "./namespaces/choose.ts";
+import { isInstalledIn, isNumbered, statefulSetsIn } from "./namespaces/installed.ts";
 import type { System } from "./systems.ts";
 
-/** For commands that act on a running system. If it does not run, returns the plan of its manifests. */
-export async function findDeployment(kube: KubeClient, system: System): Promise<SystemDeployment> {
+/**
+ * For commands that act on a running system. If it does not run, returns the plan of its manifests. With
+ * `isDestructive`, rejects if the system is in another namespace than the context names.
+ */
+export async function findDeployment(
+  kube: ScopedClient,
+  system: System,
+  { isDestructive = false } = {},
+): Promise<SystemDeployment> {
   const planned = await planDeployment(kube, system);
-  const [first] = ofKind(planned, "StatefulSet");
   // A user's own manifests are taken as they are, without a search.
-  if (!first || system.bin === undefined) return planned;
-  const search = async (namespace: string) =>
-    (await statefulSetsIn(kube, namespace)).filter((set) => planned.items.some((item) => isInstanceOf(item, set)));
-  const inOwnNamespace = await search(first.namespace);
-  return withFoundStatefulSets(planned, inOwnNamespace.length > 0 ? inOwnNamespace : await search("*"));
+  if (system.bin === undefined) return planned;
+  const namespace = kube.flagNamespace ?? (await search(planned));
+  if (isDestructive) refuseMismatch(kube, system, namespace);
+  return withNumberedSets(
+    namespace === namespaceOf(planned) ? planned : await planDeployment(kube, system, [], namespace),
+  );
 }
 
-/** None if the user may not list them. */
-async function statefulSetsIn(kube: KubeClient, namespace: string): Promise<readonly StatefulSet[]> {
-  return (await kube.list(resources.statefulSets, { namespace }).catch(ignoring("forbidden")))?.items ?? [];
+/** A system that is down still counts. Otherwise, a restore that was meant for it would hit its neighbour. */
+async function search(planned: SystemDeployment): Promise<string> {
+  const { kube, system } = planned;
+  const expected = namespaceOf(planned);
+  if (await isInstalledIn(kube, objectsOf(planned), expected)) return expected;
+  const sets = await statefulSetsIn(kube, objectsOf(planned), "*");
+  const found = [...new Set(sets.map(({ metadata }) => metadata?.namespace ?? ""))];
+  if (found.length <= 1) return found[0] ?? expected;
+  if (found.includes(kube.namespace)) return kube.namespace;
+  throw new CliError(`${system.name} runs in several namespaces: ${found.join(", ")}. Choose one: --namespace NAME`);
 }
 
-const NUMBER = /-\d+$/;
-const namePatternOf = (name = ""): string => name.replace(NUMBER, "-N");
-const appOf = ({ spec }: StatefulSet): string | undefined => spec?.selector.matchLabels?.app;
-
-const isInstanceOf = ({ object }: DeployedObject, set: StatefulSet): boolean =>
-  object.kind === "StatefulSet" &&
-  namePatternOf(object.metadata.name) === namePatternOf(set.metadata?.name) &&
-  appOf(object as StatefulSet) === appOf(set);
-
-function withFoundStatefulSets(planned: SystemDeployment, found: readonly StatefulSet[]): SystemDeployment {
-  const namespace = chooseNamespace(planned, [...new Set(found.map(({ metadata }) => metadata?.namespace ?? ""))]);
-  if (namespace === undefined) return planned;
-  const isNumbered = ({ object }: DeployedObject) => object.kind === "StatefulSet" && NUMBER.test(object.metadata.name);
+async function withNumberedSets(planned: SystemDeployment): Promise<SystemDeployment> {
+  const others = planned.items.filter(({ object }) => object.kind !== "StatefulSet" || !isNumbered(nameOf(object)));
+  if (others.length === planned.items.length) return planned;
+  const namespace = namespaceOf(planned);
+  const found = await statefulSetsIn(planned.kube, objectsOf(planned), namespace);
   const numbered = found
-    .filter(({ metadata }) => metadata?.namespace === namespace && NUMBER.test(metadata.name ?? ""))
+    .filter((set) => isNumbered(nameOf(set)))
     .map((set) => ({
       object: { ...set, kind: "StatefulSet" } as Manifest,
       resource: resources.statefulSets,
       namespace,
     }));
-  const others = planned.items.filter((item) => !isNumbered(item));
-  const items = [...others.map((item) => ({ ...item, namespace: item.namespace && namespace })), ...numbered];
-  return { ...planned, items, namespaces: [namespace] };
-}
-
-function chooseNamespace({ kube, system }: SystemDeployment, found: readonly string[]): string | undefined {
-  if (found.length <= 1) return found[0];
-  if (found.includes(kube.namespace)) return kube.namespace;
-  throw new CliError(
-    `${system.name} runs in several namespaces: ${found.join(", ")}. Choose one: kubectl config set-context CONTEXT --namespace NAME`,
-  );
+  return found.length === 0 ? planned : { ...planned, items: [...others, ...numbered] };
 }

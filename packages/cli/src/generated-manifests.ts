@@ -4,8 +4,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { KubeClient } from "@coracle/kube";
+import { namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import type { Manifest } from "./manifests.ts";
+import { createNamespace } from "./namespaces/create.ts";
+import { type Move, moveManifest } from "./namespaces/move.ts";
 import { ignoring } from "./objects.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
@@ -17,39 +20,49 @@ import type { System } from "./systems.ts";
 interface ManifestGenerator {
   makeObjects(dir: string): Promise<readonly Manifest[]>;
   /** Runs after those, and before the manifests are applied. Creates objects that depend on what the cluster has. */
-  createDependent?(kube: KubeClient): Promise<void>;
+  createDependent?(kube: KubeClient, namespace: string): Promise<void>;
 }
 
 /**
- * The folder for the objects of a system. Each cluster has its own, since two chains with the same keys could contradict
- * each other. The names of contexts can contain any characters, including slashes.
+ * The folder for the objects of a system. Each cluster and namespace has its own, since two chains with the same keys
+ * could contradict each other. The names of contexts can contain any characters, including slashes.
  */
-export const folderOf = (system: System, { home, context }: ClusterRef): string =>
-  context === undefined
-    ? join(home.dir, system.name)
-    : join(home.dir, "contexts", encodeURIComponent(context), system.name);
+export const folderOf = (system: System, { home, context }: ClusterRef, move?: Move): string =>
+  join(
+    home.dir,
+    ...(context === undefined ? [] : ["contexts", encodeURIComponent(context)]),
+    ...(move ? ["namespaces", move.to] : []),
+    system.name,
+  );
 
 /** Creates the objects that are missing. Existing ones are not changed, since running pods may depend on them. */
 export async function createMissing(
-  kube: KubeClient,
-  system: System,
+  deployment: SystemDeployment,
   clusterRef: ClusterRef,
   report: (name: string) => void,
 ): Promise<void> {
+  const { kube, system, move } = deployment;
+  if (move) await createNamespace(kube, system, move.to);
   const find = resourceFinder(kube);
-  for (const object of await generate(system, clusterRef)) {
+  for (const generated of await generate(deployment, clusterRef)) {
+    const resource = await find(generated);
+    const object = move ? moveManifest(generated, move, resource.namespaced) : generated;
+    if (!object) continue;
     report(`${object.kind.toLowerCase()}/${object.metadata.name}`);
-    await kube.create(await find(object), object).catch(ignoring("already-exists", "conflict"));
+    await kube.create(resource, object).catch(ignoring("already-exists", "conflict"));
   }
-  await (await generatorOf(system))?.createDependent?.(kube);
+  await (await generatorOf(system))?.createDependent?.(kube, namespaceOf(deployment));
 }
 
-/** The objects that were already created on this machine. Does not create new ones. */
-export const existingGeneratedObjects = async (system: System, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
-  existsSync(folderOf(system, clusterRef)) ? generate(system, clusterRef) : [];
+/** The objects that were already created on this machine, for `planDeployment`. Does not create new ones. */
+export const existingGeneratedObjects = async (
+  deployment: SystemDeployment,
+  clusterRef: ClusterRef,
+): Promise<readonly Manifest[]> =>
+  existsSync(folderOf(deployment.system, clusterRef, deployment.move)) ? generate(deployment, clusterRef) : [];
 
 const generatorOf = async ({ makes }: System): Promise<ManifestGenerator | undefined> =>
   makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as ManifestGenerator);
 
-const generate = async (system: System, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
-  (await generatorOf(system))?.makeObjects(folderOf(system, clusterRef)) ?? [];
+const generate = async ({ system, move }: SystemDeployment, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
+  (await generatorOf(system))?.makeObjects(folderOf(system, clusterRef, move)) ?? [];

@@ -9,6 +9,8 @@ export interface ClusterRef {
   readonly home: Home;
   /** The context in the user's own kubeconfig. Undefined for the embedded cluster. */
   readonly context: string | undefined;
+  /** The namespace that the user has named with `--namespace`. */
+  readonly namespace?: string | undefined;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -51,6 +53,10 @@ const isWithin = (path: string, folder: string): boolean => path === folder || p
 
 export const contextFlag = (context: string | undefined): string =>
   context === undefined ? "" : ` --context ${quoted(context)}`;
+
+/** The flags with which another command reaches the same installation. */
+export const targetFlags = ({ context, namespace }: ClusterRef): string =>
+  `${contextFlag(context)}${namespace === undefined ? "" : ` --namespace ${namespace}`}`;
 
 /** The `kubectl` command for that cluster. Includes `$KUBECONFIG`, since it may only have been set for a single command. */
 export function kubectlCommand({ home, context }: ClusterRef, env: Variables = process.env): string {

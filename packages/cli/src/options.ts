@@ -16,3 +16,13 @@ export function numberOption(
 /** `--timeout`, which is given in seconds, in milliseconds. */
 export const timeoutOption = (value: string | boolean | undefined, defaultSeconds: number): number =>
   numberOption("--timeout", value, { min: 1, max: 86_400, otherwise: defaultSeconds }) * 1000;
+
+/** `--namespace`. It is checked here because an empty name, or `*`, would stand for other namespaces. */
+export function namespaceOption(value: string | boolean | undefined): string | undefined {
+  if (value === undefined) return undefined;
+  if (/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(String(value))) return String(value);
+  throw usageError(`A namespace has 1 to 63 lower-case letters, digits and hyphens, unlike ${JSON.stringify(value)}.`);
+}
+
+/** The namespace of the embedded cluster that `coracle env --namespace` has chosen for this shell. */
+export const shellNamespace = (): string | undefined => namespaceOption(process.env.CORACLE_NAMESPACE || undefined);

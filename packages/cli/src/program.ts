@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { commands } from "./commands/commands.ts";
 import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { coracleHome } from "./home.ts";
+import { namespaceOption, shellNamespace } from "./options.ts";
 import { createOutput } from "./output.ts";
 
 const groups: Readonly<Record<string, string>> = {
@@ -53,6 +54,8 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
       .flat()
       .filter((arg): arg is string => typeof arg === "string");
     const context = options.context as string | undefined;
-    await definition.run({ home: coracleHome(), context, options, output: createOutput(options.json === true) }, args);
+    const namespace = namespaceOption(options.namespace) ?? (context === undefined ? shellNamespace() : undefined);
+    const output = createOutput(options.json === true);
+    await definition.run({ home: coracleHome(), context, namespace, options, output }, args);
   });
 }

@@ -14,3 +14,8 @@ export const namespace: CommandOption = {
   flags: "-n, --namespace <name>",
   description: "the system's namespace (default: the context's, or else that of its manifests)",
 };
+/** For commands that keep a copy of what they delete or replace. */
+export const keepOptions: readonly CommandOption[] = [
+  { flags: "--no-backup", description: "keep no copy of the present data" },
+  { flags: "--delete-keys", description: "go on without saving private keys, even if they hold coins" },
+];

@@ -31,7 +31,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   using kube = await connect(call);
   const system = await findSystem(name, options.variant as string | undefined);
   // Generated objects hold a chain's keys, which are needed as long as its data is kept.
-  const generated = deletesData ? await existingGeneratedObjects(system, call) : [];
+  const generated = deletesData ? await existingGeneratedObjects(await planDeployment(kube, system), call) : [];
   const deployment = await planDeployment(kube, system, generated);
   const listed = deployment.items.filter(({ object }) => deletesData || !DATA_KINDS.has(object.kind)).reverse();
   const toDelete = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;

@@ -41,7 +41,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
   await rememberFolder(home, system);
   await runStep(`Apply ${system.name}`, async (report) => {
-    await createMissing(kube, system, call, report);
+    await createMissing(deployment, call, report);
     await applyAll(deployment, report);
   });
   const summary = await runStep("Wait until it serves", (report) =>

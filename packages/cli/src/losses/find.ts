@@ -1,0 +1,46 @@
+/** The one check of what would be lost, for every command that deletes or replaces data. */
+import type { BackupContext, DestructiveAction, Loss } from "@coracle/backup";
+import { backupModuleOf } from "../backup-context.ts";
+import type { SystemDeployment } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+
+/**
+ * Asks the system's `BackupModule`, and changes nothing. If the module fails, a deletion counts as losing everything,
+ * and a restore is rejected, since its backup may be damaged.
+ */
+export async function findLosses(
+  { system }: Pick<SystemDeployment, "system">,
+  context: BackupContext,
+  action: DestructiveAction,
+): Promise<readonly Loss[]> {
+  const module = await backupModuleOf(system);
+  if (!module?.findLosses) return genericLosses(system.name, action);
+  try {
+    return await module.findLosses(context, action);
+  } catch (error) {
+    if (action.kind === "restore") throw error;
+    const data: Loss = {
+      kind: "data",
+      text: `${system.name} can't tell what it would lose: ${(error as Error).message}`,
+    };
+    return module.saveKeys ? [data, { kind: "keys", text: "It may have private keys that hold coins." }] : [data];
+  }
+}
+
+/** Whether single pods have a ready copy is for `requireCopies` of @coracle/drill to say, for every system. */
+function genericLosses(name: string, action: DestructiveAction): Loss[] {
+  if (action.kind === "restore")
+    return [{ kind: "data", text: `All that ${action.only ?? name} has stored since the backup is replaced.` }];
+  return action.pods ? [] : [{ kind: "data", text: `All data on the volumes of ${name} is deleted.` }];
+}
+
+export const lossesText = (losses: readonly Loss[]): string =>
+  losses.length === 0
+    ? "Nothing would be lost."
+    : ["What would be lost", ...losses.flatMap(({ text }) => text.split("\n"))].join("\n  ");
+
+/** Throws if there is harm that no copy undoes. Print `lossesText` first, which has the reasons. */
+export function refuseUnsafe(losses: readonly Loss[], isForced: boolean): void {
+  if (!isForced && losses.some(({ kind }) => kind === "unsafe"))
+    throw new CliError("Nothing was changed, because no copy could undo this. To accept the harm, add --force");
+}

@@ -1,0 +1,96 @@
+/** Makes a destructive command undoable: saves what `findLosses` has found, before it goes. */
+import { readdir, rmdir } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import type { BackupContext, Loss } from "@coracle/backup";
+import { syncPath } from "@coracle/base/files";
+import { backupModuleOf } from "../backup-context.ts";
+import type { SystemDeployment } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import { type ClusterRef, coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
+import { withStatefulSets } from "./stopped-system.ts";
+
+export interface Kept {
+  readonly kind: "data" | "keys";
+  readonly folder: string;
+  /** Says where the copy is, and how to bring it back. */
+  readonly text: string;
+}
+
+export interface KeepOptions {
+  /** `--no-backup` */
+  readonly skipsBackup?: boolean;
+  /** `--delete-keys` */
+  readonly deletesKeys?: boolean;
+  /** Rejects if the data can't be saved. By default that is a warning, since the system may be broken. */
+  readonly requiresBackup?: boolean;
+}
+
+/** Rejects with CliError if keys can't be saved. */
+export async function keepCopies(
+  clusterRef: ClusterRef,
+  deployment: SystemDeployment,
+  context: BackupContext,
+  losses: readonly Loss[],
+  { skipsBackup, deletesKeys, requiresBackup }: KeepOptions = {},
+): Promise<readonly Kept[]> {
+  const { name } = deployment.system;
+  const kept: Kept[] = [];
+  try {
+    if (!deletesKeys && losses.some(({ kind }) => kind === "keys"))
+      kept.push(await keepKeys(clusterRef, deployment, context));
+  } catch (cause) {
+    const advice = "Nothing was changed. To go on without them, and lose any coins that they hold, add --delete-keys";
+    throw new CliError(`The keys of ${name} could not be saved: ${(cause as Error).message}\n${advice}`, { cause });
+  }
+  try {
+    if (!skipsBackup && losses.some(({ kind }) => kind !== "keys"))
+      kept.push(await keepData(clusterRef, deployment, context, !deletesKeys));
+  } catch (cause) {
+    const problem = `The present data of ${name} could not be backed up: ${(cause as Error).message}`;
+    if (requiresBackup)
+      throw new CliError(`${problem}\nNothing was changed. To go on without a copy, add --no-backup`, { cause });
+    process.stderr.write(`${problem}\n`);
+  }
+  return kept;
+}
+
+export const keptText = (kept: readonly Kept[]): string => kept.map(({ text }) => text).join("\n");
+
+async function keepKeys({ home }: ClusterRef, deployment: SystemDeployment, context: BackupContext): Promise<Kept> {
+  const { system } = deployment;
+  const saveKeys = (await backupModuleOf(system))?.saveKeys;
+  if (!saveKeys) throw new CliError("its backup module has no saveKeys");
+  const folder = await createKeptFolder(home, `${basename(system.folder ?? system.name)}-keys-${context.namespace}`);
+  try {
+    const { text } = await withStatefulSets(deployment, () => saveKeys(context, { folder }));
+    for (const file of [...(await readdir(folder, { recursive: true })), "."]) await syncPath(join(folder, file));
+    return { kind: "keys", folder, text: text.includes(folder) ? text : `The keys are saved in ${folder}\n${text}` };
+  } catch (error) {
+    // Only an empty folder goes. Some of the keys are better than none.
+    await rmdir(folder).catch(() => process.stderr.write(`The keys that could be read are in ${folder}\n`));
+    throw error;
+  }
+}
+
+async function keepData(
+  clusterRef: ClusterRef,
+  { system }: SystemDeployment,
+  context: BackupContext,
+  withKeys: boolean,
+): Promise<Kept> {
+  const module = await backupModuleOf(system);
+  if (!module) throw new CliError("it has no backup module");
+  const parent = await openKeptDir(clusterRef.home);
+  const saved = await module.save(context, { parent, withKeys });
+  if (!("folder" in saved) || typeof saved.folder !== "string")
+    return { kind: "data", folder: parent, text: saved.text };
+  const folder = resolve(parent, saved.folder);
+  const flags = targetFlags(system.folder === undefined ? { ...clusterRef, namespace: context.namespace } : clusterRef);
+  const restore = `${coracleCommand(clusterRef.home)} restore ${quoted(system.name)}${flags} --from ${quoted(folder)}`;
+  return {
+    kind: "data",
+    folder,
+    text: `The former data is saved. To bring it back while ${system.name} is up: ${restore}`,
+  };
+}
