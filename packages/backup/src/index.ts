@@ -13,6 +13,7 @@ export type {
   RestoreOptions,
   SaveOptions,
 } from "./module.ts";
+export { type ApiServerAccess, execWithStreams, type PodExec } from "./pods/exec.ts";
 export { copyOutput, readOutput } from "./pods/output.ts";
 export { claimOf, volumePodOf } from "./pods/volume-pod.ts";
 export { untilRunning, waitFor } from "./pods/wait.ts";

@@ -1,8 +1,8 @@
 /** Runs commands in pods and connects to their ports, through the API server. */
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import { PassThrough, type Readable, type Writable } from "node:stream";
-import { setTimeout as delay } from "node:timers/promises";
+import { PassThrough } from "node:stream";
+import { execWithStreams, type PodExec } from "@coracle/backup";
 import type { ExecResult } from "@coracle/drill";
 import type { KubeConfig, V1Status } from "@kubernetes/client-node";
 import type { OfficialConfig } from "./connect.ts";
@@ -58,72 +58,14 @@ export async function execInPod(
   });
 }
 
-export interface PodPipe extends PodCommand {
-  /** The command's input. The command must recognize its end by itself, because some clusters can't signal it. */
-  readonly input?: Readable;
-  /** Where its output goes. */
-  readonly output: Writable;
-}
-
-/** How many bytes may wait for the API server before reading the input is paused. */
-const MAX_BUFFERED = 4 << 20;
-
-/**
- * Runs a command in a container, with streams of any length. Resolves with its exit code and its output on stderr.
- * Disconnects and rejects with CliError if the input can't be read.
- */
-export async function pipeInPod(config: OfficialConfig, podCommand: PodPipe): Promise<ExecResult> {
-  // The input may fail while the connection is opened. It keeps the error, and `sendInput` rejects with it.
-  podCommand.input?.on("error", () => {});
-  const { Exec } = await import("@kubernetes/client-node/dist/exec.js");
-  const { namespace, pod, container, command, input, output } = podCommand;
-  const errors = new PassThrough();
-  const stderr: Buffer[] = [];
-  errors.on("data", (chunk: Buffer) => stderr.push(chunk));
-  const stdin = input && new PassThrough();
-  let finish: (status: V1Status) => void = () => {};
-  let fail: (error: CliError) => void = () => {};
-  const ended = new Promise<V1Status>((resolve, reject) => {
-    fail = reject;
-    finish = resolve;
-  });
-  const socket = (await new Exec(config as KubeConfig).exec(
-    namespace,
-    pod,
-    container,
-    [...command],
-    output,
-    errors,
-    stdin ?? null,
-    false,
-    finish,
-  )) as PausableSocket;
-  socket.on("close", () => finish({ status: "Failure", details: KILLED }));
-  output.on("drain", () => socket.resume());
-  socket.on("message", () => output.writableNeedDrain && socket.pause());
-  if (input && stdin)
-    sendInput(input, stdin, socket).catch((cause: Error) => {
-      fail(new CliError(`The input for ${namespace}/${pod} could not be read: ${cause.message}`, { cause }));
-      socket.terminate();
-    });
-  const code = exitCodeOf(await ended);
-  stdin?.end();
-  return { code, output: Buffer.concat(stderr).toString() };
-}
-
-/** The socket has more methods than the official client declares. */
-type PausableSocket = Awaited<ReturnType<import("@kubernetes/client-node").Exec["exec"]>> & {
-  readonly bufferedAmount: number;
-  pause(): void;
-  resume(): void;
-};
-
-async function sendInput(input: Readable, stdin: PassThrough, socket: PausableSocket): Promise<void> {
-  for await (const chunk of input) {
-    while (socket.bufferedAmount > MAX_BUFFERED) await delay(10);
-    if (socket.readyState !== socket.OPEN) return;
-    stdin.write(chunk);
-  }
+/** Runs a command in a container, with streams of any length. Resolves with its exit code and its output on stderr. */
+export async function pipeInPod(config: OfficialConfig, exec: PodExec): Promise<ExecResult> {
+  // The input keeps an error until it is read.
+  exec.input?.on("error", () => {});
+  const options = {};
+  await config.applyToHTTPSOptions(options);
+  const { code, stderr } = await execWithStreams({ server: config.getCurrentCluster()?.server ?? "", options }, exec);
+  return { code, output: stderr };
 }
 
 /** The exit code of a process that was ended by SIGKILL, as shells report it. */
@@ -221,8 +163,10 @@ async function forward(config: OfficialConfig, { namespace, pod, port, socket }:
     );
     const tunnel = typeof stream === "function" ? stream() : stream;
     tunnel?.on("close", () => socket.destroy());
+    tunnel?.on("message", () => socket.writableNeedDrain && tunnel.pause());
+    socket.on("drain", () => tunnel?.resume());
     if (socket.destroyed) tunnel?.close();
-    else socket.on("close", () => tunnel?.close());
+    else socket.on("close", () => (tunnel?.isPaused ? tunnel.terminate() : tunnel?.close()));
   } catch {
     // If the pod does not exist, close the connection.
     socket.destroy();

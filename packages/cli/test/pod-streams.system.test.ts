@@ -36,6 +36,6 @@ it.each(["before", "after"])("a pipe rejects and disconnects if its input fails 
   });
   if (when === "before") fail();
   else input.write("x");
-  await expect(piped).rejects.toThrow("The input for n/p could not be read: unreadable");
+  await expect(piped).rejects.toThrow("n/p: its input could not be read: unreadable");
   await closed;
 });

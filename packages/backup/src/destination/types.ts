@@ -30,3 +30,10 @@ export interface ListOptions {
   readonly after?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
+
+export interface DestinationOptions {
+  /** Has `AWS_ACCESS_KEY_ID` and the like. Without a key there, the SDK looks for profiles and workload identity. */
+  readonly env?: NodeJS.ProcessEnv | undefined;
+  /** How long a bucket may be silent in each of three attempts. Default: 10 s. */
+  readonly timeoutMs?: number | undefined;
+}

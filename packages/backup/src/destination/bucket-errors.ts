@@ -1,0 +1,29 @@
+/** Turns the errors of S3, of its imitations and of the network into a cause that an operator can act on. */
+import { codeOf, messageOf } from "@coracle/base";
+import { BackupError, type BackupErrorCode } from "../errors.ts";
+
+/** The first pattern that matches "NAME HTTP-STATUS" decides. Ceph answers 403 for a quota, so that comes first. */
+const CAUSES: readonly (readonly [RegExp, BackupErrorCode, string])[] = [
+  [/^NoSuchBucket /, "unavailable", "does not exist. Create it, or correct the URL"],
+  [
+    /Quota|StorageFull|InsufficientCapacity| 507$/,
+    "full",
+    "has no free space. Raise its quota, or shorten the retention",
+  ],
+  [/^CredentialsProviderError /, "denied", "needs credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"],
+  [/^RequestTimeTooSkewed /, "denied", "refuses requests because this machine's clock is wrong"],
+  [/^InvalidObjectState /, "unavailable", "has moved an object to cold storage. Restore it there first"],
+  [/^(AuthorizationHeaderMalformed|PermanentRedirect) /, "unavailable", "is in another region. Add ?region=NAME"],
+  [/^(Expired|Invalid)Token | 40[13]$/, "denied", "refuses the credentials. Check the key and its rights"],
+  [/^(Timeout|Abort)Error /, "unavailable", "did not answer in time"],
+  [/ \d+$/, "unavailable", "answered with an error"],
+];
+
+export function explainBucketError(url: string, key: string, cause: unknown): BackupError {
+  const { name, $metadata } = cause as { name?: string; $metadata?: { httpStatusCode?: number } };
+  if (name === "NoSuchKey") return new BackupError("missing", `${key} is missing from ${url}.`, { cause });
+  const kind = `${codeOf(cause) ?? name} ${$metadata?.httpStatusCode ?? ""}`;
+  const [, code = "unavailable", text = "can't be reached"] = CAUSES.find(([pattern]) => pattern.test(kind)) ?? [];
+  const [detail = ""] = messageOf(cause).split("\n");
+  return new BackupError(code, `The bucket ${url} ${text} (${kind.trim()}: ${detail.slice(0, 300)}).`, { cause });
+}

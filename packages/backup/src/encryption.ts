@@ -1,0 +1,86 @@
+/**
+ * Encrypts objects in the format of age (age-encryption.org/v1), so that `age --decrypt` reads them too. Writing needs
+ * only public keys ("recipients"); reading needs one private key ("identity").
+ */
+import { ReadableStream } from "node:stream/web";
+import { messageOf } from "@coracle/base";
+import type { Chunks } from "./destination/types.ts";
+import { WatchedContent } from "./destination/watched-content.ts";
+import { BackupError } from "./errors.ts";
+
+const IDENTITY_PREFIX = "AGE-SECRET-KEY-";
+const loadAge = () => import("age-encryption");
+
+export async function* encrypt(recipients: readonly string[], content: Chunks): Chunks {
+  const encrypter = new (await loadAge()).Encrypter();
+  for (const recipient of recipients) encrypter.addRecipient(recipient);
+  yield* await encrypter.encrypt(ReadableStream.from(content));
+}
+
+/** Throws `wrong-key`, `damaged`, or the error of `content`. `name` is for messages. */
+export async function* decrypt(identities: readonly string[], content: Chunks, name: string): Chunks {
+  if (identities.length === 0)
+    throw new BackupError("wrong-key", `${name} is encrypted. Name the private key with --backup-key FILE.`);
+  const decrypter = new (await loadAge()).Decrypter();
+  for (const identity of identities) await checkKey("The backup key", () => decrypter.addIdentity(identity));
+  const watched = new WatchedContent(content);
+  const chunks = watched[Symbol.asyncIterator]();
+  try {
+    yield* await decrypter.decrypt(ReadableStream.from(chunks));
+  } catch (cause) {
+    watched.throwIfFailed();
+    throw messageOf(cause).includes("no identity matched")
+      ? new BackupError("wrong-key", `${name} was encrypted for another key than the given one.`, { cause })
+      : new BackupError("damaged", `${name} is truncated or altered: it can't be decrypted.`, { cause });
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+/** The private keys in the text of a key file. Throws `bad-setting` if it has none; `origin` names it. */
+export function parseIdentities(text: string, origin: string): string[] {
+  const keys = keysIn(text);
+  const identities = keys.filter((key) => key.startsWith(IDENTITY_PREFIX));
+  if (identities.length > 0) return identities;
+  const found = keys.some((key) => key.startsWith("age1")) ? "only a public key" : "no key";
+  throw new BackupError("bad-setting", `${origin} has ${found}. A private key begins with ${IDENTITY_PREFIX}.`);
+}
+
+/** The public keys in a text, and those of its private keys. Rejects with `bad-setting` if it has none, or anything else. */
+export async function parseRecipients(text: string, origin: string): Promise<string[]> {
+  const { Encrypter, identityToRecipient } = await loadAge();
+  const recipients = new Set<string>();
+  for (const key of keysIn(text))
+    await checkKey(origin, async () => {
+      const recipient = key.startsWith(IDENTITY_PREFIX) ? await identityToRecipient(key) : key;
+      new Encrypter().addRecipient(recipient);
+      recipients.add(recipient);
+    });
+  if (recipients.size === 0) throw new BackupError("bad-setting", `${origin} has no key.`);
+  return [...recipients];
+}
+
+/** The text of a new key file, as `age-keygen` writes it. */
+export async function generateKeyFile(): Promise<string> {
+  const { generateX25519Identity, identityToRecipient } = await loadAge();
+  const identity = await generateX25519Identity();
+  return `# created: ${new Date().toISOString()}\n# public key: ${await identityToRecipient(identity)}\n${identity}\n`;
+}
+
+const keysIn = (text: string): string[] =>
+  text
+    .replaceAll(/#.*/g, "")
+    .split(/[\s,]+/)
+    .filter(Boolean);
+
+/** Drops the library's error, which quotes the key. */
+async function checkKey(origin: string, use: () => unknown): Promise<void> {
+  try {
+    await use();
+  } catch {
+    throw new BackupError(
+      "bad-setting",
+      `${origin} is not a valid age key (age1... or ${IDENTITY_PREFIX}...). Was it copied whole?`,
+    );
+  }
+}

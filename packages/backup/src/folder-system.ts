@@ -1,0 +1,88 @@
+/** Scheduled backups for a system without a log: the agent takes the same backup as `coracle backup`, and uploads it. */
+import assert from "node:assert/strict";
+import { createReadStream } from "node:fs";
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createClient, loadConnection } from "@coracle/kube";
+import { BackupError } from "./errors.ts";
+import type { BackupContext, SaveOptions } from "./module.ts";
+import { pipeThrough } from "./pods/in-cluster.ts";
+import type { BackupSource, BackupSystem, RecoveryContext, ShardHistory } from "./source.ts";
+
+export interface FolderBackups extends Pick<BackupSystem, "name" | "hasPrivateKeys"> {
+  /** The folder must have no subfolders. */
+  save(context: BackupContext, options: SaveOptions): Promise<{ readonly folder: string }>;
+  /** The `store` of `BackupSource.describe`. It is asked about once a minute, and after each backup. */
+  identify(context: BackupContext): Promise<string>;
+  /** Makes the checks of a restore. */
+  check(
+    folder: string,
+    log: (line: string) => void,
+  ): Promise<{ readonly height: number; readonly digest: string; readonly summary: string }>;
+}
+
+const IDENTIFY_EVERY_MS = 60_000;
+
+export function folderBackupSystem(backups: FolderBackups): BackupSystem {
+  const download = async ({ log, signal }: RecoveryContext, history: ShardHistory, folder: string) => {
+    for (const name of history.base.files) {
+      log(`downloading ${name}`);
+      await writeFile(join(folder, name), history.read(name), { flag: "wx", mode: 0o600, signal });
+    }
+    return backups.check(folder, log);
+  };
+  return {
+    name: backups.name,
+    hasPrivateKeys: backups.hasPrivateKeys,
+    connect: (context) => connect(backups, context),
+    async rebuild(context, [history], { folder }) {
+      assert(history, "a system without shards has one history");
+      return (await download(context, history, folder)).summary;
+    },
+    digest: (context, history) =>
+      inScratch(context, async (folder) => (await download(context, history, folder)).digest),
+  };
+}
+
+async function connect(backups: FolderBackups, recovery: RecoveryContext): Promise<BackupSource> {
+  const { log } = recovery;
+  const connection = await loadConnection();
+  const kube = createClient(connection, { userAgent: `${backups.name}-backup-agent` });
+  const contextWith = (signal: AbortSignal): BackupContext => {
+    return { kube, namespace: connection.namespace, pipe: pipeThrough(connection, signal), log, say: log }; // Former name
+  };
+  let store = "";
+  let identifiedAt = Number.NEGATIVE_INFINITY;
+  const identify = async (signal: AbortSignal): Promise<void> => {
+    store = await backups.identify(contextWith(signal));
+    identifiedAt = performance.now();
+  };
+  return {
+    async describe(signal) {
+      if (performance.now() - identifiedAt > IDENTIFY_EVERY_MS) await identify(signal);
+      return { store, shards: [0] };
+    },
+    takeBase: (_shard, write, signal) =>
+      inScratch(recovery, async (parent) => {
+        const described = store;
+        const { folder } = await backups.save(contextWith(signal), { parent, withKeys: true });
+        const timeMs = Date.now();
+        await identify(signal);
+        if (store !== described) throw new BackupError("unavailable", `${backups.name} has another chain by now.`);
+        const { height, digest, summary } = await backups.check(folder, log);
+        for (const name of (await readdir(folder)).sort()) await write(name, contentOf(join(folder, name)));
+        return { position: { epoch: 0, index: height }, timeMs, digest, summary };
+      }),
+    [Symbol.asyncDispose]: async () => kube.close(),
+  };
+}
+
+/** Opens the file only once somebody reads. */
+async function* contentOf(path: string): AsyncIterable<Uint8Array> {
+  yield* createReadStream(path);
+}
+
+async function inScratch<T>({ scratch }: RecoveryContext, work: (folder: string) => Promise<T>): Promise<T> {
+  const folder = await mkdtemp(join(scratch, "backup-"));
+  return work(folder).finally(() => rm(folder, { recursive: true, force: true }));
+}
