@@ -65,8 +65,8 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
-            # The blocks of 58 days, which take about 10 GiB while the rollup is idle.
-            - { name: MIN_RETAIN_BLOCKS, value: "5000000" }
+            # Keeps all blocks. 5000000 would keep 58 days at one a second, and delete the older ones.
+            - { name: MIN_RETAIN_BLOCKS, value: "0" }
           ports:
             - { name: http, containerPort: 8545 }
             - { name: authrpc, containerPort: 8551 }

@@ -89,8 +89,8 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
-            # At least the blocks of 58 days, which take two thirds of the volume if they are empty.
-            - { name: MIN_RETAIN_BLOCKS, value: "5000000" }
+            # Keeps all blocks. 5000000 would keep 58 days at one a second, and delete the older ones.
+            - { name: MIN_RETAIN_BLOCKS, value: "0" }
             - name: POD_UID
               valueFrom:
                 fieldRef: { fieldPath: metadata.uid }

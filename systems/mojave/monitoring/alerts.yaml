@@ -147,4 +147,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Less than 15 % is free on {{ $labels.persistentvolumeclaim }}."
-          action: "Grow the claim. A sequencer whose disk is full gives the lead to another."
+          action: "Grow the claim, or prune old blocks with MIN_RETAIN_BLOCKS. A sequencer whose disk is full gives the lead to another."

@@ -65,6 +65,11 @@ it("the manifests use one namespace, and contain no key", () => {
     expect(data ?? stringData).toBeUndefined();
 });
 
+it("no manifest prunes blocks, since an upgrade applies it to existing disks", () => {
+  const env = all.flatMap(({ spec }) => spec?.template?.spec.containers[0].env ?? []);
+  expect(env.filter(({ name }) => name === "MIN_RETAIN_BLOCKS").map(({ value }) => value)).toEqual(["0", "0", "0"]);
+});
+
 it("each Service targets a port that its pods have", () => {
   const pods = all.flatMap(({ spec }) => spec?.template ?? []);
   for (const { metadata, spec } of all.filter(({ kind }) => kind === "Service")) {

@@ -55,8 +55,8 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
-            # The blocks of 174 days, which take 60 % of the volume while the rollup is idle.
-            - { name: MIN_RETAIN_BLOCKS, value: "15000000" }
+            # Keeps all blocks. 15000000 would keep 174 days at one a second, and delete the older ones.
+            - { name: MIN_RETAIN_BLOCKS, value: "0" }
             # For `mojave-node verify-l1`.
             - { name: BITCOIN_URL, value: "http://bitcoin:18443" }
             - { name: BITCOIN_USER, value: mojave }
