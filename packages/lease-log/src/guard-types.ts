@@ -1,7 +1,7 @@
 /** The contract of `guardData`, which keeps a member with damaged data out of service and repairs it. */
 import type { Damage, IntegrityProblem, MemberDigest, Pace, Quarantine } from "@coracle/base/integrity";
 import type { ReplicatedLogOptions } from "./options.ts";
-import type { ClusterTime, OpenReplicatedLog } from "./types.ts";
+import type { ClusterTime, Entry, OpenReplicatedLog, Position } from "./types.ts";
 
 /** How a member reaches the others. It needs that also while its log can't be opened. */
 export type MemberOptions = Pick<
@@ -29,8 +29,24 @@ export interface DataGuardOptions extends MemberOptions {
 
 export type GuardedLogOptions = Omit<ReplicatedLogOptions, keyof MemberOptions | "dir">;
 
+export interface CommittedEntries {
+  /** The entry before these. If the reader knows another epoch at that index, the history has forked. */
+  readonly previous: Position;
+  /** As they were applied: a skipped entry is empty. */
+  readonly entries: readonly Entry[];
+  /** Whether they end with or after the last entry that any primary had acknowledged when the read began. */
+  readonly isComplete: boolean;
+}
+
 /** What `openReplicatedLog` and `DataGuard.openLog` return. */
 export interface MemberLog extends OpenReplicatedLog {
+  /** A random id of the group's data, the same on all members; undefined until this one has joined. */
+  readonly dataId: string | undefined;
+  /**
+   * Reads applied entries from the index `from` on: up to `maxBytes`, but at least one if there is one. Undefined if
+   * they were compacted, or the log ends before `from - 1`. Rejects with `not-primary` unless `canRead()`.
+   */
+  readCommitted(from: number, maxBytes: number): Promise<CommittedEntries | undefined>;
   /** The wall-clock time to put into commands. Cheap. */
   time(): ClusterTime;
   /** For a state machine whose `apply` left entries for later: calls `apply` with them again. */

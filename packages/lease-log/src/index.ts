@@ -15,7 +15,14 @@ export { type BeginLogOptions, beginLog } from "./bootstrap.ts";
 export type { Arbiter, ArbiterRecord, EarlyRules } from "./deprecated.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
 export { guardData } from "./guard.ts";
-export type { DataGuard, DataGuardOptions, GuardedLogOptions, MemberLog, MemberOptions } from "./guard-types.ts";
+export type {
+  CommittedEntries,
+  DataGuard,
+  DataGuardOptions,
+  GuardedLogOptions,
+  MemberLog,
+  MemberOptions,
+} from "./guard-types.ts";
 export { dataIdIn, inSyncOf } from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";

@@ -3,9 +3,11 @@
  * disk space is low.
  */
 import type { Core } from "../core/core.ts";
+import type { Input } from "../core/types.ts";
+import { LeaseLogError } from "../errors.ts";
 import type { LogLimits } from "../options.ts";
 import type { StateMachine } from "../types.ts";
-import type { DiskFullTracker } from "./disk-full.ts";
+import { type DiskFullTracker, isNoSpace } from "./disk-full.ts";
 import type { Settings } from "./settings.ts";
 import type { Storage } from "./storage.ts";
 
@@ -134,3 +136,22 @@ export class Compaction {
     await this.#disk.waitUnlessFull(this.#propose(EMPTY_COMMAND));
   }
 }
+
+/** Runs a compaction, and tells the core of the log's new base. Rejects with `failed`, but not for a full disk. */
+export const compact = (
+  compaction: Compaction,
+  core: Pick<Core, "epochAt">,
+  disk: Pick<DiskFullTracker, "recordFlush">,
+  submit: (input: Input) => void,
+): Promise<void> =>
+  compaction.run().then(
+    (index) => {
+      disk.recordFlush();
+      const epoch = index === undefined ? undefined : core.epochAt(index);
+      if (index !== undefined && epoch !== undefined) submit({ type: "compacted", base: { epoch, index } });
+    },
+    (error: unknown) => {
+      if (isNoSpace(error)) disk.recordFlush(error);
+      else throw new LeaseLogError("failed", `the state can't be flushed: ${String(error)}`, { cause: error });
+    },
+  );

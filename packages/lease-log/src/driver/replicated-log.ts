@@ -4,13 +4,14 @@ import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { EffectBatch, Input, Meta, StepTime } from "../core/types.ts";
 import { corrupt, LeaseLogError } from "../errors.ts";
-import type { MemberLog } from "../guard-types.ts";
+import type { CommittedEntries, MemberLog } from "../guard-types.ts";
 import { answerCall } from "../integrity/peer-calls.ts";
 import type { Candidacy, ClusterTime, LeaderElection, LogStatus, ObservedLease, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
-import { Compaction } from "./compaction.ts";
-import { type DiskFullTracker, isNoSpace } from "./disk-full.ts";
+import { readCommitted } from "./committed.ts";
+import { Compaction, compact } from "./compaction.ts";
+import type { DiskFullTracker } from "./disk-full.ts";
 import { Feeder } from "./feeder.ts";
 import { Handover } from "./handover.ts";
 import { Integrity } from "./integrity.ts";
@@ -118,6 +119,10 @@ export class LogDriver implements MemberLog {
     return this.#storage.sizeBytes;
   }
 
+  get dataId(): string | undefined {
+    return this.#meta.newest.dataId;
+  }
+
   start(): Promise<void> {
     this.#started ??= this.#start();
     return this.#started;
@@ -202,6 +207,11 @@ export class LogDriver implements MemberLog {
 
   canRead(): boolean {
     return this.#requests.canRead();
+  }
+
+  readCommitted(from: number, maxBytes: number): Promise<CommittedEntries | undefined> {
+    const end = this.canRead() ? this.#settings.stateMachine.applied().index : undefined;
+    return readCommitted({ core: this.#core, storage: this.#storage, integrity: this.integrity, end }, from, maxBytes);
   }
 
   time(): ClusterTime {
@@ -344,18 +354,8 @@ export class LogDriver implements MemberLog {
 
   #compact(): void {
     if (this.#requests.failure) return;
-    this.#compaction.run().then(
-      (index) => {
-        this.#diskFull.recordFlush();
-        const epoch = index === undefined ? undefined : this.#core.epochAt(index);
-        if (index !== undefined && epoch !== undefined)
-          this.#stepper.submit({ type: "compacted", base: { epoch, index } });
-      },
-      (error: unknown) => {
-        if (isNoSpace(error)) this.#diskFull.recordFlush(error);
-        else if (!this.#stopped)
-          this.#fail(new LeaseLogError("failed", `the state can't be flushed: ${String(error)}`, { cause: error }));
-      },
+    compact(this.#compaction, this.#core, this.#diskFull, (input) => this.#stepper.submit(input)).catch(
+      (error: LeaseLogError) => void (this.#stopped || this.#fail(error)),
     );
   }
 
