@@ -11,9 +11,15 @@ import { FIRST_DIRECTORY, MAIN_DB } from "../store/databases/directory.ts";
 import { keyIn, physicalDbOf } from "../store/databases/physical-db-rows.ts";
 import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
-import { decodeSnapshot } from "../store/snapshot.ts";
+import { decodeSnapshot, type SnapshotPart } from "../store/snapshot.ts";
 
 export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerator<SnapshotRows> {
+  const keysOf = keysFilter();
+  for await (const part of decodeSnapshot(snapshot)) yield* keysOf(part);
+}
+
+/** Like `keysIn`, for the frames of one snapshot in turn. */
+export function keysFilter(): (part: SnapshotPart) => Generator<SnapshotRows> {
   let { areas: physicalDbs } = FIRST_DIRECTORY;
   const owners = new Set<number | undefined>();
   const keysOf = function* (physicalDb: number, rows: readonly Row[]): Generator<SnapshotRows> {
@@ -22,7 +28,7 @@ export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerat
     for (const { stored } of rows) owners.add(collectionIdIn(stored));
     yield { database, rows };
   };
-  for await (const part of decodeSnapshot(snapshot)) {
+  return function* (part) {
     if ("header" in part) {
       physicalDbs = part.header.areas ?? physicalDbs;
       yield part;
@@ -31,7 +37,7 @@ export async function* keysIn(snapshot: AsyncIterable<Uint8Array>): AsyncGenerat
       for (const [physicalDb, rows] of byPhysicalDb(part.parts)) yield* keysOf(physicalDb, rows);
       yield { parts: part.parts.filter(({ key }) => owners.has(collectionIdOf(key)) || isMetadataKey(key)) };
     }
-  }
+  };
 }
 
 function byPhysicalDb(parts: readonly Row[]): ReadonlyMap<number, readonly Row[]> {

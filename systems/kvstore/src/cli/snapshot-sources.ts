@@ -50,7 +50,7 @@ async function* chunksOf(client: Client, blame: (cause: unknown) => unknown): As
   }
 }
 
-function positionIn(reply: Reply): Pick<Snapshot, "epoch" | "index"> {
+export function positionIn(reply: Reply): Pick<Snapshot, "epoch" | "index"> {
   const match = reply instanceof SimpleString && /^SNAPSHOT (\d+) (\d+)$/.exec(reply.text);
   if (!match) throw new KvStoreError("protocol", "The server does not know SNAPSHOT. Is it a kvstore of this version?");
   return { epoch: Number(match[1]), index: Number(match[2]) };

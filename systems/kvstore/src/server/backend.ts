@@ -1,7 +1,7 @@
 /** The interface through which the Redis server reaches its member's store, replicated log and disk. */
 
 import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
-import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
+import type { LogStatus, MemberLog, ReplicatedLog } from "@coracle/lease-log";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
@@ -14,7 +14,8 @@ export interface Backend {
   readonly log: Pick<
     ReplicatedLog,
     "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
-  >;
+  > &
+    Partial<Pick<MemberLog, "dataId" | "readCommitted">>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;

@@ -12,7 +12,16 @@
 
 import { allocate } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
-import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "./bytes.ts";
+import {
+  ByteReader,
+  sizedLength,
+  uint48At,
+  varintAt,
+  varintEnd,
+  varintSize,
+  writeSized,
+  writeVarint,
+} from "./bytes.ts";
 
 const VERSION = 1;
 const HEADER_BYTES = 7;
@@ -109,6 +118,22 @@ export function decodeEntry(bytes: Uint8Array): DecodedEntry {
   const operations: DecodedOperation[] = [];
   while (!reader.atEnd) operations.push(readOperation(reader));
   return { timeMs, operations };
+}
+
+/** Undefined for the empty entries that the log itself makes. */
+export const timeOfEntry = (entry: Uint8Array): number | undefined =>
+  entry.length < HEADER_BYTES ? undefined : uint48At(entry, 1);
+
+/** Whether the code of one of the entry's operations passes the test. Far cheaper than decoding the entry. */
+export function hasOperation(entry: Uint8Array, test: (code: number) => boolean): boolean {
+  for (let at = HEADER_BYTES; at < entry.length; ) {
+    const code = entry[at] as number;
+    if (code !== IN_DATABASE && test(code)) return true;
+    let left = varintAt(entry, at + 1);
+    for (at = varintEnd(entry, at + 1); left > 0 && at < entry.length; left--)
+      at = varintEnd(entry, at) + varintAt(entry, at);
+  }
+  return false;
 }
 
 /** Whether the entry's first operation is this encoded one. */

@@ -89,11 +89,13 @@ export interface LmdbFile {
   close(): Promise<void>;
 }
 
-export function openLmdb(dir: string): LmdbFile {
+/** With `noSync`, nothing is durable. Other threads that open the file meanwhile inherit that. */
+export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
   const env: RootDatabase<Buffer, Buffer> = open({
     ...TABLE_OPTIONS,
     path: dir,
     noSubdir: false,
+    noSync,
     maxDbs: 16,
     maxReaders: 64,
     // Windows would make the file as large as the map.

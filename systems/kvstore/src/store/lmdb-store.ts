@@ -104,6 +104,7 @@ export class LmdbStore implements Store {
     this.hasHadShardsFormat = hasShardsFormat(this.#space.parts);
     this.#stagedRestore = new StagedRestore(this.#space, this.#stagedSpace, state);
     this.#writer = new LmdbWriter(dir);
+    if (options.isScratch) this.#writer.raisePriority(Number.POSITIVE_INFINITY);
     this.#writeBehind = new WriteBehind(layers, this.#writer, state, {
       delayMs: writeDelayMs,
       disk,

@@ -95,8 +95,8 @@ export class LmdbWriter {
   }
 
   /** Gives the writes that begin in the near future normal priority. */
-  raisePriority(): void {
-    this.#urgentUntil = performance.now() + PRIORITY_BOOST_MS;
+  raisePriority(forMs = PRIORITY_BOOST_MS): void {
+    this.#urgentUntil = Math.max(this.#urgentUntil, performance.now() + forMs);
   }
 
   /**

@@ -8,6 +8,7 @@ import type { Group } from "../command-flags.ts";
 import type { ScanCursors } from "../cursors.ts";
 import type { Command } from "../session/command.ts";
 import { ACL_COMMAND } from "./acl.ts";
+import { ARCHIVE_COMMAND } from "./archive.ts";
 import { BIT_COMMANDS } from "./bits.ts";
 import { blockingCommands } from "./blocking.ts";
 import { CLOCK_COMMAND } from "./clock.ts";
@@ -75,7 +76,7 @@ export const COMMANDS: readonly Command[] = withOneShape([
     commandCommand(() => COMMANDS),
   ),
   ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, MODULE_COMMAND),
-  ...inGroup("server", STAGED_RESTORE_COMMAND, CLOCK_COMMAND),
+  ...inGroup("server", STAGED_RESTORE_COMMAND, ARCHIVE_COMMAND, CLOCK_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ]);
 

@@ -30,11 +30,11 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
   });
 
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
-async function snapshot(session: Session): Promise<Reply> {
+export async function sendSnapshot(session: Session, kind: "backup" | "snapshot"): Promise<Reply> {
   const { store } = session.server.backend;
   const damaged = checkIntact(session.server.backend);
   if (damaged) return damaged;
-  const copy = await store.backup().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
+  const copy = await store[kind]().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
   if (!copy) return LOADING;
   const { at: position, chunks } = copy;
   // Of several in a transaction, only the last is streamed. The others must release their pages of the data file.
@@ -142,7 +142,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     flags: ["readonly", "admin", "all-keys"],
     summary: "Streams a consistent copy of all data, for backups.",
     isAsync: true,
-    run: snapshot,
+    run: (session) => sendSnapshot(session, "backup"),
   }),
   sessionCommand({
     name: "status",

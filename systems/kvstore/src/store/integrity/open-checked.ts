@@ -12,6 +12,8 @@ export interface DamageOptions {
   readonly onDamage?: ((damage: Damage) => void) | undefined;
   /** Open the file unchecked, and go on writing to it after damage was met. Default: false. */
   readonly ignoreDamage?: boolean | undefined;
+  /** The data is of no use after this process: it is never synced, and opened unchecked. Default: false. */
+  readonly isScratch?: boolean | undefined;
 }
 
 interface CheckedFile {
@@ -20,9 +22,12 @@ interface CheckedFile {
   closed(): Promise<void>;
 }
 
-export async function openChecked(dir: string, { ignoreDamage }: DamageOptions): Promise<CheckedFile> {
-  const guard = ignoreDamage ? undefined : await checkBeforeOpen(dir, FILE_CHECKS);
-  const lmdb = openLmdb(dir);
+export async function openChecked(
+  dir: string,
+  { ignoreDamage, isScratch = false }: DamageOptions,
+): Promise<CheckedFile> {
+  const guard = ignoreDamage || isScratch ? undefined : await checkBeforeOpen(dir, FILE_CHECKS);
+  const lmdb = openLmdb(dir, { noSync: isScratch });
   // A background task that meets damage may end the process before the damage is on record.
   lmdb.onDamage(() => guard?.suspect());
   try {
@@ -31,7 +36,7 @@ export async function openChecked(dir: string, { ignoreDamage }: DamageOptions):
     readPosition(lmdb.meta, dir);
     if (guard?.isFullyChecked) await checkExpiries(lmdb, createPace(1));
     // LMDB syncs the content of a new file, but not its name.
-    await Promise.all([dir, dirname(dir)].map(syncPath));
+    if (!isScratch) await Promise.all([dir, dirname(dir)].map(syncPath));
     return { lmdb, closed: async () => guard?.closed() };
   } catch (error) {
     await lmdb.close();

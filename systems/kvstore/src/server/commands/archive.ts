@@ -1,0 +1,130 @@
+/** ARCHIVE: what the backup agent (../../archive) asks a member. The member keeps no state for it, and never waits. */
+import type { Entry, Position } from "@coracle/lease-log";
+import { allocate } from "../../buffers.ts";
+import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
+import { ownSlots } from "../../shards/record.ts";
+import type { SlotRanges } from "../../shards/slot.ts";
+import type { Endpoint } from "../../shards/topology.ts";
+import type { Shards } from "../../shards/types.ts";
+import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "../../store/bytes.ts";
+import { canReadNow, checkIntact, failureReply } from "../access.ts";
+import { activeShards, type Backend } from "../backend.ts";
+import type { Args } from "../command.ts";
+import type { SessionCommand } from "../session/command.ts";
+import type { Session } from "../session/session.ts";
+import { container } from "./container.ts";
+import { sendSnapshot } from "./server.ts";
+
+/** Clients wait while a batch is checked and copied, which takes about a millisecond at this size. */
+export const MAX_BATCH_BYTES = 1024 * 1024;
+
+/** The reply to ARCHIVE MEMBER, as JSON. */
+export interface MemberReport {
+  readonly id: string;
+  readonly shard: number;
+  /** Absent until the member, or its shard, has joined a store. */
+  readonly store: string | undefined;
+  /** `primary` only while no other member can be, and `replica` only while it is in sync. */
+  readonly role: "primary" | "replica" | "none";
+  readonly applied: Position;
+  /** Those of its shard. Absent in a store without shards, and until the shard has joined. */
+  readonly slots: SlotRanges | undefined;
+  /** Whether its shard has never had slots while nobody serves some, as after the loss of all its disks. */
+  readonly mayHaveLostData: boolean;
+  /** The shards that have slots or may get some. */
+  readonly shards: readonly number[];
+  /** The members of all shards. Kubernetes tells a member of a new address long before DNS caches expire. */
+  readonly members: readonly (Endpoint & { readonly shard: number })[];
+}
+
+function reportOf(backend: Backend): MemberReport {
+  const { log, store, shards: { topology } = {} } = backend;
+  const { id, role, inSync } = log.status();
+  const shards = activeShards(backend);
+  const record = store.isRestoring ? undefined : store.ownership.record;
+  const hasHadSlots = record !== undefined && (record.claims.length > 0 || record.incoming !== undefined);
+  const isReplica = role === "replica" && inSync.includes(id) && !store.isRestoring && !backend.dataProblem?.();
+  return {
+    id,
+    shard: topology?.shard ?? 0,
+    store: shards ? record?.storeId : log.dataId,
+    role: canReadNow(backend) ? "primary" : isReplica ? "replica" : "none",
+    applied: store.applied(),
+    slots: record && ownSlots(record),
+    mayHaveLostData: shards !== undefined && !hasHadSlots && shards.progress().slotsUnavailable > 0,
+    shards: shards ? shardsInUse(shards) : [0],
+    members: (topology?.groups() ?? []).flatMap(({ shard, members }) =>
+      members.map(({ client }) => ({ ...client, shard })),
+    ),
+  };
+}
+
+/** A shard whose pods are still pending has nothing to archive, and must not hold back the others. */
+function shardsInUse(shards: Shards): readonly number[] {
+  const progress = shards.progress();
+  const present = shards.topology.groups().map(({ shard }) => shard);
+  return progress.shards
+    .filter(
+      ({ shard, slots, isBusy, isReachable }) =>
+        slots > 0 || isBusy || progress.slotsUnavailable > 0 || (isReachable && present.includes(shard)),
+    )
+    .map(({ shard }) => shard);
+}
+
+/**
+ * ARCHIVE LOG from max-bytes. Answers the epoch of the entry before `from`; the time; 1 if no later entry than these
+ * was acknowledged before that time; and the packed entries. Answers null if the log does not reach to `from`.
+ */
+async function readLog({ server: { backend } }: Session, args: Args): Promise<Reply> {
+  const [from = 0, maxBytes = 0] = args.slice(1).map((arg) => (arg.length < 16 ? Number(String(arg)) : 0));
+  if (![from, maxBytes].every((value) => Number.isSafeInteger(value) && value > 0)) return NOT_AN_INTEGER;
+  const damaged = checkIntact(backend);
+  if (damaged) return damaged;
+  if (!backend.log.readCommitted) return new ReplyError("ERR this server keeps no log");
+  // Before the log checks that it leads: after a pause of this process, a later time could be a successor's.
+  const nowMs = backend.store.clockMs();
+  try {
+    const read = await backend.log.readCommitted(from, Math.min(maxBytes, MAX_BATCH_BYTES));
+    return read ? [read.previous.epoch, nowMs, Number(read.isComplete), packEntries(read.entries)] : null;
+  } catch (error) {
+    return failureReply(backend, error);
+  }
+}
+
+/** Each entry is its epoch as a varint, and its length-prefixed command. */
+function packEntries(entries: readonly Entry[]): Buffer {
+  const packed = allocate(
+    entries.reduce((sum, { epoch, command }) => sum + varintSize(epoch) + sizedLength(command), 0),
+  );
+  let at = 0;
+  for (const { epoch, command } of entries) at = writeSized(packed, command, writeVarint(packed, epoch, at));
+  return packed;
+}
+
+export function unpackEntries(from: number, packed: Uint8Array): readonly Entry[] {
+  const entries: Entry[] = [];
+  for (const reader = new ByteReader(packed); !reader.atEnd; )
+    entries.push({ epoch: reader.varint(), index: from + entries.length, command: reader.sized() });
+  return entries;
+}
+
+const { subcommands, run } = container<Session, [], Promise<Reply>>("archive", {
+  MEMBER: { arity: 2, run: ({ server }) => JSON.stringify(reportOf(server.backend)) },
+  // Unlike SNAPSHOT's, this copy has all that later entries may refer to: an unfinished restore, and slots in a move.
+  BASE: { arity: 2, run: (session) => sendSnapshot(session, "snapshot") },
+  LOG: { arity: 4, run: readLog },
+});
+
+const IN_MULTI = new ReplyError("ERR ARCHIVE is not allowed inside MULTI");
+
+export const ARCHIVE_COMMAND: SessionCommand = {
+  kind: "session",
+  name: "archive",
+  arity: -2,
+  // Not `readonly`: a user with +@read must not see deleted values, or other users' password hashes.
+  flags: ["admin", "all-keys"],
+  summary: "Serves base backups and the log to the backup agent.",
+  insideMulti: true,
+  subcommands,
+  run: (session, args) => (session.transaction.isOpen ? IN_MULTI : run(session, args)),
+};
