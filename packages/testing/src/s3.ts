@@ -88,7 +88,9 @@ async function startWeed(env: S3Server["env"]) {
     ...[`-filer.localSocket=${dir}/filer.sock`, `-s3.localSocket=${dir}/s3.sock`],
     ...PORT_FLAGS.map((flag, at) => `${flag}=${ports[at]}`),
   ];
-  const child = spawn(weed, args, { cwd: dir, env: { ...env, HOME: dir }, stdio: ["ignore", "ignore", "pipe"] });
+  // In its first 15 seconds, SeaweedFS blocks writes that need a second volume.
+  const settings = { ...env, HOME: dir, WEED_MASTER_VOLUME_GROWTH_COPY_1: "1" };
+  const child = spawn(weed, args, { cwd: dir, env: settings, stdio: ["ignore", "ignore", "pipe"] });
   const exited = once(child, "exit");
   const stop = async (): Promise<void> => {
     child.kill("SIGKILL");
