@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { releasePlan } from "../release/plan.mjs";
+import { outdatedFiles, releaseOf } from "../release/version.mjs";
 
 const url = "https://git.example/owner/name";
 
@@ -55,3 +56,15 @@ it("a release can publish the root package under another name", () => {
   );
   expect(packages.map(({ manifest }) => manifest.name)).toEqual(["a", "@me/whole"]);
 });
+
+it.runIf(existsSync(join(root, ".git")))(
+  "packages, manifests and guides name this release, and follow the next",
+  () => {
+    expect(outdatedFiles(root, releaseOf(root))).toEqual([]);
+    const next = outdatedFiles(root, "9.0.0-rc.1");
+    const textOf = (file: string) => next.find(({ path }) => path === file)?.text;
+    expect(textOf("systems/kvstore/k8s/statefulset.yaml")).toContain("image: coracle/kvstore:9.0.0-rc.1\n");
+    for (const file of ["packages/cli/package.json", "systems/blockchain/k8s/Kustomization"])
+      expect(textOf(file)).not.toContain(releaseOf(root));
+  },
+);

@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { releaseOf } from "../version.mjs";
 
 export const root = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -47,6 +48,13 @@ function namedInManifests(systems = readdirSync(join(root, "systems"))) {
         for (const [, name] of readFileSync(join(root, "systems", system, "k8s", file), "utf8").matchAll(
           /\bimage: (\S+)/g,
         ))
-          names.add(name);
+          for (const each of tagsOf(name)) names.add(each);
   return [...names].sort();
+}
+
+/** Two images also keep the unnumbered tag that tutorials and users' manifests name. */
+function tagsOf(name) {
+  const [repository] = name.split(":");
+  const former = { "blockchain-node": "latest", whitewater: "1" }[repository];
+  return former ? [`${repository}:${releaseOf(root)}`, `${repository}:${former}`] : [name];
 }

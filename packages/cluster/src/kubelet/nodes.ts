@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { availableParallelism, cpus, hostname, machine, release, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
+import { packageVersion } from "@coracle/base/cli";
 import type { Node, NodeCondition } from "kubernetes-types/core/v1.js";
 import { ignoreAlreadyExists } from "../machinery/errors.ts";
 import { microTimestamp, timestamp } from "../machinery/time.ts";
@@ -156,7 +157,7 @@ function nodeStatus(name: string, address: string, before: readonly NodeConditio
     nodeInfo: {
       architecture: architecture(),
       bootID: hostFile("/proc/sys/kernel/random/boot_id"),
-      containerRuntimeVersion: "coracle://0.1.0",
+      containerRuntimeVersion: `coracle://${packageVersion("../../package.json", import.meta.url)}`,
       kernelVersion: release(),
       kubeProxyVersion: "",
       kubeletVersion: "v1.36.0",

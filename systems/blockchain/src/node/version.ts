@@ -1,2 +1,4 @@
+import { packageVersion } from "@coracle/base/cli";
+
 /** The program's version. */
-export const VERSION = "0.1.0";
+export const VERSION = packageVersion("../../package.json", import.meta.url);

@@ -1,4 +1,5 @@
 /** The dependencies and options of the P2P network, with their defaults. */
+import { packageVersion } from "@coracle/base/cli";
 import type { Logger } from "@coracle/pod";
 import type { Chain } from "../chain/types.ts";
 import type { FilterIndex } from "../indexes/types.ts";
@@ -90,7 +91,7 @@ export const NETWORK_DEFAULTS = {
   takesTransactions: true,
   minimumWork: 0n,
   banMs: 24 * 3_600_000,
-  userAgent: "/Coracle:0.1.0/",
+  userAgent: `/Coracle:${packageVersion("../../package.json", import.meta.url)}/`,
   clock: systemNetClock,
 };
 

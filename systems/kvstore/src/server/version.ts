@@ -1,2 +1,4 @@
+import { packageVersion } from "@coracle/base/cli";
+
 /** The versions that the server reports. Clients use `redis` to decide which commands they can send. */
-export const VERSION = { kvstore: "0.1.0", redis: "7.4.1" } as const;
+export const VERSION = { kvstore: packageVersion("../../package.json", import.meta.url), redis: "7.4.1" } as const;
