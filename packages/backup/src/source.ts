@@ -27,6 +27,8 @@ export interface LogBatch {
   readonly events: readonly LogEvent[];
   /** Set if the batch reaches the log's end: no later entry was acknowledged by this time, on the entries' clock. */
   readonly completeAtMs?: number | undefined;
+  /** False if the entries are only housekeeping, such as a new leader's. Default: whether any entry has data. */
+  readonly hasWrites?: boolean | undefined;
 }
 
 /** What a base backup holds. It is stored unencrypted. */
@@ -60,6 +62,8 @@ export interface BackupSource extends AsyncDisposable {
    * is no longer kept, or is not part of the shard's history.
    */
   readLog?(shard: number, after: Position, signal: AbortSignal): Promise<LogBatch>;
+  /** The last committed entry. With it, the log is archived already while the first base backup is taken. */
+  logEnd?(shard: number, signal: AbortSignal): Promise<Position>;
 }
 
 /** A shard's base backup and the archived log after it. Reading throws `missing`, `damaged` or `wrong-key`. */
