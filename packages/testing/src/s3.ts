@@ -66,6 +66,8 @@ export async function startS3Server(): Promise<S3Server> {
       // The first write waits until SeaweedFS has made the bucket's volumes.
       const probe = { Bucket, Key: "probe" };
       await until(() => admin.putObject({ ...probe, Body: "x" }).then(Boolean, () => false), "a writable bucket");
+      // The second waits until its warm-up of 15 seconds is over.
+      await admin.putObject({ ...probe, Body: "x" });
       await admin.deleteObject(probe);
       return `s3://${Bucket}?endpoint=http://${HOST}:${(proxy.address() as AddressInfo).port}`;
     },
@@ -88,7 +90,6 @@ async function startWeed(env: S3Server["env"]) {
     ...[`-filer.localSocket=${dir}/filer.sock`, `-s3.localSocket=${dir}/s3.sock`],
     ...PORT_FLAGS.map((flag, at) => `${flag}=${ports[at]}`),
   ];
-  // In its first 15 seconds, SeaweedFS blocks writes that need a second volume.
   const settings = { ...env, HOME: dir, WEED_MASTER_VOLUME_GROWTH_COPY_1: "1" };
   const child = spawn(weed, args, { cwd: dir, env: settings, stdio: ["ignore", "ignore", "pipe"] });
   const exited = once(child, "exit");
