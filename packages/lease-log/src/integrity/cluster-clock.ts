@@ -30,15 +30,20 @@ export class ClusterClock {
   #hasMajority = false;
   #polledAt = -Infinity;
   #wasOverruled = false;
+  /** Every write asks for the time, so each millisecond is checked only once. */
+  #checked: ClusterTime | undefined;
 
   constructor(deps: Dependencies) {
     this.#deps = deps;
   }
 
   time(): ClusterTime {
-    const [wall, now] = [this.#deps.wallClock(), this.#deps.clock.now()];
+    const wall = this.#deps.wallClock();
+    if (wall === this.#checked?.nowMs) return this.#checked;
+    const now = this.#deps.clock.now();
     const witnesses = this.#readings.size;
-    if (agree(wall - now, this.#confirmed)) return { nowMs: wall, isConfirmed: true, witnesses };
+    this.#checked = agree(wall - now, this.#confirmed) ? { nowMs: wall, isConfirmed: true, witnesses } : undefined;
+    if (this.#checked) return this.#checked;
     // If nothing says who is right, take the earliest clock: what has expired can't be brought back.
     const offset = this.#confirmed ?? Math.min(wall - now, ...this.#offsets);
     return { nowMs: Math.round(now + offset), isConfirmed: this.#hasMajority, witnesses };
@@ -67,6 +72,7 @@ export class ClusterClock {
   }
 
   #vote(): void {
+    this.#checked = undefined;
     const own = this.#ownOffset;
     const all = [own, ...this.#offsets];
     const votesFor = (offset: number) => all.filter((other) => agree(offset, other)).length;

@@ -293,6 +293,7 @@ export class LmdbStore implements Store {
     if (decoded instanceof ReplyError) return [decoded];
     if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.now = this.#timeMs;
+    this.#space.savepoint.reportsWrites = this.isListening();
     return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
   }
 

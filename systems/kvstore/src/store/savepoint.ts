@@ -30,6 +30,8 @@ interface Notification {
 }
 
 export class Savepoint implements KeyspaceSavepoint {
+  /** If false, the listener hears only of what it counts: removals and expired fields. */
+  reportsWrites = true;
   readonly #space: Owner;
   readonly #keys: LayeredRows;
   readonly #parts: LayeredRows;
@@ -60,6 +62,7 @@ export class Savepoint implements KeyspaceSavepoint {
     isNew: boolean,
     database?: number,
   ): void {
+    if (stored && !this.reportsWrites && !operation?.expiredFields) return;
     const { onChange } = this.#space;
     if (!onChange || !this.#isOpen) {
       onChange?.(key, stored, operation, isNew, database);

@@ -54,7 +54,7 @@ export interface Store extends StateMachine {
   readonly ownership: SlotOwnership;
   /** Called at once after entries or a snapshot have changed `ownership.record`. */
   onRecord: (() => void) | undefined;
-  /** Whether `onChange` has anything to do now. If not, it is not called for a precomputed entry. */
+  /** Whether `onChange` has anything to do now. If not, it is not called for a precomputed entry or a plain write. */
   isListening: () => boolean;
   /** Whether to tell `onChange` which keys are new. */
   tellsNew: boolean;
