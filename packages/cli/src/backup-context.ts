@@ -4,7 +4,7 @@ import type { BackupContext, BackupModule } from "@coracle/backup";
 import { officialConfig } from "./connect.ts";
 import { namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
-import { pipeInPod } from "./pod-streams.ts";
+import { forwardPorts, pipeInPod } from "./pod-streams.ts";
 import type { System } from "./systems.ts";
 
 export const backupModuleOf = async ({ backup }: System): Promise<BackupModule | undefined> =>
@@ -21,7 +21,12 @@ export async function backupContextOf(
     const ended = await pipeInPod(config, { namespace, pod, container, command, ...streams });
     return { code: ended.code, stderr: ended.output, said: ended.output }; // Former name
   };
-  return withLog({ kube: deployment.kube, namespace, pipe, ...(timeoutMs !== undefined && { timeoutMs }) }, log);
+  const forwardPort = async (pod: string, port: number) => {
+    const forwards = await forwardPorts(config, namespace, [pod], port);
+    return { ...forwards.reach(pod, port), stop: () => forwards.stop() };
+  };
+  const access = { kube: deployment.kube, namespace, pipe, forwardPort };
+  return withLog({ ...access, ...(timeoutMs !== undefined && { timeoutMs }) }, log);
 }
 
 export function withLog(context: Omit<BackupContext, "log" | "say">, log: BackupContext["log"]): BackupContext {

@@ -26,7 +26,7 @@ try {
   await createProgram().parseAsync();
 } catch (error) {
   const { name, message, stack, exitCode } = error as Error & { exitCode?: number };
-  const isExpected = /^(Cli|Kube|Drill|Mezo|Mojave|Whitewater)Error$/.test(name);
+  const isExpected = /^(Cli|Kube|Drill|Backup|Blockchain|KvStore|Mezo|Mojave|Whitewater)Error$/.test(name);
   process.stderr.write(`${isExpected ? message : stack}\n`);
   process.exitCode = exitCode ?? 1;
 }

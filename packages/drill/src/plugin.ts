@@ -126,6 +126,6 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * The largest and slowest legal requests, for the fault `heavy`, which is refused without this. They write only keys
    * that begin with `prefix`.
    */
-  heavy?(access: Access, leader: Member, prefix: string): HeavyWork;
+  heavy?(access: Access, leader: Member, prefix: string): HeavyWork | Promise<HeavyWork>;
   readonly shards?: ShardsPlugin;
 }

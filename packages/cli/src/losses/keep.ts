@@ -82,7 +82,7 @@ async function keepData(
   const module = await backupModuleOf(system);
   if (!module) throw new CliError("it has no backup module");
   const parent = await openKeptDir(clusterRef.home);
-  const saved = await module.save(context, { parent, withKeys });
+  const saved = await module.save(context, { parent, withKeys, allowMissingSlots: true });
   if (!("folder" in saved) || typeof saved.folder !== "string")
     return { kind: "data", folder: parent, text: saved.text };
   const folder = resolve(parent, saved.folder);

@@ -11,7 +11,7 @@ export const heavy: Fault = {
   endsTerm: false,
   summary: "the largest and slowest legal requests: no member may restart, and the leader must stay",
   async inject({ plugin, context, leader, pods, newLeaders, waitFor, log }) {
-    const work = plugin.heavy?.(context.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
+    const work = await plugin.heavy?.(context.access, leader, `drill:heavy:${randomUUID().slice(0, 8)}:`);
     if (!work) throw new DrillError("impossible", "this system names no heavy requests");
     const podsBefore = pods();
     let findings: HeavyFindings = { requests: [], peakMemoryBytes: {} };
