@@ -68,6 +68,7 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
   await bitcoin.createWallet();
   const env = {
     HEALTH_PORT: "0",
+    BRIDGE_ALLOW_SINGLE_KEY: "true",
     ETHREX_NETWORK: network,
     ETHREX_DATADIR: join(dir, "sequencer"),
     BITCOIN_URL: await calledMain(bitcoin.address.url),

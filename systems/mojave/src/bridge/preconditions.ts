@@ -1,12 +1,13 @@
 /**
- * The preconditions for a bridge: the withdrawal contract, and on mainnet no unbacked coins. A rollup that fails them
- * gets no address, so that nobody deposits.
+ * The preconditions for a bridge: the withdrawal contract, and on mainnet a multisig and no unbacked coins. A rollup
+ * that fails them gets no address, so that nobody deposits.
  */
 import { areEqual, EMPTY_CODE_HASH, type StateReader } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import type { Term } from "../leader/task.ts";
 import { hasTestCoins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
+import type { Records } from "../records/records.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 export const NO_CONTRACT =
@@ -16,6 +17,10 @@ export const NO_CONTRACT =
 const UNBACKED =
   "The bridge is off: this rollup has test coins or coins from its genesis, which could be withdrawn as the depositors' real bitcoin. " +
   "Begin a rollup without them, or set BRIDGE_ALLOW_UNBACKED=true if you answer for them.";
+
+const SINGLE_KEY =
+  "The bridge is off: without CUSTODY, one key would hold all deposits, and it is on every sequencer and in every backup. " +
+  "Set CUSTODY and SIGNER_URLS, or BRIDGE_ALLOW_SINGLE_KEY=true if you accept that.";
 
 export const hasContract = (state: StateReader): boolean =>
   !areEqual(state.account(WITHDRAWALS_ADDRESS)?.codeHash ?? EMPTY_CODE_HASH, EMPTY_CODE_HASH);
@@ -40,4 +45,12 @@ export async function requirePreconditions(
   if (bitcoinChain !== "main" || !isUnbacked || backing.allowsUnbacked) return;
   if (hasAddress) await record([[recordNames.bridgeAddress, undefined]]);
   throw new MojaveError("config", UNBACKED);
+}
+
+/** Throws `config` on mainnet, unless the bridge has begun: people may then know its address, or wait for their coins. */
+export function refuseNewSingleKeyBridge(records: Records, bitcoinChain: string): void {
+  if (bitcoinChain !== "main" || records.get(recordNames.bridgeLocator)) return;
+  // Records that were rebuilt from Bitcoin have no locator.
+  const [deposit] = records.list(recordNames.deposit(""), { limit: 1 });
+  if (!deposit && !records.get(recordNames.activation)) throw new MojaveError("config", SINGLE_KEY);
 }

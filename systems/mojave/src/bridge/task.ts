@@ -9,7 +9,7 @@ import { onSameChain } from "../settlement/same-chain.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
 import { MAX_INPUTS } from "./plan.ts";
-import { type BackingOptions, requirePreconditions } from "./preconditions.ts";
+import { type BackingOptions, refuseNewSingleKeyBridge, requirePreconditions } from "./preconditions.ts";
 import { rollupOf } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import { openWallet } from "./wallet.ts";
@@ -31,6 +31,8 @@ export interface BridgeOptions extends BackingOptions {
   readonly maxInputs?: number;
   /** The first block that a new bridge reads. Default: a day before the rollup's oldest block. */
   readonly startHeight?: number | undefined;
+  /** Whether a bridge may begin on mainnet without a multisig. Default: false. */
+  readonly allowsSingleKey?: boolean | undefined;
   /** Whether a standby sequencer runs the first version, and could take over. Default: false. */
   readonly hasOlderStandby?: () => boolean;
   /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
@@ -76,6 +78,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
       let current: { readonly custody: CustodyConfig | undefined; readonly bridge: Bridge } | undefined;
       while (!signal.aborted) {
         const custody = await options.custody?.(term, chain);
+        if (!custody && !options.allowsSingleKey) refuseNewSingleKeyBridge(records, chain);
         if (!current || current.custody !== custody) current = { custody, bridge: open(custody) };
         if (await current.bridge.round()) continue;
         onWorking?.();

@@ -63,6 +63,12 @@ export const SETTLEMENT_OPTIONS = {
     help: "run the bridge on Bitcoin's main network although the rollup has test coins or coins from its genesis",
     default: false,
   }),
+  "bridge.allowSingleKey": setting.boolean({
+    placeholder: "<boolean>",
+    env: "BRIDGE_ALLOW_SINGLE_KEY",
+    help: "begin a bridge on Bitcoin's main network without CUSTODY, so that the sequencers' key holds all deposits",
+    default: false,
+  }),
   "bridge.startHeight": setting.integer({
     placeholder: "<height>",
     env: "BRIDGE_START_HEIGHT",

@@ -197,6 +197,18 @@ describe("the bridge refuses", () => {
     expect([...fixture.term.records.copy()]).toEqual(before);
   });
 
+  it("mainnet without a multisig, unless the operator allows that or the bridge has begun", async ({ fixture }) => {
+    const first = testTerm(fixture.node.chain);
+    const bitcoin = named("main");
+    await expect(createBridge({ bitcoin }).run(first)).rejects.toThrow("one key would hold all deposits");
+    expect(bridgeStatus(first.records, first.chain).address).toBeUndefined();
+    for (const allowsSingleKey of [true, false]) {
+      const term = first.next();
+      await createBridge({ bitcoin, allowsSingleKey }).run(term, term.end);
+      expect(bridgeStatus(term.records, term.chain).address).toMatch(/^bc1p/);
+    }
+  });
+
   it.for([
     ["test coins", { testCoins: 1n }],
     ["coins from its genesis", { hasGenesisCoins: true }],
@@ -206,7 +218,7 @@ describe("the bridge refuses", () => {
     const options = { bitcoin: named("main"), ...given };
     await expect(createBridge(options).run(term)).rejects.toThrow("real bitcoin");
     expect(bridgeStatus(term.records, term.chain).address).toBeUndefined();
-    const running = createBridge({ ...options, allowsUnbacked: true }).run(term);
+    const running = createBridge({ ...options, allowsUnbacked: true, allowsSingleKey: true }).run(term);
     await expect.poll(() => bridgeStatus(term.records, term.chain).address).toMatch(/^bc1p/);
     term.end();
     await running.catch(() => undefined);
