@@ -1,11 +1,13 @@
 /** The commands and options of `mojave-signer`. */
+
+import { pipeline } from "node:stream/promises";
 import { joinHostPort } from "@coracle/base/address";
 import { Command } from "commander";
 import type { SignerStatus } from "../custody/client.ts";
 import { MojaveError } from "../errors.ts";
 import { textOf } from "../operator/client.ts";
 import { addOptions } from "../options/table.ts";
-import { importKey, keyText, readKey, readOrCreateKey } from "../signer/key.ts";
+import { exportText, importKey, markExported, readKey, readOrCreateKey } from "../signer/key.ts";
 import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
 import { startServer, stopDaemon } from "./background.ts";
 import { runCommandLine } from "./command-line.ts";
@@ -28,7 +30,6 @@ const COMMANDS: readonly SignerCommand[] = [
     "prints the public key; creates the key if there is none",
     async ({ keyFile }) => (await readOrCreateKey(keyFile)).publicKey,
   ],
-  ["export-key", "writes the private key to standard output, for a copy that you keep apart", exportKey],
   ["import-key", "takes a private key from standard input; the former one is kept beside it", replaceKey],
   [
     "stop",
@@ -49,15 +50,24 @@ export function runSignerProgram(argv: readonly string[]): Promise<number> {
       .command(name)
       .description(help)
       .action(async () => void process.stdout.write(`${await run(root.opts<SignerSettings>())}\n`));
+  root
+    .command("export-key")
+    .description("writes the private key to standard output, for a copy that you keep apart")
+    .option("--with-custody", "adds CUSTODY, without which the key can't spend the coins")
+    .action(({ withCustody }) => exportKey(root.opts<SignerSettings>(), withCustody === true));
   return runCommandLine(root, argv);
 }
 
-async function exportKey({ keyFile }: SignerSettings): Promise<string> {
+async function exportKey({ keyFile, custody }: SignerSettings, withCustody: boolean): Promise<void> {
   if (process.stdout.isTTY)
     throw new MojaveError("usage", "The key is secret: send it to a file, with mojave-signer export-key > FILE");
   const key = await readKey(keyFile);
   if (!key) throw new MojaveError("missing", `There is no key in ${keyFile}. Name its file with --key-file.`);
-  return keyText(key).trimEnd();
+  await pipeline([exportText(key, withCustody ? custody : undefined)], process.stdout, { end: false });
+  if (custody && !withCustody)
+    process.stderr.write("Spending needs CUSTODY too. --with-custody adds it to the copy.\n");
+  if (!custody && withCustody) process.stderr.write("CUSTODY is not set. Export the key again once it is.\n");
+  await markExported(keyFile, key);
 }
 
 async function replaceKey({ keyFile }: SignerSettings): Promise<string> {

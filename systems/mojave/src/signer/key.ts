@@ -2,6 +2,8 @@
  * A signer's key. It has a file of its own, apart from the data: the data can be derived again, and the key can't.
  * `PRIVATE_KEY` is not read, so that a shell with the sequencers' key can't make that a signer's key by mistake.
  */
+
+import { accessSync, constants, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { replaceFile } from "@coracle/base/files";
 import { privateFolder } from "@coracle/pod";
@@ -23,9 +25,29 @@ const keyOf = (privateKey: Uint8Array): SignerKey => ({
 
 export const keyText = ({ privateKey }: SignerKey): string => `${hexOf(privateKey)}\n`;
 
-/** Undefined unless the text is a private key. */
-function parseKey(text: string): SignerKey | undefined {
-  const digits = /^(?:0x)?([0-9a-f]{64})$/i.exec(text.trim())?.[1];
+/** A copy with all that spending needs: the multisig's script is made from the public keys in `CUSTODY`. */
+export const exportText = (key: SignerKey, custody: string | undefined): string =>
+  `${keyText(key)}${custody ? `# CUSTODY=${custody}\n` : ""}`;
+
+const exportMarkOf = (file: string, { publicKey }: SignerKey): string => `${file}.exported-${publicKey.slice(0, 16)}`;
+
+/** Notes that a copy of the key exists. A full or read-only volume must not keep anybody from making one. */
+export const markExported = (file: string, key: SignerKey): Promise<void> =>
+  replaceFile(exportMarkOf(file, key), `${new Date().toISOString()}\n`).catch(() => undefined);
+
+/** A key in a read-only folder, as from a Secret, was made elsewhere. */
+export function isNeverExported(file: string, key: SignerKey): boolean {
+  try {
+    accessSync(dirname(file), constants.W_OK);
+  } catch {
+    return false;
+  }
+  return !existsSync(exportMarkOf(file, key));
+}
+
+/** Undefined unless the text is a private key. Lines that begin with # are ignored. */
+export function parseKey(text: string): SignerKey | undefined {
+  const digits = /^(?:0x)?([0-9a-f]{64})$/i.exec(text.replace(/^#.*$/gm, "").trim())?.[1];
   try {
     return digits === undefined ? undefined : keyOf(Buffer.from(digits, "hex"));
   } catch {
@@ -76,5 +98,6 @@ export async function importKey(file: string, text: string): Promise<ImportResul
   await forgetFingerprint(file);
   if (!isSame) await replaceFile(file, keyText(key));
   await readKey(file);
+  await markExported(file, key);
   return { publicKey, ...(isReplaced && { formerFile }) };
 }

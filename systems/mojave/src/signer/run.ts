@@ -13,7 +13,7 @@ import type { NodeGuard } from "../node/guard.ts";
 import { sequencerAccount } from "../options/account.ts";
 import { readSecret } from "../options/token.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
-import { readOrCreateKey, type SignerKey, scrubKey } from "./key.ts";
+import { isNeverExported, readOrCreateKey, type SignerKey, scrubKey } from "./key.ts";
 import { registerSignerMetrics } from "./metrics.ts";
 import { serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
@@ -49,7 +49,7 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
   health.hold("starting");
   const monitor = monitorData({ source, quarantine: guard?.quarantine, health, logger });
   health.ready("bitcoin", () => signer?.lag);
-  health.serveJson("/status", () => summaryOf(name, status()));
+  health.serveJson("/status", () => summaryOf(name, status(), isNeverExported(settings.keyFile, key)));
   const count = registerSignerMetrics(health.metrics, status);
   const sign = async (request: SignRequest) => {
     const decided = damage() ? undefined : await signer?.sign(request);
@@ -114,13 +114,17 @@ function integrityOf(keyFile: string, key: SignerKey, chain: NodeGuard | undefin
   };
 }
 
+const neverExported = (name: string): string =>
+  `The key of ${name} was never exported, and is in no backup. Keep the output of: mojave-signer export-key --with-custody`;
+
 /** `coracle status` shows the problems of every pod's `bridge`. */
-function summaryOf(name: string, status: SignerStatus): object {
+function summaryOf(name: string, status: SignerStatus, lacksCopy: boolean): object {
   const { custody, problem } = status;
   const hasProblem = custody !== undefined && problem !== undefined;
   return {
     role: "signer",
     ...status,
+    warnings: custody !== undefined && lacksCopy ? [neverExported(name)] : [],
     ...(hasProblem && { bridge: { waiting: 0, problems: [`${name}: ${problem}`] } }),
   };
 }

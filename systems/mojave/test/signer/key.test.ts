@@ -1,7 +1,16 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { importKey, keyText, readKey, readOrCreateKey, scrubKey } from "../../src/signer/key.ts";
+import {
+  exportText,
+  importKey,
+  isNeverExported,
+  keyText,
+  markExported,
+  readKey,
+  readOrCreateKey,
+  scrubKey,
+} from "../../src/signer/key.ts";
 import { tempDir } from "../support/temporary.ts";
 
 const dir = tempDir();
@@ -61,4 +70,14 @@ it("a damaged fingerprint does not stop a signer whose key is intact", async () 
   await importKey(file, THREE);
   writeFileSync(`${file}.check`, readFileSync(`${file}.check`, "utf8").replace(':"', ':"0'));
   expect((await readKey(file))?.publicKey).toBe(PUBLIC);
+});
+
+it("an export with CUSTODY is imported, also with a BOM and CRLF, and both signers then know of a copy", async () => {
+  const [file, other] = ["exported", "imported-with-custody"].map((name) => join(dir, name));
+  const key = await readOrCreateKey(file);
+  expect(isNeverExported(file, key)).toBe(true);
+  await markExported(file, key);
+  const copy = `\ufeff${exportText(key, `0;1:${PUBLIC}`).replaceAll("\n", "\r\n")}`;
+  expect(await importKey(other, copy)).toEqual({ publicKey: key.publicKey });
+  for (const each of [file, other]) expect(isNeverExported(each, key)).toBe(false);
 });
