@@ -7,6 +7,7 @@ import { callOperator, textOf } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
 import type { RotationResult } from "../operator/rotate.ts";
 import type { SequencerStatus } from "../operator/status.ts";
+import type { SweepResult } from "../operator/sweep.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import type { SettlementStatus } from "../settlement/status.ts";
@@ -95,9 +96,11 @@ const COMMANDS: readonly OperatorCommand[] = [
     name: "rotate-key",
     help: "replaces the sequencers' private key by the one on standard input",
     readsInput: true,
-    text: ({ account, firstHeight, rollup }: RotationResult) =>
+    text: ({ account, firstHeight, rollup, sweptWei, warnings }: RotationResult & SweepResult) =>
       [
         `${account} seals from block ${firstHeight} on. Nodes and signers still name the rollup ${rollup}.`,
+        ...(sweptWei === "0" ? [] : [`It has got the old account's ${Number(sweptWei) / 1e18} coins.`]),
+        ...warnings,
         `Keep the old key until block ${firstHeight} is finalized. Then take a backup: older ones lack the new key.`,
       ].join("\n"),
   },

@@ -42,12 +42,11 @@ export const keyHistoryChanges = (keyHistory: KeyHistory, key: Bytes): readonly 
 
 /** Why this account can't be the next. Undefined if it can. */
 export function whyNotNext(records: Records, account: Address): string | undefined {
-  const [key, keyHistory] = [records.get(recordNames.key), keyHistoryIn(records)];
-  const used = keyHistory
-    ? [keyHistory.first, ...keyHistory.rotations.map((each) => each.account)]
-    : [key && addressOfKey(key)];
-  if (used.some((each) => each && areEqual(each, account))) return "This rollup has had that key. Make a new one.";
-  return generationOf(keyHistory) < MAX_ROTATIONS ? undefined : `The key can be rotated only ${MAX_ROTATIONS} times.`;
+  if (accountsIn(records).some((each) => areEqual(each, account)))
+    return "This rollup has had that key. Make a new one.";
+  return generationOf(keyHistoryIn(records)) < MAX_ROTATIONS
+    ? undefined
+    : `The key can be rotated only ${MAX_ROTATIONS} times.`;
 }
 
 /**
@@ -68,4 +67,18 @@ export async function adoptNextKey(term: Term): Promise<void> {
   // End the batch now, so that the next commitment publishes the rotation on Bitcoin without delay.
   await record([...keyHistoryChanges(keyHistory, next), [recordNames.batchWanted, fromInteger(height)], deleteNextKey]);
   logger.info("the key is rotated", { account: toChecksumAddress(accountAt(keyHistory)), height: String(firstHeight) });
+}
+
+/** The accounts that the sequencers have had, oldest first. The first one names the rollup. */
+export function accountsIn(records: Records): readonly Address[] {
+  const keyHistory = keyHistoryIn(records);
+  if (keyHistory) return [keyHistory.first, ...keyHistory.rotations.map(({ account }) => account)];
+  const key = records.get(recordNames.key);
+  return key ? [addressOfKey(key)] : [];
+}
+
+/** All private keys that the records have, oldest first. */
+export function privateKeysIn(records: Records): readonly Bytes[] {
+  const later = Array.from(records.list("later-key/"), ([, key]) => key);
+  return [records.get(recordNames.key), ...later, records.get(recordNames.nextKey)].filter((key) => key !== undefined);
 }

@@ -17,6 +17,7 @@ import { committerAddress, settlementStatus } from "../settlement/status.ts";
 import { pay } from "./pay.ts";
 import { rotateKey } from "./rotate.ts";
 import type { SequencerStatus } from "./status.ts";
+import { sweepFormerKey } from "./sweep.ts";
 
 export interface OperatorSources {
   readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "service" | "state">;
@@ -73,9 +74,10 @@ export const calls: Readonly<Record<string, Call>> = {
     await record(sources, [[recordNames.batchWanted, fromInteger(height)]]);
     return { height: Number(height) };
   },
-  "rotate-key": (sources, { input }) => {
+  "rotate-key": async (sources, { input }) => {
     requireLeader(sources);
-    return rotateKey({ ...sources.sequencer, bitcoin: sources.bitcoin }, input);
+    const rotation = await rotateKey({ ...sources.sequencer, bitcoin: sources.bitcoin }, input);
+    return { ...rotation, ...(await sweepFormerKey(sources.sequencer)) };
   },
   switchover: (sources, { to }) => handOver(sources, to),
   pay: (sources, { to, coins }) => {

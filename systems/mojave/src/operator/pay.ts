@@ -68,7 +68,7 @@ export async function pay({ node, records, service }: Sources, to = "", coins = 
 }
 
 /** Rejects with `unreachable` if no block contains the payment for a long time. A later one may still contain it. */
-async function positionOf(chain: Chain, hash: Hash) {
+export async function positionOf(chain: Chain, hash: Hash): Promise<{ readonly block: Hash; readonly index: number }> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   for (;;) {
     const found = chain.reader.position(hash);

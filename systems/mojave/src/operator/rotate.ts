@@ -7,17 +7,16 @@ import { rotatedScripts } from "../bridge/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
-import { generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn, whyNotNext } from "../leader/rotation.ts";
 import { waitForEvent } from "../leader/wait-for-event.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { bitcoinChainName, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import type { Records } from "../records/records.ts";
-import { SEQUENCER_VERSION } from "../sequencer/command.ts";
+import { POLICY_VERSION } from "../sequencer/command.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
-import { newestTransactions, recordedLedger, settledHeight } from "../settlement/status.ts";
+import { knowsLastCommitment, missedRotation, settledHeight } from "../settlement/status.ts";
 
 export interface RotationResult {
   readonly account: string;
@@ -31,7 +30,6 @@ interface Sources extends Pick<Sequencer, "log" | "records" | "state"> {
 }
 
 const TIMEOUT_MS = 20_000;
-const ATTEMPTS = 3;
 
 /** Resolves once all sequencers that are in sync have the rotation. It may be repeated with the same key. */
 export async function rotateKey(sources: Sources, text = ""): Promise<RotationResult> {
@@ -60,7 +58,7 @@ function rotationTo(records: Records, key: Bytes): RotationResult | undefined {
 }
 
 async function whyRotationIsUnsafe({ log, records, bitcoin }: Sources): Promise<string | undefined> {
-  if (log.commandsVersion() < SEQUENCER_VERSION) return "The key can be rotated once all sequencers are upgraded.";
+  if (log.commandsVersion() < POLICY_VERSION) return "The key can be rotated once all sequencers are upgraded.";
   const missed = missedRotation(records);
   if (missed) return missed;
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
@@ -74,13 +72,6 @@ async function whyRotationIsUnsafe({ log, records, bitcoin }: Sources): Promise<
   return "The Bitcoin node's last commitment is not one that this rollup knows, and may have rotated the key already. Nothing was changed. Try again once the leader and its Bitcoin node have caught up: mojave-sequencer settlement";
 }
 
-/** Detects a rotation that a restore has lost. Readers of Bitcoin would reject a second one from the same key. */
-function missedRotation(records: Records): string | undefined {
-  const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
-  if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
-  return "Bitcoin has a rotation that this rollup lacks. Restore what `rebuild --backup` makes with the new key.";
-}
-
 async function areDepositsWithSigners(records: Records): Promise<boolean> {
   const [text, chain] = [custodyIn(records), bitcoinChainName(records)];
   if (!text || !chain) return false;
@@ -88,15 +79,4 @@ async function areDepositsWithSigners(records: Records): Promise<boolean> {
   if (rotatedScripts(records).length === 0) return false;
   // Many coins take several moves. Those without a script are still at the address of the sequencers' key.
   return (await unspentCoins(records, () => setImmediate())).every(({ script }) => script !== undefined);
-}
-
-/**
- * Each transaction of the committer spends the first output of the one before. So if one of those that the records have is
- * unspent, in blocks and in the mempool, there is no later one. After a restore, the ledger may take hours to show that.
- */
-async function knowsLastCommitment(records: Records, bitcoin: Pick<Bitcoin, "isSpent">): Promise<boolean> {
-  // The committer may send a further transaction while the node is asked.
-  for (let attempt = 0; attempt < ATTEMPTS; attempt++)
-    for (const txid of newestTransactions(records)) if (!(await bitcoin.isSpent({ txid, index: 0 }))) return true;
-  return false;
 }

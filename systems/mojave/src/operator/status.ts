@@ -1,14 +1,16 @@
 /** A sequencer's status: for people, `coracle status mojave`, and programs that decide whether to replace it. */
 import type { BridgeHealth } from "@coracle/bridge";
-import { toHex } from "@coracle/evm";
+import { toChecksumAddress, toHex } from "@coracle/evm";
 import { bridgeHealth } from "../bridge/health.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { epochOf } from "../leader/epoch.ts";
+import { accountsIn } from "../leader/rotation.ts";
 import type { Failure } from "../leader/supervisor.ts";
-import { lastNumber, recordNames } from "../records/names.ts";
+import { firstHeight } from "../records/first-height.ts";
+import { bitcoinChainName, lastNumber, recordNames, textIn } from "../records/names.ts";
 import { withAdvice } from "../sequencer/health.ts";
 import type { Sequencer } from "../sequencer/open.ts";
-import { lastCommitted } from "../settlement/status.ts";
+import { lastCommitted, missedRotation } from "../settlement/status.ts";
 
 export interface SequencerStatus {
   readonly id: string;
@@ -17,6 +19,8 @@ export interface SequencerStatus {
   readonly leader?: string;
   readonly epoch: number;
   readonly height: number;
+  /** Above 1 if blocks were pruned. */
+  readonly oldestBlock: number;
   readonly hash: string;
   /** The epoch in which the newest block was made. */
   readonly blockEpoch: number;
@@ -34,7 +38,15 @@ export interface SequencerStatus {
   /** Why an operator has paused the blocks. Undefined if they are not paused. */
   readonly paused?: string;
   readonly bridge: BridgeHealth;
+  /** The sequencers' accounts, oldest first. */
+  readonly accounts: readonly string[];
+  /** The name of the rollup's scheduled backups. Undefined until this release has led. */
+  readonly storeId: string | undefined;
+  /** The number of transactions that the bridge has made on Bitcoin. */
+  readonly payouts: number;
   readonly problems: readonly string[];
+  /** Risks that don't fail `health`. */
+  readonly warnings: readonly string[];
 }
 
 export interface StatusSources {
@@ -46,6 +58,8 @@ export interface StatusSources {
 }
 
 const BLOCKS_MISSED = 5;
+const SINGLE_KEY =
+  "One key holds all deposits, and it is on every sequencer and in every backup. Move them to a multisig with CUSTODY.";
 
 export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusSources): SequencerStatus {
   const { id, log, node, records } = sequencer;
@@ -60,12 +74,15 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const ageMs = sinceBlockMs();
   const idleMs = sequencer.idleTracker.idleMs(epoch);
   const isLate = !pause && ageMs - idleMs > BLOCKS_MISSED * blockMs;
+  const outdatedKey = missedRotation(records);
+  const hasSingleKey = records.get(recordNames.bridgeAddress) && !records.get(recordNames.custody);
   return {
     id,
     role: role === "primary" ? "leader" : "standby",
     ...(primary !== undefined && { leader: primary }),
     epoch,
     height: Number(head.number),
+    oldestBlock: Number(firstHeight(node.chain)),
     hash: toHex(headHash),
     blockEpoch: epochOf(head),
     blockAge: secondsOf(ageMs),
@@ -77,7 +94,12 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
     bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
+    accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
+    storeId: textIn(records, recordNames.storeId),
+    payouts: Number(lastNumber(records, "payout")),
+    warnings: hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : [],
     problems: [
+      ...(outdatedKey ? [outdatedKey] : []),
       ...(data ? [`${data.state}: ${data.file}: ${data.problem}`] : []),
       ...(primary === undefined ? ["nobody leads"] : []),
       ...(primary === undefined && abstention !== undefined ? [withAdvice(abstention)] : []),

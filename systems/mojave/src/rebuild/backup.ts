@@ -24,6 +24,7 @@ import { openRecords } from "../records/store.ts";
 import { firstRecords } from "../sequencer/bootstrap.ts";
 import { encodePosition, localRecordNames, positionIn } from "../sequencer/log-position.ts";
 import { SequencerState } from "../sequencer/state.ts";
+import { floorChange } from "../sequencer/version-floor.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
 import { type CommitterLedger, decodeLedger, encodeLedger, follow } from "../settlement/ledger.ts";
 import { type CommitmentReader, type MinedCommitment, openReader, withoutReplaced } from "../settlement/reader.ts";
@@ -103,6 +104,7 @@ export async function rebuild(
   records.write([
     [localRecordNames.recorded, position],
     [localRecordNames.flushed, position],
+    floorChange(),
     // Publish block data from now on (0 is off): the backup may be from before that was switched on.
     policyChange({ ...policy, checksFrom, dataFrom: policy.dataFrom || 1 }),
   ]);

@@ -20,6 +20,10 @@ export const recordNames = {
   keyHistory: "lineage",
   /** The cap on a transaction's gas, recorded with the key. Rollups that began before there was one lack it. */
   maxTransactionGas: "max-transaction-gas",
+  /** The lowest `SEQUENCER_VERSION` that may run this rollup (`sequencer/version-floor.ts`). */
+  minVersion: "min-version",
+  /** Random hex digits that name the rollup's backups. The key can't: a new rollup may be given the same one. */
+  storeId: "store-id",
   /** The settings of the whole rollup (`records/policy.ts`). */
   policy: "policy",
   /** Why an operator has paused the sequencer, in UTF-8. Exists only while it is paused. */

@@ -27,6 +27,7 @@ import { mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
+import { missedRotation } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
 
 /** Maximum size of a block's transactions. A block is one entry of the log, which is limited to 16 MiB. */
@@ -60,6 +61,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
         else if (term.records.get(recordNames.pause)) await term.nextChange(blockMs);
         else if (idleLeftMs(term) > 0 && !hasWork(term.records, sequencer.node))
           await term.nextChange(Math.max(1, idleLeftMs(term)));
+        else if (missedRotation(term.records)) await pause(blockMs, term.signal);
         else {
           due = dueAfter(due, now, blockMs);
           const timestamp = await clock?.next();

@@ -1,6 +1,7 @@
 /** The commands in the sequencers' log. Each is encoded as a version, a kind and its content, in RLP. */
-import { type Address, type Bytes, decodeRlp, encodeRlp, type RlpInput } from "@coracle/evm";
+import { type Address, type Bytes, decodeRlp, encodeRlp, type RlpInput, toInteger } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
+import { recordNames } from "../records/names.ts";
 import type { RecordChange } from "../records/records.ts";
 
 export type Command =
@@ -17,11 +18,22 @@ export type Command =
  * commands only once all sequencers know them.
  */
 const COMMANDS_VERSION = 1;
+/** The same encoding. It marks the entry that sets the version floor, so that releases before 0.2.0 stop there. */
+const FLOOR_COMMANDS_VERSION = 2;
 /**
  * The feature level that a sequencer reports to its leader. 2: it can take over payouts with tags, consolidations and
- * fee bumps. 3: it follows the rollup's policy, and knows commitments to several batches.
+ * fee bumps. 3: it follows the rollup's policy, and knows commitments to several batches. 4: it heeds the version floor.
  */
-export const SEQUENCER_VERSION = 3;
+export const SEQUENCER_VERSION = 4;
+/** The level that all standbys need before the leader pays, rotates its key or changes the policy. */
+export const POLICY_VERSION = 3;
+
+/** Throws `invalid` if these records set a version floor above this program. */
+export function requireVersion(changes: readonly RecordChange[]): void {
+  for (const [name, value] of changes)
+    if (name === recordNames.minVersion && value && toInteger(value) > SEQUENCER_VERSION)
+      throw new MojaveError("invalid", "A newer version has run this rollup. Run that version here too.");
+}
 
 const KINDS = ["transactions", "block", "records"] as const;
 
@@ -35,13 +47,15 @@ export function encodeCommand(command: Command): Bytes {
   const body = (bodies[command.kind] as (command: Command) => readonly RlpInput[])(command);
   // The senders follow the body, where older sequencers ignore them.
   const senders = command.kind === "transactions" && command.senders ? [command.senders] : [];
-  return encodeRlp([COMMANDS_VERSION, KINDS.indexOf(command.kind) + 1, body, ...senders]);
+  const setsFloor = command.kind === "records" && command.changes.some(([name]) => name === recordNames.minVersion);
+  const version = setsFloor ? FLOOR_COMMANDS_VERSION : COMMANDS_VERSION;
+  return encodeRlp([version, KINDS.indexOf(command.kind) + 1, body, ...senders]);
 }
 
 /** Returns views of `bytes`. Throws `invalid` if this version does not know the command. */
 export function decodeCommand(bytes: Bytes): Command {
   const [version, kind, body, senders] = decodeRlp(bytes) as [Bytes, Bytes, readonly unknown[], Address[]?];
-  if (version[0] !== COMMANDS_VERSION || !Array.isArray(body))
+  if ((version[0] !== COMMANDS_VERSION && version[0] !== FLOOR_COMMANDS_VERSION) || !Array.isArray(body))
     throw new MojaveError("invalid", "The log has an entry of a newer version. Run that version here too.");
   switch (KINDS[(kind[0] ?? 0) - 1]) {
     case "transactions":

@@ -15,6 +15,8 @@ import type { NamedValue } from "../records/records.ts";
 
 const NAME = "mojave";
 const VERSION = 1;
+/** The same encoding, for a rollup with a version floor. Releases before 0.2.0 refuse it. */
+const FLOOR_VERSION = 2;
 const PREFIX_BYTES = 4;
 /** Records are combined into parts of about this size. */
 const PART_BYTES = 256 << 10;
@@ -22,14 +24,15 @@ const PART_BYTES = 256 << 10;
 const MAX_BYTES = 80 << 20;
 
 export interface Snapshot {
+  readonly hasFloor?: boolean;
   readonly waiting: readonly Bytes[];
   readonly records: Iterable<NamedValue>;
   readonly chain: Iterable<Bytes>;
 }
 
-export function* encodeSnapshot({ waiting, records, chain }: Snapshot): Generator<Bytes> {
+export function* encodeSnapshot({ hasFloor, waiting, records, chain }: Snapshot): Generator<Bytes> {
   const checksum = runningChecksum();
-  yield part([Buffer.from(NAME), VERSION, waiting, checksum(waiting)]);
+  yield part([Buffer.from(NAME), hasFloor ? FLOOR_VERSION : VERSION, waiting, checksum(waiting)]);
   yield* recordParts(records, checksum);
   yield new Uint8Array(PREFIX_BYTES);
   yield* chain;
@@ -80,7 +83,7 @@ export async function readSnapshot(chunks: AsyncIterable<Bytes>): Promise<Snapsh
   const input = new PartReader(chunks);
   const [name, version, waiting, firstCrc] = ((await input.part()) ?? []) as [Bytes, Bytes, readonly Bytes[], Bytes?];
   if (Buffer.from(name ?? []).toString() !== NAME) throw invalidSnapshot("it does not begin like one");
-  if (version[0] !== VERSION) throw invalidSnapshot("it is of a newer version");
+  if (version[0] !== VERSION && version[0] !== FLOOR_VERSION) throw invalidSnapshot("it is of a newer version");
   const checksum = runningChecksum();
   const verify = (fields: readonly Bytes[], crc: Bytes | undefined) => {
     if ((firstCrc || crc) && (!crc || Number(toInteger(crc)) !== checksum(fields)))

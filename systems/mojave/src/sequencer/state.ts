@@ -41,7 +41,7 @@ import { oldSeals } from "../records/seals.ts";
 import type { StoredRecords } from "../records/store.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
-import { type Command, decodeCommand } from "./command.ts";
+import { type Command, decodeCommand, requireVersion } from "./command.ts";
 import { digestPart } from "./digest.ts";
 import { encodePosition, localRecordNames, ORIGIN, positionIn } from "./log-position.ts";
 import { encodeSnapshot, readSnapshot } from "./snapshot.ts";
@@ -85,6 +85,7 @@ export class SequencerState implements StateMachine {
   #isResuming = false;
 
   constructor(options: StateOptions) {
+    requireVersion([[recordNames.minVersion, options.records.get(recordNames.minVersion)]]);
     this.#options = options;
     this.checkpoints = new Checkpoints(options.chainDir);
     this.#applied = positionIn(options.records, localRecordNames.flushed);
@@ -158,6 +159,7 @@ export class SequencerState implements StateMachine {
 
   #record(changes: readonly RecordChange[], at: Position): void {
     if (at.index <= this.#recorded.index) return;
+    requireVersion(changes);
     this.#options.records.write([...changes, [localRecordNames.recorded, encodePosition(at)]]);
     this.#recorded = at;
     if (changes.some(([name]) => name === recordNames.settlement)) this.#markFinality();
@@ -261,7 +263,13 @@ export class SequencerState implements StateMachine {
     const checkpoints = this.checkpoints.copy();
     const copy = openCopy(chainDir);
     const entries = withCheckpoints(records.copy(), checkpoints.pieces);
-    const parts = encodeSnapshot({ waiting: this.#pooledTransactions, records: entries, chain: copy.items() });
+    const hasFloor = records.get(recordNames.minVersion) !== undefined;
+    const parts = encodeSnapshot({
+      hasFloor,
+      waiting: this.#pooledTransactions,
+      records: entries,
+      chain: copy.items(),
+    });
     return { at, chunks: yieldingToEventLoop(parts, () => copy.close().finally(checkpoints.close)) };
   }
 
@@ -275,6 +283,7 @@ export class SequencerState implements StateMachine {
     const snapshot = await readSnapshot(chunks);
     this.checkpoints.forget();
     for await (const entries of snapshot.records()) {
+      requireVersion(entries);
       records.write(entries.filter((entry) => !isLocalRecord(entry[0]) && !isCheckpoint(entry)));
       for (const piece of entries.filter(isCheckpoint)) await this.checkpoints.appendPiece(piece);
       await records.flush();

@@ -21,10 +21,11 @@ import { createCommitter } from "../settlement/committer.ts";
 import { createDataFeeTask } from "../settlement/fees.ts";
 import { createTestCoins } from "../settlement/test-coins.ts";
 import { createBlockProducer } from "./block-producer.ts";
-import { SEQUENCER_VERSION } from "./command.ts";
+import { POLICY_VERSION } from "./command.ts";
 import { TIME_TIMEOUT_MS } from "./methods.ts";
 import type { Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
+import { createUpgradeTask } from "./version-floor.ts";
 
 /** As long as a restart takes. */
 const MAX_JUMP_MS = 60_000;
@@ -56,6 +57,7 @@ export function leaderTasks(sources: TaskSources): readonly LeaderTask[] {
       checkpoints: sequencer.state.checkpoints,
       network,
     }),
+    createUpgradeTask(sequencer.log),
     ...policyTasks(sources),
     ...bitcoinTasks(sources),
   ];
@@ -79,7 +81,7 @@ function policyTasks({ sequencer, settings }: TaskSources): readonly LeaderTask[
   return [
     createPolicyTask({
       wanted: { idleBlockMs, idleCommitMs, dataFrom, checksFrom: settings["bitcoin.checks"] },
-      hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
+      hasOlderStandby: () => sequencer.log.commandsVersion() < POLICY_VERSION,
       standbys: () => sequencer.log.status().replicas,
     }),
     createBacklogTask({ maxBytes: address ? settings["bitcoin.maxBacklog"] : Number.POSITIVE_INFINITY }),
@@ -111,8 +113,9 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
       confirmations,
       maxFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
-      hasOlderStandby: () => sequencer.log.commandsVersion() < SEQUENCER_VERSION,
+      hasOlderStandby: () => sequencer.log.commandsVersion() < POLICY_VERSION,
       allowsUnbacked: settings["bridge.allowUnbacked"],
+      allowsSingleKey: settings["bridge.allowSingleKey"],
       startHeight: settings["bridge.startHeight"],
     }),
   ];

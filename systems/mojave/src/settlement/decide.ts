@@ -5,7 +5,7 @@
 import { areEqual } from "@coracle/evm";
 import { generationOf } from "../leader/key-history.ts";
 import type { CommitRevealPair } from "./commit-reveal.ts";
-import { type CommitterLedger, isSameOutpoint, usableCoins } from "./ledger.ts";
+import { type CommitterLedger, isSameOutpoint, MAX_COINS, usableCoins } from "./ledger.ts";
 import {
   type ChainEnd,
   hasRoom,
@@ -69,8 +69,14 @@ interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
 const FEE_BUMP_FACTOR = 1.5;
 /** Bitcoin Core rejects a fee rate above 10,000 sat/vB as a mistake. */
 const MAX_REVEAL_FEE_RATE = 9_000;
-/** The virtual size of a pair without its script, if the commit has the maximum number of inputs. */
+/** The virtual size of a pair without its script, if the commit spends `MAX_NEW_COINS`. */
 const MAX_PAIR_OVERHEAD = 1_500;
+const MAX_NEW_COINS = 20;
+const INPUT_SIZE = 58;
+
+/** The commit that publishes a rotation is the last one that spends coins of the old key. */
+const movesToNewKey = ({ commitment }: Inscription, from: ChainEnd | undefined): boolean =>
+  generationOf(commitment.keyHistory) > (from?.generation ?? 0);
 
 export function decide(state: DecisionInput): Decision {
   if (state.refused) return afterRefusal(state, state.refused);
@@ -127,8 +133,10 @@ function bumpFee(state: DecisionInput): Decision {
 function nextInscription(state: DecisionInput): Decision {
   const { pending, next: inscription, earlier, wallet, feeRate } = state;
   const { end } = pending;
+  if (!inscription) return undefined;
+  const overhead = MAX_PAIR_OVERHEAD + (movesToNewKey(inscription, end) ? MAX_COINS * INPUT_SIZE : 0);
   // The script is in the witness, where a byte counts as a quarter of a virtual byte.
-  if (!inscription || !hasRoom(pending, inscription.script.length / 4 + MAX_PAIR_OVERHEAD)) return undefined;
+  if (!hasRoom(pending, inscription.script.length / 4 + overhead)) return undefined;
   const position = { inscription, from: end, pair: earlier };
   if (end && endsWithCommit(inscription, end, wallet))
     return signRevealOf(state, position, earlier?.commit, end, feeAtRate(feeRate)) ?? signNewCommit(state, position);
@@ -157,9 +165,11 @@ function signPair(state: DecisionInput, position: ChainPosition, rate: number): 
       isFundingUnavailable: true,
       problem: `A reorganisation took back the payment ${earlierInputs[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
-  const newCoins = newFunds(ledger, pending, from).filter(
-    (coin) => !reusedCoins.some((each) => isSameOutpoint(each, coin)),
-  );
+  const isSwept = ({ value }: SpendableOutput) =>
+    movesToNewKey(inscription, from) && value > feeAtRate(rate)(INPUT_SIZE);
+  const newCoins = newFunds(ledger, pending, from)
+    .filter((coin, index) => index < MAX_NEW_COINS || isSwept(coin))
+    .filter((coin) => !reusedCoins.some((each) => isSameOutpoint(each, coin)));
   const funds = [...(from ? [from] : []), ...reusedCoins, ...newCoins];
   const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, feeAtRate(rate)) : undefined;
   const committed = commit && { txid: commit.id, index: 0, value: commit.value };

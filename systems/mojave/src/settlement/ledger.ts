@@ -56,7 +56,7 @@ export interface CommitterLedger {
 /** How many blocks of history to keep. After a deeper reorganisation, everything is read again from the beginning. */
 const KEPT_BLOCKS = 200;
 /** Anyone can send coins to the committer. Beyond this number, the smallest are ignored. */
-const MAX_COINS = 100;
+export const MAX_COINS = 100;
 const MIN_SATOSHIS = 1000n;
 
 export const heightOf = ({ locator }: CommitterLedger): number => locator[0].height;

@@ -104,7 +104,9 @@ const spendsFirst = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boo
 
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
-const MAX_NEW_COINS = 20;
+
+export const isSpendable = (ledger: CommitterLedger, { height, isCoinbase }: Coin): boolean =>
+  heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
 
 /** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
 export function newFunds(
@@ -113,9 +115,7 @@ export function newFunds(
   from: ChainEnd | undefined,
 ): readonly SpendableOutput[] {
   const spentInputs = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
-  const isConfirmed = ({ height, isCoinbase }: Coin) =>
-    heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
-  return usableCoins(ledger, from)
-    .filter((coin) => !coin.spentAt && isConfirmed(coin) && !spentInputs.some((input) => isSameOutpoint(input, coin)))
-    .slice(0, MAX_NEW_COINS);
+  return usableCoins(ledger, from).filter(
+    (coin) => !coin.spentAt && isSpendable(ledger, coin) && !spentInputs.some((input) => isSameOutpoint(input, coin)),
+  );
 }

@@ -63,6 +63,18 @@ export class CommitmentReader {
     this.#fromHeight = fromHeight;
   }
 
+  /** A reader that skips all up to a known transaction of the commitment chain. That must be too deep for a reorg. */
+  static after(bitcoin: BlockSource, rollup: RollupIdentity, { txid, height }: Omit<TransactionLocation, "hash">) {
+    const reader = new CommitmentReader(bitcoin, rollup, height);
+    reader.#transactions.push({ txid, height, hash: "", commitment: undefined, keyHistory: undefined });
+    return reader;
+  }
+
+  /** The transaction whose first output the next one must spend. */
+  get lastTxid(): string | undefined {
+    return this.#transactions.at(-1)?.txid;
+  }
+
   /** Reads up to Bitcoin's tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
     this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);

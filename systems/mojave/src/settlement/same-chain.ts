@@ -11,7 +11,7 @@ import { recordNames } from "../records/names.ts";
 import { decodeLedger } from "./ledger.ts";
 
 /** Bitcoin's coinbase maturity. */
-const FINAL_DEPTH = 100;
+export const FINAL_DEPTH = 100;
 
 /**
  * Returns a client for the term whose `tip` rejects with `foreign` if the node has another chain than the first node

@@ -4,7 +4,9 @@
  */
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
-import { newestKey } from "../leader/rotation.ts";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { generationOf } from "../leader/key-history.ts";
+import { keyHistoryIn, newestKey } from "../leader/rotation.ts";
 import { lastNumber, recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { decodePair } from "./commit-reveal.ts";
@@ -28,6 +30,7 @@ export interface SettlementStatus {
 }
 
 const SATOSHIS_PER_BTC = 1e8;
+const ATTEMPTS = 3;
 
 export function recordedLedger(records: Records): CommitterLedger | undefined {
   const recorded = records.get(recordNames.settlement);
@@ -83,7 +86,7 @@ export const lastCommitted = (records: Records): number =>
   );
 
 /** The ids of the committer's last mined transaction, and of those that it has signed since. */
-export function newestTransactions(records: Records): readonly string[] {
+function newestTransactions(records: Records): readonly string[] {
   const last = recordedLedger(records)?.minedTransactions.at(-1);
   if (!last) return [];
   // `commitment/` has the transactions for single batches, `post/` those for spans of consecutive batches.
@@ -92,4 +95,22 @@ export function newestTransactions(records: Records): readonly string[] {
     ...records.list("post/", { after: recordNames.spanReveal(BigInt(last.spanReveals ?? 0)) }),
   ].map(([, value]) => decodePair(value));
   return [last.txid, ...signed.flatMap(({ commit, reveal }) => (commit ? [commit.id, reveal.id] : [reveal.id]))];
+}
+
+/**
+ * Each transaction of the committer spends the first output of the one before. So if one of those that the records have is
+ * unspent, in blocks and in the mempool, there is no later one. After a restore, the ledger may take hours to show that.
+ */
+export async function knowsLastCommitment(records: Records, bitcoin: Pick<Bitcoin, "isSpent">): Promise<boolean> {
+  // The committer may send a further transaction while the node is asked.
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++)
+    for (const txid of newestTransactions(records)) if (!(await bitcoin.isSpent({ txid, index: 0 }))) return true;
+  return false;
+}
+
+/** Detects a rotation that a restore has lost. The key that it replaced may be compromised, and must sign nothing. */
+export function missedRotation(records: Records): string | undefined {
+  const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
+  if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
+  return "Bitcoin has a rotation that this rollup lacks, so the old key signs no block. Put the new key into the Secret sequencer-secrets, and restore the backup again.";
 }

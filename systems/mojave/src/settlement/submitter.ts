@@ -39,7 +39,7 @@ export interface SubmitterOptions {
 export const CONFIRMATION_TARGET = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const FUNDING_LOST_AFTER_BLOCKS = 100;
-const FIRST_SCAN_BLOCKS = 1000;
+export const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
 /** Recorded reveals of spans duplicate block data, so they are deleted at this depth. They can be signed again. */

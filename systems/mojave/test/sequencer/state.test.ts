@@ -194,7 +194,7 @@ it("a sequencer halts at an unknown log entry", async () => {
   const { state } = await store("one");
   const [known] = [encodeCommand({ kind: "records", changes: [] })];
   const newer = Uint8Array.from(known);
-  newer[1] = 2;
+  newer[1] = 3;
   expect(() => state.apply([{ epoch: 1, index: 1, command: newer }])).toThrow("newer version");
 });
 
