@@ -9,6 +9,7 @@ if [ "${1:-}" != --delete-keys ]; then
   # Without signers, the sequencers' key holds the coins. bitcoin-rpc shows that they can reach Bitcoin.
   if grep -E '/(signer-key-.*|mojave-signer-keys|mojave-custody|bitcoin-rpc)$' <<<"$objects" >&2; then
     echo "Nothing was deleted: these objects show that keys in the namespace 1sixtech may hold coins." >&2
+    echo "To save the keys and then delete everything: coracle down mojave --delete-data" >&2
     echo "To delete the keys and all data for good, run this again with --delete-keys." >&2
     exit 1
   fi

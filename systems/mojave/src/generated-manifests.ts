@@ -4,9 +4,8 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { ifFound, ignoreExisting } from "@coracle/drill";
-import { type KubeClient, resources } from "@coracle/kube";
-import { CUSTODY_MAP, SEQUENCERS, SIGNERS } from "./backup/context.ts";
+import { ifFound, ignoreExisting, type KubeClient, resources } from "@coracle/kube";
+import { CUSTODY_MAP, SEQUENCERS, SIGNER_KEYS_SECRET, SIGNERS } from "./backup/context.ts";
 import { custodyText, publicKeyOf } from "./custody/setting.ts";
 
 interface GeneratedObject {
@@ -40,31 +39,29 @@ export const makeObjects = async (): Promise<readonly GeneratedObject[]> => [
 
 const SIGNER_PODS = [0, 1, 2].map((ordinal) => `${SIGNERS}-${ordinal}`);
 const THRESHOLD = 2;
-const KEYS_SECRET = "mojave-signer-keys";
-const inNamespace = { namespace: NAMESPACE };
 
 /**
  * Gives a new rollup a vault of two of three signers. One that exists stays as it is. The keys are stored only in the
  * cluster, and the vault is made from what is stored: an earlier attempt may have created the Secret.
  */
-export async function createDependent(kube: KubeClient): Promise<void> {
-  if (await hasRollup(kube)) return;
+export async function createDependent(kube: KubeClient, namespace = NAMESPACE): Promise<void> {
+  if (await hasRollup(kube, namespace)) return;
   const stringData = Object.fromEntries(SIGNER_PODS.map((pod) => [pod, randomBytes(32).toString("hex")]));
-  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: KEYS_SECRET }, stringData } as const;
-  await kube.create(resources.secrets, secret, inNamespace).catch(ignoreExisting);
-  const { data: stored = {} } = await kube.get(resources.secrets, KEYS_SECRET, inNamespace);
+  const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: SIGNER_KEYS_SECRET }, stringData } as const;
+  await kube.create(resources.secrets, secret, { namespace }).catch(ignoreExisting);
+  const { data: stored = {} } = await kube.get(resources.secrets, SIGNER_KEYS_SECRET, { namespace });
   const keys = SIGNER_PODS.map((pod) => publicKeyOf(Buffer.from(atob(stored[pod] ?? "").trim(), "hex")));
   const data = {
     CUSTODY: custodyText(0, THRESHOLD, keys),
     SIGNER_URLS: SIGNER_PODS.map((pod) => `http://${pod}.${SIGNERS}:3910`).join(),
   };
   const settings = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: CUSTODY_MAP }, data } as const;
-  await kube.create(resources.configMaps, settings, inNamespace).catch(ignoreExisting);
+  await kube.create(resources.configMaps, settings, { namespace }).catch(ignoreExisting);
 }
 
 /** `coracle down` leaves the claims. Signers with claims have keys of their own, which a new Secret would not replace. */
-async function hasRollup(kube: KubeClient): Promise<boolean> {
-  if (await kube.get(resources.statefulSets, SEQUENCERS, inNamespace).catch(ifFound)) return true;
-  const { items } = await kube.list(resources.persistentVolumeClaims, inNamespace);
+async function hasRollup(kube: KubeClient, namespace: string): Promise<boolean> {
+  if (await kube.get(resources.statefulSets, SEQUENCERS, { namespace }).catch(ifFound)) return true;
+  const { items } = await kube.list(resources.persistentVolumeClaims, { namespace });
   return items.some(({ metadata }) => [SEQUENCERS, SIGNERS].some((set) => metadata?.name?.includes(`-${set}-`)));
 }

@@ -39,7 +39,8 @@ it("mojave exports every metric that the dashboard and the alerts use", () => {
   const expressions = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
   expect(alerts.length).toBeGreaterThan(8);
   expect(expressions.length).toBeGreaterThan(15);
-  for (const text of [...alerts, ...expressions]) {
+  // The backup agent's metrics are checked in packages/cli.
+  for (const text of [...alerts, ...expressions].filter((each) => !each.includes("coracle_backup_"))) {
     expect(metricsIn(text), text).not.toEqual([]);
     for (const name of metricsIn(text)) expect(names, text).toContain(name);
   }

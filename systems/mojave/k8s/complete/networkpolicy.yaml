@@ -61,7 +61,9 @@ spec:
   ingress:
     - from:
         - podSelector:
-            matchExpressions: [{ key: app, operator: In, values: [mojave-sequencer, mojave-node, mojave-signer] }]
+            # mojave-restore is the pod in which `coracle restore` adds the blocks on Bitcoin to a backup.
+            matchExpressions:
+              - { key: app, operator: In, values: [mojave-sequencer, mojave-node, mojave-signer, mojave-restore] }
       ports:
         - { port: 18443 }
     - ports:

@@ -14,7 +14,9 @@ import { type RecordedVaults, recordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { chainDirIn, recordsDirIn } from "../integrity/stores.ts";
 import type { Network } from "../network/network.ts";
+import type { RecordStore } from "../records/records.ts";
 import { openRecords } from "../records/store.ts";
+import { localRecordNames, positionIn } from "../sequencer/log-position.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
 import { encodeHead, readHead } from "./header.ts";
@@ -38,6 +40,8 @@ export interface RestoreOptions {
   /** The name of the sequencer that will use the folder. This is its pod's name. */
   readonly id: string;
   readonly network: Network;
+  /** Called once the backup is read and checked. It may add blocks and records. If it rejects, so does the restore. */
+  readonly extend?: ((node: ChainNode, records: RecordStore) => Promise<void>) | undefined;
   /** Called with the hash of the backup's newest block, and with the bridge addresses (vaults) in its records. */
   readonly onRestored?: (hash: Bytes, vaults: RecordedVaults) => void;
   /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
@@ -79,7 +83,7 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
 }
 
 async function restoreInto(
-  { dir, id, network, onRestored }: RestoreOptions,
+  { dir, id, network, extend, onRestored }: RestoreOptions,
   chunks: AsyncIterable<Bytes>,
 ): Promise<number> {
   const { head, rest } = await readHead(chunks);
@@ -87,11 +91,14 @@ async function restoreInto(
   const chain = await openChain({ dir: chainDir, genesis: network.genesis });
   const records = openRecords(recordsDirIn(dir));
   try {
-    const state = new SequencerState({ chainDir, node: new ChainNode(chain), records });
+    const node = new ChainNode(chain);
+    const state = new SequencerState({ chainDir, node, records });
     await state.restore(head, rest);
     await state.flush();
+    await extend?.(node, records);
+    await records.flush();
     // Create the log last: without one, the sequencer ignores everything else in the folder.
-    await beginLog({ dir: logDirIn(dir), id, at: head });
+    await beginLog({ dir: logDirIn(dir), id, at: positionIn(records, localRecordNames.flushed) });
     onRestored?.(chain.headHash, recordedVaults(records));
     return Number(chain.head.number);
   } finally {

@@ -3,9 +3,9 @@
  * another rollup's, since `coracle up` creates a new vault. No key is touched, and a replaced value is printed.
  */
 import { join } from "node:path";
+import { type BackupContext, waitFor } from "@coracle/backup";
 import { readText } from "@coracle/base/text";
-import { type BackupContext, ifFound, until } from "@coracle/drill";
-import { nameOf, resources } from "@coracle/kube";
+import { ifFound, nameOf, resources } from "@coracle/kube";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
@@ -15,13 +15,11 @@ import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 const claims = resources.persistentVolumeClaims;
 /** The signers' copies of the chain. Their keys are on other claims. */
 const SIGNER_CLAIM_PREFIX = `signer-datadir-${SIGNERS}-`;
-const FORMER_CUSTODY_ANNOTATION = "coracle.dev/custody-before-restore";
+export const FORMER_CUSTODY_ANNOTATION = "coracle.dev/custody-before-restore";
 const CONFIG_MAP_TEXT = `the ConfigMap ${CUSTODY_MAP}`;
 const RESTART_ADVICE = "then restart the signers and the sequencers";
 const IMPORT_KEYS_ADVICE =
   "Withdrawals wait until the signers have the keys of this vault. Put each back with mojave-signer import-key, and delete its pod.";
-const SIGNERS_STOP_ADVICE =
-  "If Bitcoin has later blocks than the backup, the signers stop once these are replaced. Then delete their claims signer-datadir-*, and their pods.";
 
 /** Undefined if the folder has no such file. Rejects with `invalid` if the file is not a `CUSTODY`. */
 export async function savedCustody(folder: string): Promise<string | undefined> {
@@ -90,10 +88,7 @@ interface Outcome {
 }
 
 function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): readonly string[] {
-  if (next)
-    return isChanged
-      ? [`CUSTODY in ${CONFIG_MAP_TEXT} is now "${next}".`, IMPORT_KEYS_ADVICE, SIGNERS_STOP_ADVICE]
-      : [SIGNERS_STOP_ADVICE];
+  if (next) return isChanged ? [`CUSTODY in ${CONFIG_MAP_TEXT} is now "${next}".`, IMPORT_KEYS_ADVICE] : [];
   if (rollupCustody)
     return [
       `Set SIGNER_URLS and CUSTODY="${rollupCustody}" in ${CONFIG_MAP_TEXT}, ${RESTART_ADVICE}.`,
@@ -110,9 +105,10 @@ function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): rea
 }
 
 /** Deletes the signers' chain data, which is another rollup's. They then derive this rollup from Bitcoin. */
-async function removeSignerData({ kube, namespace }: BackupContext): Promise<void> {
+async function removeSignerData(context: BackupContext): Promise<void> {
+  const { kube, namespace } = context;
   const names = async () =>
     (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_CLAIM_PREFIX));
   for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifFound);
-  await until("the signers' data to be gone", async () => (await names()).length === 0);
+  await waitFor(context, "the signers' data to be gone", async () => (await names()).length === 0);
 }

@@ -23,7 +23,7 @@ export async function readHead(
   }
   const end = buffered.indexOf(LINE_FEED);
   const { format, epoch, index } = parseHeader(buffered.subarray(0, Math.max(0, end)).toString());
-  if (format !== FORMAT)
+  if (format !== FORMAT || !isCount(epoch) || !isCount(index))
     throw new MojaveError("invalid", "This is not a backup of a rollup, or one that is damaged or of a newer version.");
   const rest = async function* (): AsyncGenerator<Bytes> {
     yield buffered.subarray(end + 1);
@@ -32,10 +32,12 @@ export async function readHead(
   return { head: { epoch, index }, rest: rest() };
 }
 
-function parseHeader(text: string): Position & { readonly format?: string } {
+export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+
+function parseHeader(text: string): Readonly<Record<string, unknown>> {
   try {
-    return parseCheckedJson(text, "the backup") as unknown as Position;
+    return { ...parseCheckedJson(text, "the backup") };
   } catch {
-    return { epoch: 0, index: 0 };
+    return {};
   }
 }

@@ -1,32 +1,31 @@
 /**
- * Restores a backup and replaces everything. Blocks that came after the backup are lost.
+ * Restores a backup, adds the blocks that were committed to Bitcoin after it, and replaces everything.
  *
  * The first sequencer gets the backup, and starts alone. The others and the nodes start with empty disks once it has
  * the Lease, and copy from it. Any earlier, an empty sequencer that finds no Lease would begin a new rollup.
  */
+
+import { once } from "node:events";
 import { createReadStream } from "node:fs";
-import { join } from "node:path";
-import {
-  type BackupContext,
-  claimOf,
-  ifFound,
-  ignoreExisting,
-  readOutput,
-  until,
-  untilRunning,
-  volumePodOf,
-} from "@coracle/drill";
-import { type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
+import { createInterface } from "node:readline";
+import { PassThrough } from "node:stream";
+import { type BackupContext, claimOf, type RestoreOptions, volumePodOf, waitFor } from "@coracle/backup";
+import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { MojaveError, messageOf } from "../errors.ts";
-import { checkBackup } from "./check.ts";
-import { CONTAINER, LEASE, ROLLUP_FILE, SEQUENCERS } from "./context.ts";
-import { restoreCustody, savedCustody } from "./custody.ts";
+import { openBackup } from "./check.ts";
+import { remove, withPod } from "./cluster.ts";
+import { CONTAINER, LEASE, SEQUENCERS } from "./context.ts";
+import { restoreCustody } from "./custody.ts";
+import { isCount } from "./header.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
 const FIRST_POD = `${SEQUENCERS}-0`;
+const NOT_COMPARED =
+  "Blocks that came after the backup are gone.\nIt was not compared with Bitcoin: run coracle audit mojave. If Bitcoin has later blocks, signers stop once these are replaced. Then delete their PVCs signer-datadir-*, and their pods.";
 
 export interface Restored {
   readonly height: number;
@@ -42,15 +41,8 @@ interface Disk {
  * Resolves once every sequencer and node serves the backup's chain. Stops nothing until the whole backup has been
  * checked, so nothing is lost if this rejects before.
  */
-export async function restore(
-  context: BackupContext,
-  { folder, only }: { readonly folder: string; readonly only: string | undefined },
-): Promise<Restored> {
-  if (only !== undefined)
-    throw new MojaveError(
-      "usage",
-      `${only} copies what it lacks from the others by itself. See: coracle verify mojave`,
-    );
+export async function restore(context: BackupContext, options: RestoreOptions): Promise<Restored> {
+  requireWholeRollup(options);
   const statefulSet = await context.kube
     .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
     .catch(ifFound);
@@ -62,13 +54,7 @@ export async function restore(
       "refused",
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
-  const custody = await savedCustody(folder);
-  const file = join(folder, ROLLUP_FILE);
-  context.log("checking the backup");
-  await checkBackup(file).catch((cause: unknown) => {
-    const reason = messageOf(cause).replace(/\.?$/, ".");
-    throw new MojaveError("invalid", `${file} can't be restored: ${reason} Nothing was changed.`, { cause });
-  });
+  const { file, custody } = await openBackup(options.folder, context.log);
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
@@ -76,7 +62,9 @@ export async function restore(
   let advice: readonly string[];
   try {
     await Promise.all(workloads.map((workload) => stop(context, workload)));
-    lastBlock = await restoreVolume(context, statefulSet, file, disk);
+    await context.kube.create(claims, claimOf(statefulSet), { namespace: context.namespace }).catch(ignoreExisting);
+    const pod = restorePodOf(context, statefulSet, options);
+    lastBlock = await withPod(context, pod, (name) => restoreVolume(context, name, file, disk));
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);
@@ -87,17 +75,33 @@ export async function restore(
   }
   await resumeAll();
   context.log("waiting for the other sequencers and the nodes");
-  await untilServed(context, workloads, lastBlock);
-  const { height, keptIn = [] } = lastBlock;
-  const lines = [
-    `The rollup goes on after block ${height}. Blocks that came after the backup are gone.`,
-    ...keptIn.map(
-      (dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`,
-    ),
-    ...advice,
-  ];
-  return { height, text: lines.join("\n") };
+  const text = [...reportOf(lastBlock), ...advice].join("\n");
+  await untilServed(context, workloads, lastBlock).catch((cause: unknown) => {
+    throw new MojaveError(
+      "refused",
+      `The backup is restored, but not every pod serves it. ${messageOf(cause)}\n${text}`,
+      { cause },
+    );
+  });
+  return { height: lastBlock.height, text };
 }
+
+/** Throws `usage` if only a part is to be restored. */
+export function requireWholeRollup({ only, shard }: RestoreOptions): void {
+  if (shard !== undefined) throw new MojaveError("usage", "mojave has no shards. Leave out --shard.");
+  if (only !== undefined)
+    throw new MojaveError(
+      "usage",
+      `${only} copies what it lacks from the others by itself. See: coracle verify mojave`,
+    );
+}
+
+const reportOf = ({ height, caughtUp = NOT_COMPARED, keptIn = [] }: LastBlock): readonly string[] => [
+  `The rollup goes on after block ${height}. ${caughtUp}`,
+  ...keptIn.map(
+    (dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`,
+  ),
+];
 
 const partialRestoreError = (cause: unknown): MojaveError =>
   new MojaveError(
@@ -111,24 +115,10 @@ async function startFirstSequencer(context: BackupContext, sequencers: Workload)
   await remove(context, resources.leases, LEASE);
   await resize(context, sequencers, 1);
   context.log(`starting ${FIRST_POD}`);
-  await until(`${FIRST_POD} to lead`, async () => {
+  await waitFor(context, `${FIRST_POD} to lead`, async () => {
     const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifFound);
     return lease?.spec?.holderIdentity === FIRST_POD;
   });
-}
-
-/** Resolves once the object is gone. */
-async function remove<T extends KubeObject>(
-  context: BackupContext,
-  kind: Resource<T>,
-  name: string,
-  gracePeriodSeconds?: number,
-): Promise<void> {
-  const { kube, namespace } = context;
-  await kube
-    .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
-    .catch(ifFound);
-  await until(`${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifFound)));
 }
 
 /** Deletes all volume claims except that of the first sequencer, which has the backup. */
@@ -143,33 +133,37 @@ async function removeClaims(context: BackupContext, statefulSet: StatefulSet): P
   await Promise.all(obsolete.map((name) => remove(context, claims, name)));
 }
 
-/** Writes the backup to the first sequencer's volume, using a temporary pod. */
-async function restoreVolume(
-  context: BackupContext,
-  statefulSet: StatefulSet,
-  file: string,
-  disk: Disk,
-): Promise<LastBlock> {
-  const { kube, namespace } = context;
-  const restorer = volumePodOf(statefulSet, "mojave-restore");
-  const name = nameOf(restorer);
-  await kube.create(claims, claimOf(statefulSet), { namespace }).catch(ignoreExisting);
-  // An interrupted restore may have left its pod.
-  await remove(context, resources.pods, name, 0);
-  await kube.create(resources.pods, restorer, { namespace });
-  try {
-    await untilRunning(context, name);
-    context.log(`restoring ${nameOf(statefulSet)}-0`);
-    const command = ["mojave-sequencer", "restore", "--replace", "--id", `${nameOf(statefulSet)}-0`];
-    const input = createReadStream(file);
-    const { mayBeReplaced } = disk;
-    // If the connection breaks, the command may still succeed.
-    disk.mayBeReplaced = true;
-    const { code, stdout, stderr } = await readOutput(context, { name, container: CONTAINER }, command, input);
-    if (code === 0) return JSON.parse(stdout) as LastBlock;
+/** The options are variables, which the image of an earlier release ignores. It would refuse unknown flags. */
+function restorePodOf({ timeoutMs = 300_000 }: BackupContext, set: StatefulSet, { isForced }: RestoreOptions): Pod {
+  const pod = volumePodOf(set, "mojave-restore");
+  const added = [
+    { name: "RESTORE_CATCH_UP", value: String(!isForced) },
+    { name: "RESTORE_TIMEOUT", value: String(Math.ceil(timeoutMs / 1000)) },
+  ];
+  const containers = (pod.spec?.containers ?? []).map((each) => ({ ...each, env: [...(each.env ?? []), ...added] }));
+  return { ...pod, spec: { ...pod.spec, containers } };
+}
+
+/** Writes the backup to the first sequencer's volume, which the pod of this name has. */
+async function restoreVolume(context: BackupContext, name: string, file: string, disk: Disk): Promise<LastBlock> {
+  context.log(`restoring ${FIRST_POD}`);
+  const command = ["mojave-sequencer", "restore", "--replace", "--id", FIRST_POD];
+  const output = new PassThrough();
+  let result = "{}";
+  const lines = createInterface({ input: output }).on("line", (line) => {
+    if (line.startsWith("{")) result = line;
+    else context.log(line);
+  });
+  const { mayBeReplaced } = disk;
+  // If the connection breaks, the command may still succeed.
+  disk.mayBeReplaced = true;
+  const piping = context.pipe({ name, container: CONTAINER }, command, { input: createReadStream(file), output });
+  const [{ code, stderr }] = await Promise.all([piping.finally(() => output.end()), once(lines, "close")]);
+  if (code !== 0) {
     disk.mayBeReplaced = mayBeReplaced;
     throw new MojaveError("invalid", `The backup was not restored: ${stderr.trim()}`);
-  } finally {
-    await remove(context, resources.pods, name, 0);
   }
+  const lastBlock: LastBlock = JSON.parse(result);
+  if (isCount(lastBlock.height)) return lastBlock;
+  throw new MojaveError("invalid", `${name} did not say what it has restored.`);
 }

@@ -1,13 +1,13 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
-import { open, stat, writeFile } from "node:fs/promises";
+import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, ifFound, saveFolder } from "@coracle/drill";
-import { isPodReady, nameOf, resources } from "@coracle/kube";
+import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
+import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { MojaveError, messageOf } from "../errors.ts";
 import { checkBackup } from "./check.ts";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "./context.ts";
 
-const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key";
+const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
 
 export interface Saved {
   readonly folder: string;
@@ -27,26 +27,24 @@ export async function save(
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
   const pods = await sourcePods(context);
-  let failures: readonly string[] = [];
   // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
     .catch(ifFound);
   const custody = settings?.data?.CUSTODY;
-  const saved = await saveFolder(parent, "mojave", async (draft) => {
+  const { failures, ...saved } = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, ROLLUP_FILE);
-    failures = await copyFromAny(context, pods, file);
-    const height = await heightIn(file);
+    const { height, failures } = await copyFromAny(context, pods, file);
     if (custody) await writeFile(join(draft, CUSTODY_FILE), `${custody}\n`, { mode: 0o600 });
-    return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
+    return { label: `block-${height}`, height, failures, sizeBytes: (await stat(file)).size };
   });
   const text = `The rollup up to block ${saved.height} is in ${saved.folder}, with the sequencers' key: keep it secret.`;
   const keys = custody ? [`The signers' keys are not in it. ${KEEP_KEYS}`] : [];
   return { ...saved, text: [...failures, text, ...keys].join("\n") };
 }
 
-/** Tries the pods in turn, until a copy passes the checks of a restore. Resolves with what was wrong with the others. */
-async function copyFromAny(context: BackupContext, pods: readonly string[], file: string): Promise<readonly string[]> {
+/** Tries the pods in turn, until a copy passes the checks of a restore. `failures` say what was wrong with the others. */
+async function copyFromAny(context: BackupContext, pods: readonly string[], file: string) {
   const failures: string[] = [];
   for (const name of pods) {
     try {
@@ -54,8 +52,7 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
       const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
       if (code !== 0) throw new MojaveError("invalid", stderr.trim());
       context.log("checking the copy");
-      await checkBackup(file);
-      return failures;
+      return { height: (await checkBackup(file)).height, failures };
     } catch (error) {
       failures.push(`${name} could not be copied: ${messageOf(error)}`);
     }
@@ -70,11 +67,4 @@ async function sourcePods({ kube, namespace }: BackupContext): Promise<readonly 
   const standbys = ready.filter(({ metadata }) => metadata?.labels?.role === "standby");
   if (ready.length > 0) return [...new Set([...standbys, ...ready])].map(nameOf);
   throw new MojaveError("missing", "No sequencer is ready, so there is nothing to copy. See: coracle status mojave");
-}
-
-/** Reads the height from the file's first line. */
-async function heightIn(file: string): Promise<number> {
-  await using written = await open(file);
-  const { buffer } = await written.read(Buffer.alloc(1024), 0, 1024, 0);
-  return (JSON.parse(buffer.subarray(0, buffer.indexOf("\n")).toString()) as { readonly height: number }).height;
 }

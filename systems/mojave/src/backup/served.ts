@@ -1,14 +1,19 @@
 /** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
-import { type BackupContext, readOutput, until } from "@coracle/drill";
+import { type BackupContext, readOutput, waitFor } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { CheckStatus } from "../checks/checker.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
+import { isRunning, statusIn } from "./cluster.ts";
+import { NODES } from "./context.ts";
 import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 export interface LastBlock {
   /** The folders with former data that may have another key. */
   readonly keptIn?: readonly string[];
+  /** What the comparison with Bitcoin has found and added. Undefined if there was none. */
+  readonly caughtUp?: string;
   readonly height: number;
   /** Older sequencers print neither `hash` nor `vaults`. */
   readonly hash?: string;
@@ -24,7 +29,7 @@ const headers = { "content-type": "application/json" };
 const answer = await fetch("http://127.0.0.1:" + port, { method: "POST", headers, body, signal: AbortSignal.timeout(10_000) });
 console.log((await answer.json()).result?.hash ?? "");`;
 
-/** Resolves once all pods of the workloads are ready and have this block. Rejects if one has another in its place. */
+/** Resolves once all pods of the workloads are ready and have this block. Rejects if one has another, or refuses it. */
 export async function untilServed(
   context: BackupContext,
   workloads: readonly Workload[],
@@ -32,13 +37,30 @@ export async function untilServed(
 ): Promise<void> {
   const podCount = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0);
   const serving = new Set<string>();
-  await until(`${podCount} sequencers and nodes to serve block ${last.height}`, async () => {
+  const reasons = new Map<string, string>();
+  const awaited = () =>
+    [`${podCount} sequencers and nodes to serve block ${last.height}`, ...reasons.values()].join("; ");
+  await waitFor(context, awaited, async () => {
+    reasons.clear();
     for (const workload of workloads)
-      for (const pod of await podsOf(context, workload))
-        if (!serving.has(nameOf(pod)) && isPodReady(pod) && (await serves(context, pod, last)))
-          serving.add(nameOf(pod));
+      for (const pod of await podsOf(context, workload)) {
+        const name = nameOf(pod);
+        if (serving.has(name) || (isPodReady(pod) && (await serves(context, pod, last)))) serving.add(name);
+        else reasons.set(name, await whyNotServing(context, pod));
+      }
     return serving.size >= podCount;
   });
+}
+
+/** Rejects if a node refuses the chain, since waiting does not help then. */
+async function whyNotServing(context: BackupContext, pod: Pod): Promise<string> {
+  const isAsked = pod.metadata?.labels?.app === NODES && isRunning(pod);
+  const status = isAsked ? await statusIn<{ height: number; checks?: CheckStatus }>(context, pod) : undefined;
+  if (!status) return `${nameOf(pod)} is not ready`;
+  const { height, checks } = status;
+  const text = `${nameOf(pod)} is at block ${height}${checks?.reason ? `: ${checks.reason}` : ""}`;
+  if (checks?.state === "refused") throw new MojaveError("refused", text);
+  return text;
 }
 
 async function serves(context: BackupContext, pod: Pod, { height, hash }: LastBlock): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** Stops and starts the StatefulSets and Deployments whose pods have a copy of the chain. */
 
-import { type BackupContext, selects, until } from "@coracle/drill";
+import { type BackupContext, waitFor } from "@coracle/backup";
+import { selects } from "@coracle/drill";
 import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -59,5 +60,5 @@ export async function stop(context: BackupContext, workload: Workload): Promise<
   const name = nameOf(workload.object);
   await resize(context, workload, 0);
   context.log(`stopping ${name}`);
-  await until(`${name} to stop`, async () => (await podsOf(context, workload)).length === 0);
+  await waitFor(context, `${name} to stop`, async () => (await podsOf(context, workload)).length === 0);
 }

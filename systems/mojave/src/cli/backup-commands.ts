@@ -1,12 +1,13 @@
-/** `mojave-sequencer backup` and `restore`. */
+/** `mojave-sequencer backup`, `restore`, `backups` and `export-keys`. */
 import { pipeline } from "node:stream/promises";
 import type { Command } from "commander";
-import type { RecordedVaults } from "../custody/record.ts";
+import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/client.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
+import { RESTORE_OPTIONS } from "./restore-options.ts";
 
 const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while blocks go on. The sequencers' private key is in it: keep it secret.
 
@@ -17,12 +18,9 @@ place of what is there, once all of it is checked. No sequencer may run on the f
 
 The sequencer that then starts on it leads, once there is no Lease any more. Start the others after that, with empty folders: they copy from it.
 
-  mojave-sequencer restore < rollup`;
+Without --catch-up, coins that were withdrawn after the backup can be withdrawn again.
 
-interface RestoreSettings extends SequencerSettings {
-  readonly id: string;
-  readonly replace?: boolean;
-}
+  mojave-sequencer restore --catch-up true --bitcoin.url URL < rollup`;
 
 export function addBackupCommands(root: Command): void {
   const backup = root.command("backup").summary("writes a backup to standard output").description(ABOUT_BACKUP);
@@ -33,25 +31,27 @@ export function addBackupCommands(root: Command): void {
     await pipeline(readBackup(dir), process.stdout, { end: false });
   });
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
-  addOptions(restore, { ...DATADIR, ...NETWORK })
+  addOptions(restore, RESTORE_OPTIONS)
     .option("--id <pod>", "name of the sequencer that will run on the folder", "standalone")
     .option("--replace", "replaces the folder; keeps the old one if it may hold a key that the backup lacks")
-    .action(async () => {
-      const { datadir, network, id, replace } = restore.opts<RestoreSettings>();
-      const { replaceByBackup, restoreBackup } = await import("../backup/copy.ts");
-      const { readNetwork } = await import("../network/network.ts");
-      // The hash of the backup's newest block, and the bridge's Bitcoin addresses (vaults).
-      let restored = {};
-      const onRestored = (newest: Uint8Array, vaults: RecordedVaults) => {
-        restored = { hash: `0x${Buffer.from(newest).toString("hex")}`, vaults };
-      };
-      // Old data folders that --replace set aside, because they may hold a private key that the backup lacks.
-      const keptIn: string[] = [];
-      const onKept = (dir: string) => keptIn.push(dir);
-      const options = { dir: datadir, id, network: await readNetwork(network), onRestored, onKept };
-      const height = await (replace ? replaceByBackup : restoreBackup)(options, process.stdin);
-      process.stdout.write(`${JSON.stringify({ height, ...restored, ...(keptIn.length > 0 && { keptIn }) })}\n`);
-      // An open pipe would keep the program from ending.
-      process.stdin.destroy();
-    });
+    .action(async () => (await import("./restore.ts")).runRestore(restore.opts()));
+  // For `coracle restore`, which can't reach the Bitcoin node itself.
+  const compare = addOptions(root.command("compare-backup", { hidden: true }), { ...NETWORK, ...BITCOIN_OPTIONS });
+  compare.action(async () => (await import("./restore.ts")).runComparison(compare.opts()));
+  addExportKeys(root);
+}
+
+function addExportKeys(root: Command): void {
+  const command = root
+    .command("export-keys")
+    .description("writes the folder's private keys to standard output, one on each line");
+  addOptions(command, DATADIR).action(async () => {
+    if (process.stdout.isTTY)
+      throw new MojaveError(
+        "usage",
+        "The keys are secret: send them to a file, with mojave-sequencer export-keys > FILE",
+      );
+    const { storedKeys } = await import("../backup/stored-keys.ts");
+    for (const key of await storedKeys(command.opts<SequencerSettings>().datadir)) process.stdout.write(`${key}\n`);
+  });
 }

@@ -1,9 +1,11 @@
 /** What the command lines of mojave's programs have in common. */
+import { packageVersion } from "@coracle/base/cli";
 import { type Command, CommanderError } from "commander";
 import { startServer, stopDaemon } from "./background.ts";
 
 /** Resolves with the exit code. Rejects with the error of the command. */
 export async function runCommandLine(program: Command, argv: readonly string[]): Promise<number> {
+  program.version(packageVersion("../../package.json", import.meta.url));
   try {
     await program.parseAsync(argv, { from: "user" });
     return Number(process.exitCode ?? 0);

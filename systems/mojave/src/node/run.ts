@@ -10,6 +10,7 @@ import { chainDirIn } from "../integrity/stores.ts";
 import { readNetwork } from "../network/network.ts";
 import { sequencerAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
+import { firstHeight } from "../records/first-height.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { parseBootnodes } from "./bootnodes.ts";
 import { knownPeers, savePeers } from "./config-file.ts";
@@ -134,6 +135,7 @@ function reportStatus(node: MojaveNode, health: HealthServer): void {
     return {
       role: "node",
       height: Number(number),
+      oldestBlock: Number(firstHeight(node.node.chain)),
       blockAge: number === 0n ? "no block" : `${Math.round(Date.now() / 1000 - Number(timestamp))} s`,
       sources: node.sources.map(({ name, height }) => ({ name, height: Number(height) })),
       checks,

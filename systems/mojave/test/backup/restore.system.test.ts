@@ -48,12 +48,17 @@ function cluster(isSlow = true) {
       Array.from({ length: replicas }, (_, ordinal) => ({
         metadata: { ...template.metadata, name: `${metadata.name}-${ordinal}`, ownerReferences: [metadata] },
         spec: template.spec,
-        status: { conditions: [{ type: "Ready", status: "True" }] },
+        status: {
+          conditions: [{ type: "Ready", status: world.checks && metadata.name === NODES ? "False" : "True" }],
+          containerStatuses: [{ state: { running: {} } }],
+        },
       })),
     );
   const world = {
     fill: "works",
     otherChainAt: "",
+    /** If set, the nodes are not ready, and report this. */
+    checks: undefined,
     replicas,
     objects,
     vaults: {},
@@ -95,7 +100,8 @@ function cluster(isSlow = true) {
     delete: async ({ plural }, name) => objects.delete(`${plural}/${name}`),
   };
   const pipe = async ({ name }, [program], { output }) => {
-    if (program === "node") {
+    if (world.checks && /^mojave-node-\d/.test(name)) output.write(JSON.stringify({ height: 4, checks: world.checks }));
+    else if (program === "node") {
       world.seen.push(name);
       output.write(name === world.otherChainAt ? "0xcd" : HASH);
     } else if (world.fill === "breaks") throw new Error("the connection broke");
@@ -104,7 +110,10 @@ function cluster(isSlow = true) {
     return { code: 0, stderr: "" };
   };
   const site = { kube, namespace: "1sixtech", pipe, log: (line) => world.logged.push(line) } as never;
-  return Object.assign(world, { restore: () => restore(site, { folder, only: undefined }) });
+  return Object.assign(world, {
+    restore: (path = folder, timeoutMs = undefined) =>
+      restore({ ...site, timeoutMs }, { folder: path, only: undefined }),
+  });
 }
 
 it("a restore starts no other pod until the restored sequencer leads, then checks each pod's chain", async () => {
@@ -123,6 +132,26 @@ it("a restore of a damaged backup stops nothing", async () => {
   const world = cluster();
   await expect(world.restore()).rejects.toThrow("Nothing was changed");
   expect(world.logged).toEqual(["checking the backup"]);
+});
+
+it("a restore takes a single file", async () => {
+  expect(await cluster(false).restore(join(folder, ROLLUP_FILE))).toMatchObject({ height: 7 });
+});
+
+it.each([-1, 1.5, "7", undefined])("a restore refuses a backup whose header has the index %j", async (index) => {
+  const file = join(folder, "edited");
+  const header = JSON.stringify({ format: "mojave backup 1", epoch: 1, index });
+  writeFileSync(file, Buffer.concat([Buffer.from(header), backup.subarray(backup.indexOf("\n"))]));
+  await expect(cluster(false).restore(file)).rejects.toThrow("not a backup of a rollup");
+});
+
+it.each([
+  ["refused", 3_600_000],
+  ["waiting", 0],
+])("a restore whose node says %s ends with its reason and the advice", async (state, timeoutMs) => {
+  const checks = { state, reason: "Bitcoin lacks a deposit" };
+  const world = Object.assign(cluster(false), { checks, vaults: { firstScript: "0x51" } });
+  await expect(world.restore(folder, timeoutMs)).rejects.toThrow(/at block 4: Bitcoin lacks a deposit.*set CUSTODY/s);
 });
 
 it("a restore fails if a pod serves another chain", async () => {

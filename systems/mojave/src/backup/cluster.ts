@@ -1,0 +1,100 @@
+/** Looks at the sequencers, volumes and Secrets of a rollup that may be partly down. */
+import { type BackupContext, readOutput, untilRunning, waitFor } from "@coracle/backup";
+import { ifFound, isPodReady, type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import type { SequencerStatus } from "../operator/status.ts";
+import { CONTAINER } from "./context.ts";
+import { isCount } from "./header.ts";
+
+/** Earlier releases lack the optional fields. */
+export type LiveStatus = Pick<SequencerStatus, "id" | "height" | "committed"> &
+  Partial<Pick<SequencerStatus, "accounts" | "storeId" | "payouts">>;
+
+export const isRunning = ({ metadata, status }: Pod): boolean =>
+  !metadata?.deletionTimestamp && status?.containerStatuses?.[0]?.state?.running !== undefined;
+
+/** The pods of this program that run, ready ones first. */
+export async function runningPods({ kube, namespace }: BackupContext, app = CONTAINER): Promise<readonly Pod[]> {
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${app}` });
+  return items.filter(isRunning).sort((a, b) => Number(isPodReady(b)) - Number(isPodReady(a)));
+}
+
+const STATUS_SCRIPT = `
+const url = "http://127.0.0.1:" + (process.env.HEALTH_PORT || 9595) + "/status";
+console.log(await (await fetch(url, { signal: AbortSignal.timeout(10_000) })).text());`;
+
+/** What a sequencer or a node serves at /status. Undefined if it does not answer. */
+export async function statusIn<T>(context: BackupContext, pod: Pod): Promise<T | undefined> {
+  const target = { name: nameOf(pod), container: pod.spec?.containers[0]?.name ?? CONTAINER };
+  try {
+    const status = JSON.parse(
+      (await readOutput(context, target, ["node", "--input-type=module", "-e", STATUS_SCRIPT])).stdout,
+    );
+    return isCount(status.height) ? status : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The status of the first sequencer that answers and has blocks. */
+export async function liveStatus(context: BackupContext): Promise<LiveStatus | undefined> {
+  for (const pod of await runningPods(context)) {
+    const status = await statusIn<LiveStatus>(context, pod);
+    if (status?.height) return status;
+  }
+  return undefined;
+}
+
+/** The names of a StatefulSet's pods that have this volume, whether or not they exist. A pending PVC has none yet. */
+export async function podsWithVolume(
+  { kube, namespace }: BackupContext,
+  volume: string,
+  set: string,
+): Promise<readonly string[]> {
+  const { items } = await kube.list(resources.persistentVolumeClaims, { namespace });
+  const pattern = new RegExp(`^${volume}-(${set}-\\d+)$`);
+  return items
+    .filter(({ status }) => status?.phase !== "Pending")
+    .flatMap((claim) => pattern.exec(nameOf(claim))?.[1] ?? []);
+}
+
+/** The values that are not empty, as text. */
+export async function secretValues(
+  { kube, namespace }: BackupContext,
+  name: string,
+): Promise<Readonly<Record<string, string>>> {
+  const secret = await kube.get(resources.secrets, name, { namespace }).catch(ifFound);
+  const entries = Object.entries(secret?.data ?? {}).map(([key, value]) => [
+    key,
+    Buffer.from(value, "base64").toString().trim(),
+  ]);
+  return Object.fromEntries(entries.filter(([, value]) => value));
+}
+
+/** Resolves once the object is gone. */
+export async function remove<T extends KubeObject>(
+  context: BackupContext,
+  kind: Resource<T>,
+  name: string,
+  gracePeriodSeconds?: number,
+): Promise<void> {
+  const { kube, namespace } = context;
+  await kube
+    .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
+    .catch(ifFound);
+  await waitFor(context, `${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifFound)));
+}
+
+/** Runs a temporary pod while `use` does. */
+export async function withPod<T>(context: BackupContext, pod: Pod, use: (name: string) => Promise<T>): Promise<T> {
+  const name = nameOf(pod);
+  // An interrupted command may have left its pod.
+  await remove(context, resources.pods, name, 0);
+  await context.kube.create(resources.pods, pod, { namespace: context.namespace });
+  try {
+    await untilRunning(context, name);
+    return await use(name);
+  } finally {
+    await remove(context, resources.pods, name, 0);
+  }
+}

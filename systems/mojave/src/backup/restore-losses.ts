@@ -1,0 +1,114 @@
+/**
+ * Says what a restore would lose, before anything is stopped. This is a forecast, and may lack a pod that can ask
+ * Bitcoin. The restore itself compares again, and executes the blocks (`rebuild/catch-up.ts`).
+ */
+import { Readable } from "node:stream";
+import { type BackupContext, type Loss, type RestoreOptions, readOutput } from "@coracle/backup";
+import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
+import { nameOf } from "@coracle/kube";
+import { messageOf } from "../errors.ts";
+import { accountsIn } from "../leader/rotation.ts";
+import { configuredKey } from "../options/private-key.ts";
+import { lastNumber } from "../records/names.ts";
+import { recordedLedger } from "../settlement/status.ts";
+import { type CheckedBackup, openBackup } from "./check.ts";
+import { type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
+import { type Comparison, FORCE_ADVICE } from "./compare.ts";
+import { CONTAINER, SEQUENCER_SECRET } from "./context.ts";
+import { type ComparisonRequest, encodeExcerpt } from "./excerpt.ts";
+import { requireWholeRollup } from "./restore.ts";
+
+export interface RestoreFacts {
+  readonly backup: {
+    readonly height: number;
+    readonly accounts: readonly string[];
+    readonly batches: number;
+    readonly payouts: number;
+  };
+  readonly live: LiveStatus | undefined;
+  /** Undefined if Bitcoin could not be asked. */
+  readonly bitcoin: Comparison | undefined;
+  readonly isForced: boolean;
+}
+
+export async function findRestoreLosses(context: BackupContext, options: RestoreOptions): Promise<readonly Loss[]> {
+  requireWholeRollup(options);
+  const checked = await openBackup(options.folder, context.log);
+  const { height, records } = checked;
+  const backup = {
+    height,
+    accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
+    batches: Number(lastNumber(records, "batch")),
+    payouts: Number(lastNumber(records, "payout")),
+  };
+  const [live, bitcoin] = await Promise.all([liveStatus(context), askBitcoin(context, checked)]);
+  return restoreLosses({ backup, live, bitcoin, isForced: options.isForced === true });
+}
+
+export function restoreLosses(facts: RestoreFacts): readonly Loss[] {
+  const danger = dangerOf(facts);
+  const data: Loss = {
+    kind: "data",
+    text: danger ? presentText(facts) : `${presentText(facts)} ${outcomeText(facts)}`,
+  };
+  return danger ? [data, { kind: "unsafe", text: `${danger} ${FORCE_ADVICE}` }] : [data];
+}
+
+function presentText({ backup, live }: RestoreFacts): string {
+  const end = `this backup ends at ${backup.height}.`;
+  if (!live) return `No running sequencer has a block; ${end}`;
+  if (live.accounts && live.accounts[0] !== backup.accounts[0])
+    return `Another rollup runs here, with its own key, and is at block ${live.height}; ${end}`;
+  const payouts = (live.payouts ?? 0) - backup.payouts;
+  const paid = payouts > 0 ? ` The bridge has made ${payouts} ${payouts === 1 ? "payout" : "payouts"} since.` : "";
+  return `The rollup is at block ${live.height}; ${end}${paid}`;
+}
+
+function outcomeText({ backup, live, bitcoin, isForced }: RestoreFacts): string {
+  if (!bitcoin)
+    return isForced || (live && !live.accounts)
+      ? "It is not compared with Bitcoin. Later blocks are lost."
+      : "It is not compared with Bitcoin yet. The restore adds the blocks that are there, or else changes nothing.";
+  if (bitcoin.committedHeight <= backup.height) return "Bitcoin has no later commitment, so later blocks are lost.";
+  return `The restore adds blocks ${backup.height + 1} to ${bitcoin.committedHeight} from Bitcoin, with all paid withdrawals. Later blocks are lost.`;
+}
+
+function dangerOf({ backup, live, bitcoin, isForced }: RestoreFacts): string | undefined {
+  if (bitcoin?.obstacle) return bitcoin.obstacle;
+  if (isForced && bitcoin && bitcoin.committedHeight > backup.height)
+    return `Bitcoin has commitments up to block ${bitcoin.committedHeight}. To keep those blocks, leave out --force.`;
+  if (!live) return undefined;
+  if (!live.accounts)
+    return live.committed > backup.batches
+      ? "Later batches are on Bitcoin, and the sequencers' release can't add them to a backup. Upgrade them first."
+      : undefined;
+  const knownAccounts = Math.max(backup.accounts.length, (bitcoin?.rotations ?? 0) + 1);
+  if (live.accounts[0] === backup.accounts[0] && live.accounts.length > knownAccounts)
+    return "The key was rotated after this backup, and no commitment was found that says so: the old key would sign again. Restore a later backup.";
+  return undefined;
+}
+
+/** Asks in a sequencer's pod, which has the Bitcoin node's address and password. It need not be ready. */
+async function askBitcoin(context: BackupContext, { height, records }: CheckedBackup): Promise<Comparison | undefined> {
+  const [pod] = await runningPods(context);
+  const [firstAccount] = accountsIn(records);
+  if (!pod || !firstAccount || !recordedLedger(records)) return undefined;
+  context.log("asking Bitcoin for later commitments");
+  try {
+    const key = configuredKey((await secretValues(context, SEQUENCER_SECRET))["private-key"], {});
+    const request: ComparisonRequest = {
+      height,
+      firstAccount: toHex(firstAccount),
+      givenAccount: key && toHex(addressOfKey(key)),
+      records: encodeExcerpt(records),
+    };
+    const input = Readable.from([Buffer.from(`${JSON.stringify(request)}\n`)]);
+    const target = { name: nameOf(pod), container: CONTAINER };
+    const { code, stdout, stderr } = await readOutput(context, target, ["mojave-sequencer", "compare-backup"], input);
+    if (code === 0) return JSON.parse(stdout);
+    context.log(`Bitcoin could not be asked: ${stderr.trim()}`);
+  } catch (error) {
+    context.log(`Bitcoin could not be asked: ${messageOf(error)}`);
+  }
+  return undefined;
+}

@@ -1,0 +1,85 @@
+/** `mojave-sequencer restore` and `compare-backup`. The last line that each prints is its result, in JSON. */
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { addressOfKey, fromHex, toHex } from "@coracle/evm";
+import { type ComparedBackup, compare, FORCE_ADVICE, findCommitments } from "../backup/compare.ts";
+import { type RestoreOptions, replaceByBackup, restoreBackup } from "../backup/copy.ts";
+import { type ComparisonRequest, decodeExcerpt } from "../backup/excerpt.ts";
+import { decodeBatch } from "../batch/batch.ts";
+import { bitcoinAddress, requireBitcoinAddress } from "../bitcoin/access.ts";
+import { type Bitcoin, connectBitcoin } from "../bitcoin/client.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { readNetwork } from "../network/network.ts";
+import { configuredKey } from "../options/private-key.ts";
+import { catchUp, hasReachedBitcoin } from "../rebuild/catch-up.ts";
+import type { Records } from "../records/records.ts";
+import type { RestoreSettings } from "./restore-options.ts";
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+function refuse(cause: unknown): never {
+  const reason = messageOf(cause).replace(/\.?$/, ".");
+  throw new MojaveError(
+    "refused",
+    `${reason} Nothing was replaced. As a last resort, coracle restore ${FORCE_ADVICE}`,
+    { cause },
+  );
+}
+
+export async function runRestore(settings: RestoreSettings): Promise<void> {
+  const network = await readNetwork(settings.network);
+  let restored = {};
+  let caughtUp: string | undefined;
+  const keptIn: string[] = [];
+  const extend: RestoreOptions["extend"] = async (node, records) => {
+    const bitcoin = await bitcoinFor(settings, records);
+    const key = configuredKey(undefined, process.env);
+    caughtUp = await catchUp(
+      { network, bitcoin, key, timeoutMs: settings.timeout * 1000, log: print },
+      node,
+      records,
+    ).catch(refuse);
+  };
+  const options: RestoreOptions = {
+    dir: settings.datadir,
+    id: settings.id,
+    network,
+    extend: settings.catchUp ? extend : undefined,
+    onRestored: (hash, vaults) => {
+      restored = { hash: toHex(hash), vaults };
+    },
+    onKept: (dir) => keptIn.push(dir),
+  };
+  const height = await (settings.replace ? replaceByBackup : restoreBackup)(options, process.stdin);
+  print(JSON.stringify({ height, ...restored, caughtUp, ...(keptIn.length > 0 && { keptIn }) }));
+  // An open pipe would keep the program from ending.
+  process.stdin.destroy();
+}
+
+/** The manifests name a Bitcoin node even where none is installed. Then they have no password for it. */
+async function bitcoinFor(settings: RestoreSettings, records: Records): Promise<Bitcoin | undefined> {
+  const address = bitcoinAddress(settings);
+  if (!address) return undefined;
+  const bitcoin = connectBitcoin(address);
+  const isExpected = hasReachedBitcoin(records) || !(await address.credentials()).endsWith(":");
+  return isExpected || (await bitcoin.tip().catch(() => undefined)) ? bitcoin : undefined;
+}
+
+export async function runComparison(settings: RestoreSettings): Promise<void> {
+  const [line] = await once(createInterface({ input: process.stdin }), "line");
+  process.stdin.destroy();
+  const request: ComparisonRequest = JSON.parse(line);
+  const records = decodeExcerpt(request.records);
+  const batches = Array.from(records.list("batch/"), ([, value]) => decodeBatch(value));
+  const backup: ComparedBackup = {
+    chainId: (await readNetwork(settings.network)).chainId,
+    firstAccount: fromHex(request.firstAccount),
+    height: BigInt(request.height),
+    records,
+    hashAt: (height) => batches.find(({ last }) => last === height)?.hash,
+  };
+  const { reader } = await findCommitments(connectBitcoin(requireBitcoinAddress(settings)), backup);
+  const key = configuredKey(undefined, process.env);
+  const given = [...(key ? [addressOfKey(key)] : []), ...(request.givenAccount ? [fromHex(request.givenAccount)] : [])];
+  print(JSON.stringify(compare(reader, backup, given)));
+}

@@ -1,0 +1,90 @@
+/** Brings a restored backup up to the rollup's last commitment on Bitcoin, before it replaces anything. */
+import { waitFor } from "@coracle/backup";
+import { addressOfKey, type Bytes, type ChainNode } from "@coracle/evm";
+import { type Commitments, type ComparedBackup, compare, findCommitments } from "../backup/compare.ts";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { codeOf, MojaveError, messageOf } from "../errors.ts";
+import { extendsHistory } from "../leader/key-history.ts";
+import { accountsIn, keyHistoryIn } from "../leader/rotation.ts";
+import type { Network } from "../network/network.ts";
+import { bitcoinChainName } from "../records/names.ts";
+import type { RecordStore, Records } from "../records/records.ts";
+import { knowsLastCommitment, recordedLedger } from "../settlement/status.ts";
+import { rebuild } from "./backup.ts";
+import { adoptKeyHistory } from "./keys.ts";
+
+export interface CatchUpOptions {
+  readonly network: Network;
+  /** Undefined if the sequencers have no Bitcoin node. */
+  readonly bitcoin: Bitcoin | undefined;
+  /** The operator's key. It is used only if Bitcoin has a rotation that the backup lacks. */
+  readonly key?: Bytes | undefined;
+  /** How long to wait for the Bitcoin node, and for commitments in its mempool. */
+  readonly timeoutMs: number;
+  readonly log: (line: string) => void;
+}
+
+const CHAIN_RESET =
+  "The Bitcoin chain for tests has begun anew since the backup, so its deposits are gone. Nodes stop at the first one, until you unset their BITCOIN_URL.";
+
+export const hasReachedBitcoin = (records: Records): boolean =>
+  bitcoinChainName(records) !== undefined || recordedLedger(records) !== undefined;
+
+/** Resolves with sentences for the operator. Rejects unless the chain then has all blocks that Bitcoin has. */
+export async function catchUp(options: CatchUpOptions, node: ChainNode, records: RecordStore): Promise<string> {
+  const { network, bitcoin, key, log } = options;
+  const { head, reader: blocks } = node.chain;
+  const [firstAccount] = accountsIn(records);
+  if (!bitcoin && hasReachedBitcoin(records))
+    throw new MojaveError("config", "This rollup settles on Bitcoin, but BITCOIN_URL is not set.");
+  if (!bitcoin || !firstAccount)
+    return "The rollup had not reached Bitcoin. Blocks that came after the backup are gone.";
+  const backup: ComparedBackup = {
+    chainId: network.chainId,
+    firstAccount,
+    height: head.number,
+    time: Number(head.timestamp),
+    records,
+    hashAt: (height) => blocks.hashAt(height),
+  };
+  log("comparing the backup with Bitcoin");
+  const { reader, fromHeight, isChainReset } = await minedCommitments(options, bitcoin, backup);
+  const { committedHeight, obstacle } = compare(reader, backup, key ? [addressOfKey(key)] : []);
+  if (obstacle) throw new MojaveError("refused", obstacle);
+  if (!extendsHistory(keyHistoryIn(records), reader.keyHistory)) adoptKeyHistory(records, reader.keyHistory, key);
+  if (committedHeight <= backup.height)
+    return isChainReset ? CHAIN_RESET : "Bitcoin has no later block. Blocks that came after the backup are gone.";
+  await rebuild({ network, bitcoin, fromHeight, log }, node, records);
+  const { number } = node.chain.head;
+  if (number < committedHeight)
+    throw new MojaveError("refused", `Only blocks up to ${number} of ${committedHeight} were rebuilt. Try again.`);
+  return `Blocks ${backup.height + 1n} to ${number} were rebuilt from Bitcoin. Later ones had no commitment, and are gone.`;
+}
+
+/** Waits for commitments in the mempool. The restored sequencers would replace their blocks, which stops the signers. */
+async function minedCommitments(
+  options: CatchUpOptions,
+  bitcoin: Bitcoin,
+  backup: ComparedBackup,
+): Promise<Commitments> {
+  let found: Commitments | undefined;
+  let awaited = "";
+  const isMined = async () => {
+    found ??= await findCommitments(bitcoin, backup);
+    await found.reader.update();
+    awaited = "Bitcoin to mine the last commitment (--timeout waits longer)";
+    const txid = found.reader.lastTxid;
+    return !txid || !(await bitcoin.isSpent({ txid, index: 0 })) || knowsLastCommitment(backup.records, bitcoin);
+  };
+  const retryIfUnreachable = (error: unknown) => {
+    if (codeOf(error) !== "unreachable") throw error;
+    awaited = `the Bitcoin node (${messageOf(error)})`;
+    return false;
+  };
+  await waitFor(
+    options,
+    () => awaited,
+    () => isMined().catch(retryIfUnreachable),
+  );
+  return found as Commitments;
+}
