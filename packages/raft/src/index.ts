@@ -15,6 +15,7 @@ export { RaftError, type RaftErrorCode } from "./errors.ts";
 export { openRaft } from "./open.ts";
 export type { LogSink, RaftLimits, RaftMetrics, RaftOptions, RaftTiming } from "./options.ts";
 export type {
+  CommittedLog,
   Entry,
   Member,
   MemberChange,

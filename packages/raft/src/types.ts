@@ -149,6 +149,24 @@ export interface OpenRaft extends Raft {
 
 export interface RaftMember extends OpenRaft {
   readonly integrity: RaftIntegrity;
+  readonly log: CommittedLog;
+}
+
+/** The entries that this member has applied, for a reader outside the group, such as a backup. */
+export interface CommittedLog {
+  /** Undefined if the entry is not committed here, or no longer kept. */
+  termAt(index: number): number | undefined;
+  /**
+   * The entries that follow `after`, as the state machine got them: up to `maxBytes`, but at least one if there is any.
+   * Undefined if `after` is no longer kept, or is not part of this history. Call `readBarrier` first, or a member that
+   * lags gives that answer too.
+   */
+  read(after: Pick<Entry, "index" | "term">, maxBytes: number): readonly Entry[] | undefined;
+  /**
+   * Keeps the entries after `index` from compaction on this member, within `catchUpEntries` and `catchUpBytes`. Call it
+   * as the reader goes on. It ends five minutes after the last call, and with the process.
+   */
+  keepAfter(index: number): void;
 }
 
 /** The checks and repairs of a member's data. It fits both `source` and `quarantine` of `monitorIntegrity`. */
@@ -161,6 +179,8 @@ export interface RaftIntegrity {
   /** Writes all files anew from memory. */
   onDamage(damage: Damage): void;
   problem(): IntegrityProblem | undefined;
+  /** Sentences for an operator: why this member helps to elect no leader, and what `ignoreDamage` has cut off. */
+  warnings(): readonly string[];
   /** Of this member's last comparison, by the members' names. */
   digests(): readonly MemberDigest[];
   /** False while the state machine is incomplete or wrong. Serve no stale read and no backup from it then. */

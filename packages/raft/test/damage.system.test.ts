@@ -56,10 +56,11 @@ function overwrite(file: string, text: string, length = 1): void {
 }
 
 /** Proposals fail once their member has had no leader for several election timeouts. */
-async function expectNoElection(members: readonly number[], startWaitMs: number): Promise<void> {
+async function expectNoElection(members: readonly number[], startWaitMs: number, reason = ""): Promise<void> {
   for (const member of members)
     await group.start(member, { timing: { ...TIMING, electionMs: 50, requestMs: 400, startWaitMs } });
   await expect(group.all[0]?.raft.propose(bytes("x"))).rejects.toMatchObject({ code: "no-leader" });
+  for (const member of members) expect(integrityOf(member).warnings().join()).toContain(reason);
   await crashAll();
 }
 
@@ -130,7 +131,7 @@ describe("at a start", () => {
 
   it("an old volume and a lagging member wait for the member that has everything", async () => {
     const [a, b, c] = await withOldVolume();
-    await expectNoElection([b, c], 60_000);
+    await expectNoElection([b, c], 60_000, "waits for an answer of pod-");
     for (const member of [b, c, a]) await group.start(member);
     await untilWhole();
   });
@@ -152,11 +153,14 @@ describe("at a start", () => {
     await crashAll();
     for (const member of [1, 2, 3]) overwrite(fileOf(member, ".wal"), `command ${5 * member};`);
     const damaged = [1, 2, 3].map(contentOf);
-    await expectNoElection([1, 2, 3], 10);
+    await expectNoElection([1, 2, 3], 10, "it has lost data");
     expect([1, 2, 3].map(contentOf)).toEqual(damaged);
     for (const member of [1, 2, 3]) await group.start(member, { ignoreDamage: true });
     written.length = 15;
     await untilWhole();
+    await group.crash(1);
+    await group.start(1);
+    expect(integrityOf(1).warnings().join()).toMatch(/acknowledged writes may be missing.*salvaged-/);
   });
 
   it("members whose last writes are all torn log that, and elect a leader", async () => {

@@ -35,7 +35,7 @@ async function placesOf(random: () => number, count: number): Promise<number[]> 
     limits: { snapshotEntries: LIMIT },
     random,
   });
-  const snapshotter = new Snapshotter(core, store, settings, async () => {});
+  const snapshotter = new Snapshotter(core, store, settings, async () => {}, { neededAfter: Infinity });
   for (let index = 1; index <= count; index++) {
     const applied = [entry(index, 1)];
     stateMachine.apply(applied.map(({ index, term }) => ({ index, term, command: new Uint8Array() })));

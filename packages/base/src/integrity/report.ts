@@ -24,6 +24,8 @@ export interface IntegrityReport {
   /** Changes when the process restarts, and checks are numbered anew. */
   readonly run: string;
   readonly problem?: IntegrityProblem | undefined;
+  /** Sentences about this member for an operator, such as why it can't lead. */
+  readonly warnings?: readonly string[] | undefined;
   /** Of the check that is under way, from 0 to 1. */
   readonly progress?: number | undefined;
   /** The last check that ended, with the reason if it could not be completed, and the damage if it found some. */

@@ -68,6 +68,7 @@ class Monitor implements IntegrityMonitor {
       group,
       run: this.#run,
       problem: source.problem(),
+      warnings: source.warnings?.(),
       progress: this.#progress,
       lastCheck: this.#lastCheck,
       intactAgoMs: this.#intactAt === undefined ? undefined : Math.round(performance.now() - this.#intactAt),

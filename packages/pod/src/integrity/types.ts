@@ -21,6 +21,8 @@ export interface IntegritySource {
   onDamage(damage: Damage): void;
   /** What is known to be wrong now, however it was found. Must be cheap. */
   problem(): IntegrityProblem | undefined;
+  /** See `IntegrityReport.warnings`. Must be cheap. */
+  warnings?(): readonly string[];
   /**
    * A leader's: those of all members from its last comparison. A chain's member: its own, at its newest final heights.
    * Must be cheap.

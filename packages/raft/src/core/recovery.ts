@@ -68,5 +68,20 @@ export function maySupport(node: Node, last: Position): boolean {
 
 export const mayLead = (node: Node): boolean => !node.recovery?.loss && maySupport(node, lastPosition(node));
 
+/** Why this member's recovery stands in the way of an election, for an operator. Undefined if it does not. */
+export function whyNoElection(node: Node): string | undefined {
+  const { recovery, config } = node;
+  if (!recovery) return undefined;
+  if (recovery.loss) return "it has lost data, and can only copy from a leader that a majority of intact voters elects";
+  const voters = newestMembership(node, recovery).members.filter(({ isLearner }) => !isLearner);
+  const namesOf = (matches: (id: string) => boolean): string =>
+    voters.flatMap(({ id, name }) => (id !== config.id && matches(id) ? name : [])).join(", ");
+  const silent = namesOf((id) => !recovery.reports.has(id));
+  if (silent && !isWaitOver(node, recovery))
+    return `since its start it waits for an answer of ${silent}, whose log may be longer`;
+  const ahead = namesOf((id) => isBefore(lastPosition(node), recovery.logEnds.get(id) ?? lastPosition(node)));
+  return ahead ? `its log is behind that of ${ahead}` : undefined;
+}
+
 /** A member that waits for its repair, or whose history differs from the leader's, ignores Raft's messages. */
 export const isWithdrawn = (node: Node): boolean => node.hasDiverged || node.recovery?.loss === "damaged";

@@ -173,7 +173,7 @@ export class Applier {
     if (from > to || from <= this.#core.base.index) return undefined;
     const entries = upToMembership(this.#core.entries(from, to, TURN_BYTES));
     this.#applying = entries;
-    const results = this.#stateMachine.apply(entries.map(this.#toEntry));
+    const results = this.#stateMachine.apply(entries.map(this.toEntry));
     if (results instanceof Promise) return results.then((settled) => this.#onApplied(entries, settled));
     this.#onApplied(entries, results);
     return undefined;
@@ -188,7 +188,8 @@ export class Applier {
   readonly #isSkipped = (entry: LogEntry): boolean =>
     this.#skipIndexes.has(entry.index) && this.#skips.has(entryName(entry));
 
-  readonly #toEntry = (entry: LogEntry): Entry => {
+  /** An entry as the state machine gets it. */
+  readonly toEntry = (entry: LogEntry): Entry => {
     const { index, term } = entry;
     return { index, term, command: commandOf(this.#isSkipped(entry) ? { index, term } : entry) };
   };

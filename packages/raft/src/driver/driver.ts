@@ -12,6 +12,7 @@ import type { Folder } from "./folder.ts";
 import { Forwarder } from "./forwarder.ts";
 import { Integrity } from "./integrity.ts";
 import { LeaderCalls } from "./leader-calls.ts";
+import { LogReader } from "./log-reader.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
 import { Proposals } from "./proposals.ts";
@@ -29,6 +30,7 @@ import { coreHandlers, wireOptionsOf } from "./wire-options.ts";
 
 export class RaftDriver implements RaftMember {
   readonly integrity: Integrity;
+  readonly log: LogReader;
   readonly #settings: Settings;
   readonly #core: Core;
   readonly #folder: Folder;
@@ -70,6 +72,7 @@ export class RaftDriver implements RaftMember {
     this.#outbox = new Outbox(this.#endpoint);
     this.#peers = new Peers(settings.id, this.#endpoint);
     this.#applier = this.#createApplier();
+    this.log = new LogReader(core, this.#applier, now);
     // The 48 random bits tell this process's proposals from all others in the log.
     this.#proposals = new Proposals(limits, Math.floor(random() * 2 ** 48));
     this.#forwarder = new Forwarder(
@@ -96,7 +99,7 @@ export class RaftDriver implements RaftMember {
       metrics,
       logger,
     );
-    this.#snapshotter = new Snapshotter(core, folder.snapshots, settings, (index) => this.#compact(index));
+    this.#snapshotter = new Snapshotter(core, folder.snapshots, settings, (index) => this.#compact(index), this.log);
     this.integrity = new Integrity({
       ...parts,
       settings,

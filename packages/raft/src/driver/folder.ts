@@ -12,7 +12,7 @@ import { assert, corrupt } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { CommitMark, MARK_FILE, type Mark, readMark } from "./commit-mark.ts";
 import { checkOwner, claimFolder, IDENTITY_FILE, readFolderIdentity } from "./identity.ts";
-import { salvage } from "./salvage.ts";
+import { salvage, salvagedFolders } from "./salvage.ts";
 import { SNAPSHOTS_FOLDER, SnapshotStore } from "./snapshot-store.ts";
 import { LOG_FOLDER, Storage, storageFailure } from "./storage.ts";
 
@@ -35,6 +35,7 @@ export class Folder {
   #storage: Storage | undefined;
   #mark: CommitMark | undefined;
   #skipped: readonly string[] = [];
+  #salvaged: readonly string[] = [];
   #damage: Damage | undefined;
 
   private constructor(settings: Settings, quarantine: Quarantine, unlock: () => Promise<void>) {
@@ -68,6 +69,11 @@ export class Folder {
 
   get skipped(): readonly string[] {
     return this.#skipped;
+  }
+
+  /** The folders that `ignoreDamage` has left, as of the start or the last scrub. */
+  get salvaged(): readonly string[] {
+    return this.#salvaged;
   }
 
   /** Checks and reads all files. Rejects with `corrupt` if they are damaged and no repair can follow. */
@@ -108,6 +114,7 @@ export class Folder {
     // Before the skipped entries are taken over: a member that was outvoted may have skipped one alone.
     if (damage && phase !== "copying") throw corrupt(damage);
     this.#skipped = identity?.skipped ?? [];
+    this.#salvaged = await salvagedFolders(dir);
     await this.snapshots.load();
     await this.snapshots.scrub(unpaced);
     await this.#openLog();
@@ -195,6 +202,7 @@ export class Folder {
     const { dir, id } = this.#settings;
     if ((await readFolderIdentity(dir))?.id !== id)
       throw corrupt({ file: join(dir, IDENTITY_FILE), problem: "it is missing, or names another member" });
+    this.#salvaged = await salvagedFolders(dir);
     await this.snapshots.scrub(partOf(pace, 0, 0.5));
     await this.storage.scrub(partOf(pace, 0.5, 1));
   }

@@ -17,6 +17,7 @@ import {
   type Repair,
 } from "@coracle/base/integrity";
 import { memberOf } from "../core/membership.ts";
+import { whyNoElection } from "../core/recovery.ts";
 import type { RecoveryEvent } from "../core/types.ts";
 import { corrupt, RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
@@ -73,6 +74,19 @@ export class Integrity implements RaftIntegrity {
     if (this.#rewrite) return this.#rewrite;
     if (damage) return { state: phase === "copying" ? "repairing" : "damaged", ...damage };
     return core.isLeading ? this.#difference : undefined;
+  }
+
+  warnings(): readonly string[] {
+    const { folder, core } = this.#parts;
+    const warnings: string[] = [];
+    const reason = core.leader === undefined && whyNoElection(core.state);
+    if (reason) warnings.push(`It knows no leader and can't become one: ${reason}.`);
+    if (folder.salvaged.length > 0)
+      warnings.push(
+        "It has salvaged damaged files, so acknowledged writes may be missing. " +
+          `Once you have checked the data, delete the originals: ${folder.salvaged.join(" ")}`,
+      );
+    return warnings;
   }
 
   digests(): readonly MemberDigest[] {

@@ -10,6 +10,11 @@ import { LOG_FOLDER } from "./storage.ts";
 
 /** Each cut may uncover another loss, as a log without its snapshot does. */
 const MAX_CUTS = 8;
+const FOLDER_PREFIX = "salvaged-";
+
+/** The folders with what was cut off, at this start or an earlier one. */
+export const salvagedFolders = async (dir: string): Promise<string[]> =>
+  (await readdir(dir)).filter((name) => name.startsWith(FOLDER_PREFIX)).map((name) => join(dir, name));
 
 /** Calls `read` until it finds no more damage. */
 export async function salvage<T>(dir: string, logger: LogSink, read: () => Promise<T>): Promise<T> {
@@ -19,7 +24,7 @@ export async function salvage<T>(dir: string, logger: LogSink, read: () => Promi
     } catch (error) {
       const damage = damageIn(error);
       if (!damage || cuts === MAX_CUTS) throw error;
-      const keptIn = await mkdtemp(join(dir, "salvaged-"));
+      const keptIn = await mkdtemp(join(dir, FOLDER_PREFIX));
       logger.error({ ...damage, keptIn }, "ignores damage as told: acknowledged writes may be missing");
       const { cause } = error as Error;
       const offset = cause instanceof WalError ? cause.offset : undefined;

@@ -4,6 +4,7 @@ import { sizeOf } from "../core/log.ts";
 import type { LogEntry } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
+import type { LogReader } from "./log-reader.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
 /**
@@ -25,6 +26,7 @@ export class Snapshotter {
   readonly #store: SnapshotStore;
   readonly #settings: Settings;
   readonly #compact: (index: number) => Promise<void>;
+  readonly #reader: Pick<LogReader, "neededAfter">;
   #bytesSinceSnapshot = 0;
   #entriesSinceSnapshot = 0;
   #jitter: number;
@@ -33,11 +35,18 @@ export class Snapshotter {
   #running: Promise<boolean> | undefined;
   #waitingCallers = 0;
 
-  constructor(core: Core, store: SnapshotStore, settings: Settings, compact: (index: number) => Promise<void>) {
+  constructor(
+    core: Core,
+    store: SnapshotStore,
+    settings: Settings,
+    compact: (index: number) => Promise<void>,
+    reader: Pick<LogReader, "neededAfter">,
+  ) {
     this.#core = core;
     this.#store = store;
     this.#settings = settings;
     this.#compact = compact;
+    this.#reader = reader;
     this.#jitter = this.#drawJitter();
   }
 
@@ -85,7 +94,7 @@ export class Snapshotter {
   }
 
   async #write(retainEntries: number): Promise<boolean> {
-    const { stateMachine, logger, metrics, limits } = this.#settings;
+    const { stateMachine, logger, metrics } = this.#settings;
     const startedAt = performance.now();
     this.#bytesSinceSnapshot = 0;
     this.#entriesSinceSnapshot = 0;
@@ -97,7 +106,7 @@ export class Snapshotter {
       if (term === undefined) return false;
       const meta = { index, term, membership: this.#core.membershipAt(index) };
       const { sizeBytes } = await this.#store.write(meta, chunks);
-      await this.#compact(this.#tailBefore(index, retainEntries, limits.snapshotBytes));
+      await this.#compact(this.#lastDropped(index, retainEntries));
       metrics.snapshotWritten?.(index, sizeBytes, performance.now() - startedAt);
       logger.info({ index, sizeBytes }, "wrote a snapshot");
       return true;
@@ -112,6 +121,15 @@ export class Snapshotter {
       logger.warn({ error: String(error) }, "no snapshot could be written; the log grows until one can");
       return false;
     }
+  }
+
+  /** Without a tail, an entry must leave the log, so nothing is kept for a reader either. */
+  #lastDropped(index: number, retainEntries: number): number {
+    const { snapshotBytes, catchUpEntries, catchUpBytes } = this.#settings.limits;
+    const beforeTail = this.#tailBefore(index, retainEntries, snapshotBytes);
+    const { neededAfter } = this.#reader;
+    if (retainEntries === 0 || neededAfter >= beforeTail) return beforeTail;
+    return neededAfter >= this.#tailBefore(index, catchUpEntries, catchUpBytes) ? neededAfter : beforeTail;
   }
 
   /** The index up to which entries may be dropped, so that the tail is kept. */
