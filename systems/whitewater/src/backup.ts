@@ -7,54 +7,87 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { PassThrough, type Readable } from "node:stream";
-import { type BackupContext, copyOutput, isDrillError, readOutput, saveFolder, waitUntilNone } from "@coracle/drill";
-import { isPodReady, nameOf, resources } from "@coracle/kube";
+import {
+  type BackupContext,
+  copyOutput,
+  type DestructiveAction,
+  type Loss,
+  type RestoreOptions,
+  readOutput,
+  saveFolder,
+} from "@coracle/backup";
+import type { BackupSystem } from "@coracle/backup/archive";
+import { storeText } from "./archive/source.ts";
+import { createBackupSystem, outcomeText, STORE_FILE } from "./archive/system.ts";
 import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
+import { lossOfStore, lossOfVolumes } from "./operator/losses.ts";
+import { furthestMember, type MemberPod, noMember, readyMember } from "./operator/pods.ts";
 
-const CONTAINER = "whitewater";
-/** Name of the file in a backup's folder. */
-const FILE = "store";
-const MEMBER_TIMEOUT_MS = 30_000;
+/** Longer than any election. */
+const QUORUM_TIMEOUT_MS = 30_000;
+/** Earlier versions would refuse these flags. `coracle` itself keeps what is replaced, outside the cluster. */
+const NEWER_FLAGS = [["--progress"], ["--no-backup"], ["--bump-revision", "auto"]] as const;
 
-/** Writes a backup. The folder appears only once it is complete, and other users can't read it. */
+export const backupSystem: BackupSystem = createBackupSystem(process.env);
+
+/** Writes a backup, also without a quorum. The folder appears only once it is complete, and others can't read it. */
 export async function save(context: BackupContext, { parent }: { readonly parent: string }) {
-  const name = await memberOf(context);
+  const timeoutMs = Math.min(context.timeoutMs ?? Infinity, QUORUM_TIMEOUT_MS);
+  const pod = (await readyMember({ ...context, timeoutMs })) ?? (await furthestMember(context));
+  if (!pod) throw noMember();
   const saved = await saveFolder(parent, "whitewater", async (draft) => {
-    const file = join(draft, FILE);
-    const command = ["whitewater", "snapshot", "save", "-"];
-    const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
-    if (code !== 0) throw new WhitewaterError("refused", `${name} could not be copied: ${stderr.trim()}`);
+    const file = join(draft, STORE_FILE);
+    const { code, stderr } = await copyOutput(context, pod, ["whitewater", "snapshot", "save", "-"], file);
+    if (code !== 0) throw new WhitewaterError("refused", `${pod.name} could not be copied: ${stderr.trim()}`);
     await checkFile(file);
     const { revision, keys } = await summaryOf(file);
     return { label: `revision-${revision}`, revision, keys, sizeBytes: (await stat(file)).size };
   });
-  return { ...saved, text: `${saved.keys} keys as of revision ${saved.revision} are in ${saved.folder}.` };
+  const text = `${saved.keys} keys as of revision ${saved.revision} are in ${saved.folder}.`;
+  if (pod.isReady) return { ...saved, text };
+  const warning = `No member is ready, so this is what ${pod.name} has. It may lack acknowledged writes.`;
+  return { ...saved, mayBeStale: true, text: `${text}\n${warning}` };
 }
 
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
-export async function restore(
-  context: BackupContext,
-  { folder, only }: { readonly folder: string; readonly only: string | undefined },
-) {
-  if (only !== undefined)
-    throw new WhitewaterError("usage", `${only} can copy its data from the others: delete its claim and its pod.`);
-  const file = join(folder, FILE);
-  await checkFile(file);
-  const name = await memberOf(context);
-  context.log(`restoring through ${name}`);
-  const { keys, revision } = await restoreThrough(context, name, file);
-  return { keys, revision, text: `${keys} keys as of revision ${revision} took the place of all that was there.` };
+export async function restore(context: BackupContext, options: RestoreOptions) {
+  const file = await checkedFile(options);
+  const pod = await readyMember(context);
+  if (!pod) throw noMember();
+  context.log(`restoring through ${pod.name}`);
+  const restored = await restoreThrough(context, pod, file);
+  return { ...restored, text: outcomeText(restored) };
 }
 
-async function restoreThrough(context: BackupContext, name: string, file: string): Promise<RestoreResult> {
-  const pod = { name, container: CONTAINER };
+export async function findLosses(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]> {
+  if (action.kind === "delete")
+    return action.pods ? lossOfVolumes(context, action.pods) : lossOfStore(context, "deleted");
+  const backup = await summaryOf(await checkedFile(action));
+  return lossOfStore(context, `replaced by the backup's ${storeText(backup)}`);
+}
+
+async function checkedFile({ folder, only, shard = 0 }: RestoreOptions): Promise<string> {
+  if (only !== undefined)
+    throw new WhitewaterError(
+      "usage",
+      `${only} can copy its data from the others: coracle replace-disk whitewater ${only}`,
+    );
+  if (shard !== 0) throw new WhitewaterError("usage", "whitewater has no shards. Leave out --shard.");
+  const isFolder = (await stat(folder).catch(() => undefined))?.isDirectory();
+  const file = isFolder ? join(folder, STORE_FILE) : folder;
+  await checkFile(file);
+  return file;
+}
+
+async function restoreThrough(context: BackupContext, pod: MemberPod, file: string): Promise<RestoreResult> {
   const command = ["whitewater", "--json", "snapshot", "restore"];
-  const flags = ["--replace", "--size", String((await stat(file)).size)];
-  // An earlier version would refuse the flag.
   const help = await readOutput(context, pod, [...command, "--help"]);
-  if (help.stdout.includes("--progress")) flags.push("--progress");
+  if (help.code !== 0)
+    throw new WhitewaterError("refused", `${pod.name} runs no commands: ${help.stderr.trim()}. Nothing was changed.`);
+  const known = NEWER_FLAGS.filter(([flag]) => help.stdout.includes(flag)).flat();
+  const flags = ["--replace", "--size", String((await stat(file)).size), ...known];
   const output = new PassThrough();
   const [{ code, stderr }, result] = await Promise.all([
     context
@@ -76,23 +109,3 @@ async function logProgress({ log }: BackupContext, input: Readable): Promise<str
   }
   return others.join("\n");
 }
-
-/** A ready member. During an election there is none, so this waits. */
-async function memberOf({ kube, namespace, log }: BackupContext): Promise<string> {
-  let name = "";
-  const missing = async (): Promise<string | undefined> => {
-    const { items } = await kube.list(resources.pods, { namespace, labelSelector: "app=whitewater" });
-    if (items.length === 0) throw noMember();
-    const pod = items.find((each) => isPodReady(each) && each.metadata?.deletionTimestamp === undefined);
-    if (!pod) return "a ready member";
-    name = nameOf(pod);
-    return undefined;
-  };
-  await waitUntilNone(missing, { timeoutMs: MEMBER_TIMEOUT_MS, pollMs: 250, log }).catch((error: unknown) => {
-    throw isDrillError(error, "not-settled") ? noMember() : error;
-  });
-  return name;
-}
-
-const noMember = (): WhitewaterError =>
-  new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");

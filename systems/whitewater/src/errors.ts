@@ -15,6 +15,8 @@ export type WhitewaterErrorCode =
   | "wrong-cluster"
   /** The snapshot is truncated, altered or of another kind. */
   | "bad-snapshot"
+  /** The member no longer has the log after a position, or has another history. */
+  | "log-gap"
   /** There is no such key, member or backup. */
   | "not-found"
   /** The key, or the whole store, is not as the request expects; nothing was done. */

@@ -18,6 +18,7 @@ const parse = (path: string): Manifest[] =>
     .map((document) => document.toJS())
     .filter(Boolean);
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const { version } = JSON.parse(readFileSync(at("../package.json"), "utf8"));
 const ours = (variant: Variant): Manifest[] =>
   readdirSync(at(`../k8s/${variant}`))
     .filter((name) => name.endsWith(".yaml"))
@@ -44,7 +45,7 @@ it.each(VARIANTS)("%s has every object of the guide, with its environment, label
     const [container, wantedContainer] = [found, wanted].map((set) => set.spec.template.spec.containers[0]);
     expect(container).toMatchObject({
       name: wantedContainer.name,
-      image: wantedContainer.image,
+      image: `whitewater:${version}`,
       imagePullPolicy: "IfNotPresent",
     });
     expect(container.env).toEqual(expect.arrayContaining(wantedContainer.env));

@@ -22,7 +22,7 @@ beforeAll(() => group.startAll(), 60_000);
 afterAll(() => group[Symbol.asyncDispose]());
 beforeEach(async () => {
   await group.startAll();
-  await sendRequest(target(), { method: "DELETE", path: "/v1/kv/?prefix" });
+  await sendRequest(target(), { method: "DELETE", path: "/v1/kv/?prefix&all" });
 }, 60_000);
 
 it("a restore brings back values of 1.2 MB and of the maximum length", async () => {

@@ -17,6 +17,9 @@ export interface Target {
   readonly ca?: string | Buffer | undefined;
   /** The user that signs in; default: none. */
   readonly session?: Session | undefined;
+  /** A file with the members' secret, which allows backups and restores without a user. It may appear later. */
+  readonly secretFile?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface HttpRequest {
@@ -97,23 +100,25 @@ export async function open(target: Target, endpoint: string, request: HttpReques
   return send(target, endpoint, request, await session.token(signIn));
 }
 
-function send(
+async function send(
   target: Target,
   endpoint: string,
   { method = "GET", path, body }: HttpRequest,
   token?: string,
 ): Promise<IncomingMessage> {
+  const proof = await proofOf(target, method, path);
   const tls = tlsOf(target);
   const url = urlOf(endpoint, tls !== undefined);
   const startRequest = url.protocol === "https:" ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     let isSent = false;
     const headers = {
+      ...proof,
       ...(body !== undefined && { "content-length": Buffer.byteLength(body) }),
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
     // The path is no part of the URL, whose parser would drop the keys "." and "..".
-    const options = { method, path, timeout: target.timeoutMs, headers };
+    const options = { method, path, timeout: target.timeoutMs, headers, signal: target.signal };
     const request = startRequest(url, { ...options, ...tls }, resolve);
     request.on("socket", (socket) => {
       if (!socket.connecting) isSent = true;
@@ -135,6 +140,12 @@ function send(
     });
     request.end(body);
   });
+}
+
+async function proofOf({ secretFile }: Target, method: string, path: string): Promise<Record<string, string>> {
+  if (secretFile === undefined) return {};
+  const { proofHeader, secretsIn } = await import("../http/request-proof.ts");
+  return proofHeader(secretsIn(secretFile), { method, path }, Date.now());
 }
 
 function tlsOf({ ca, caFile }: Target): ConnectionOptions | undefined {

@@ -33,6 +33,16 @@ export async function* snapshotOf(source: EtcdSource): AsyncGenerator<Buffer, vo
   }
 }
 
+export async function presentRevision(source: EtcdSource): Promise<number> {
+  const client = new EtcdClient(source);
+  try {
+    await client.signIn();
+    return await revisionOf(client);
+  } finally {
+    client.close();
+  }
+}
+
 export interface FollowOptions {
   readonly source: EtcdSource;
   /** The revision of the snapshot that was already sent. */

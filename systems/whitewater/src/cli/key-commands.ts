@@ -4,11 +4,12 @@ import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import type { Command } from "commander";
 import { requestJson, sendRequest } from "./client.ts";
+import { KEEP_OPTIONS, type KeepOptions, keepReplaced } from "./keep-replaced.ts";
 import { type Arguments, type GlobalOptions, print } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
 import { type WatchLine, watchEvents } from "./watch.ts";
 
-interface KeyOptions {
+interface KeyOptions extends KeepOptions {
   readonly prefix?: boolean;
   readonly limit?: string;
   readonly revision?: string;
@@ -72,8 +73,12 @@ async function put(globals: GlobalOptions, [key = "", value]: Arguments, options
   return 0;
 }
 
-async function del(globals: GlobalOptions, [key = ""]: Arguments, { prefix, ifRevision }: KeyOptions): Promise<number> {
-  const path = pathOf("kv", key, { prefix, "if-revision": ifRevision });
+async function del(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOptions): Promise<number> {
+  const { prefix, ifRevision, backup } = options;
+  const isAll = key === "" && prefix && ifRevision === undefined;
+  if (isAll && backup) await keepReplaced(globals.target, options);
+  // Members of every version take this range for all keys.
+  const path = isAll ? pathOf("kv", "\0", { end: "\0" }) : pathOf("kv", key, { prefix, "if-revision": ifRevision });
   const answer = await requestJson<{ readonly deleted: number }>(globals.target, { method: "DELETE", path });
   print(globals.json ? JSON.stringify(answer) : String(answer.deleted));
   return answer.deleted > 0 ? 0 : 1;
@@ -138,7 +143,7 @@ const keyCommands: readonly KeyCommand[] = [
   {
     usage: "del <key>",
     summary: "delete a key",
-    options: [PREFIX, IF_REVISION],
+    options: [PREFIX, IF_REVISION, ...KEEP_OPTIONS],
     examples: ["whitewater del config/colour", "whitewater del config/ --prefix"],
     run: del,
   },

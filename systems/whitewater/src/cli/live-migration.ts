@@ -1,33 +1,58 @@
 /** Live migration from etcd: copies its data, then follows its changes. Clients only pause for the last step. */
 import type { Readable } from "node:stream";
+import { pause } from "@coracle/base/async";
+import { WhitewaterError } from "../errors.ts";
 import type { EtcdSource } from "./etcd-client.ts";
-import { changesAfter } from "./etcd-source.ts";
+import { changesAfter, presentRevision } from "./etcd-source.ts";
 import type { ChangeFollower } from "./restore.ts";
 
-const INPUT_ENDED =
-  "Standard input has ended, so the copy ends now. Later writes to etcd are not copied. If its writers still run, " +
-  "copy again with --replace and keep standard input open (kubectl exec -i).\n";
+const QUIET_SECONDS = 10;
 
-/** After the snapshot, streams later writes at `source`, until the user presses Enter or `input` ends. */
-export function followUntilEnter(source: EtcdSource, input: Readable): ChangeFollower {
-  let isOver = false;
-  const end = (): void => {
-    isOver = true;
+/**
+ * After the snapshot, streams later writes at `source`, until the user presses Enter. If `input` ends instead, as in a
+ * Job, nobody has said that the writers have stopped. Then it rejects with `conflict` unless `source` stays quiet.
+ */
+export function followUntilEnter(
+  source: EtcdSource,
+  input: Readable,
+  waitForWrites: () => Promise<unknown> = () => pause(QUIET_SECONDS * 1000),
+): ChangeFollower {
+  let endedBy: "line" | "end" | undefined;
+  const endBy = (cause: typeof endedBy): void => {
+    endedBy ??= cause;
     // An open input would keep the process alive.
     input.destroy();
   };
-  const endWithoutLine = (): void => {
-    if (!isOver) process.stderr.write(INPUT_ENDED);
-    end();
+  const askForLine = (): void => {
+    if (input.readableEnded) return endBy("end");
+    input.once("data", () => endBy("line")).once("end", () => endBy("end"));
+    process.stderr.write(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
   };
-  return followChanges(
-    source,
-    () => isOver,
-    () => {
-      if (input.readableEnded) return endWithoutLine();
-      input.once("data", end).once("end", endWithoutLine);
-      process.stderr.write(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
-    },
+  return async function* (file) {
+    let revision = 0;
+    for await (const piece of followChanges(source, () => endedBy !== undefined, askForLine)(file)) {
+      revision = piece.totals?.revision ?? revision;
+      yield piece;
+    }
+    if (endedBy === "line") return;
+    process.stderr.write(`Standard input has ended. Checking that nobody writes to etcd for ${QUIET_SECONDS} s.\n`);
+    await waitForWrites();
+    if ((await presentRevision(source)) === revision) return;
+    throw new WhitewaterError(
+      "conflict",
+      `${source.url} still takes writes, which the copy would lack. Stop its writers first, or keep standard input ` +
+        "open (kubectl exec -i) and send a line once they have stopped.",
+    );
+  };
+}
+
+/** Not an error: the copy may be for a trial, and etcd may have been stopped by now. */
+export async function warnOfLaterWrites(source: EtcdSource, copiedRevision: number): Promise<void> {
+  const revision = await presentRevision(source).catch(() => 0);
+  if (revision <= copiedRevision) return;
+  process.stderr.write(
+    `${source.url} is at revision ${revision} by now, so the copy lacks writes. ` +
+      "Before you move its clients, copy again with --follow --replace.\n",
   );
 }
 

@@ -63,10 +63,11 @@ function program(): Command {
     .addHelpText("after", EXAMPLES)
     .exitOverride();
   const globals = (): GlobalOptions => {
-    const { endpoint, timeout, cacert, json = false } = command.opts<Options>();
+    const { endpoint, timeout, cacert, user, json = false } = command.opts<Options>();
     const endpoints = endpoint.split(",").filter(Boolean);
     const ca = cacert === undefined && env.TLS_CA_FILE !== undefined ? readCa(env.TLS_CA_FILE) : undefined;
-    return { target: { endpoints, timeoutMs: timeout, caFile: cacert, ca, session: session() }, json };
+    const secretFile = user ? undefined : env.MEMBERS_SECRET_FILE;
+    return { target: { endpoints, timeoutMs: timeout, caFile: cacert, ca, session: session(), secretFile }, json };
   };
   /** One session for all requests of a command. */
   let sharedSession: Session | undefined;
@@ -81,6 +82,13 @@ function program(): Command {
   addKeyCommands(command, globals);
   addClusterCommands(command, globals);
   addSnapshotCommands(command, globals);
+  // `main` runs this one too, if it comes first.
+  command
+    .command("backups")
+    .description("archive to a folder or a bucket, and restore any moment (whitewater backups --help)")
+    .allowExcessArguments()
+    .allowUnknownOption()
+    .action(() => command.error("Put all options after the command: whitewater backups --help"));
   addDiscoverCommand(command, () => globals().json);
   return withJson(command);
 }

@@ -6,15 +6,23 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { messageOf, systemCode, WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
+import type { LogEnd } from "../http/log-messages.ts";
 import type { Draft } from "../proto/message.ts";
 import type { BackupPart } from "../store/backup-restore.ts";
-import { checkFile, contentOf, partsOf } from "./backup-file.ts";
+import { checkFile, contentOf, partsOf, summaryOf } from "./backup-file.ts";
 import { type HttpRequest, requestJson, sendRequest, type Target } from "./client.ts";
+import { bumpedTotals, type RevisionBump } from "./revision-bump.ts";
 
 export interface RestoreResult {
   readonly keys: number;
   /** The revision at which the backup was made. */
   readonly revision: number;
+  /** With `bump`: the cluster's revision after the restore. */
+  readonly newRevision?: number;
+  /** With `isDryRun`: how many keys would be replaced. */
+  readonly presentKeys?: number;
+  /** What `keepReplaced` has written. */
+  readonly replacedFile?: string;
 }
 
 /** Larger parts would hold up heartbeats. Only a single larger value makes a larger part. */
@@ -27,6 +35,8 @@ const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterError
   "timeout",
   "indeterminate",
   "no-leader",
+  "lagging",
+  "loading",
   "leader-changed",
   "not-formed",
   "stopped",
@@ -42,6 +52,12 @@ export interface RestoreSettings {
   /** How long members may be unreachable. Default: a minute. */
   readonly timeoutMs?: number;
   readonly follower?: ChangeFollower | undefined;
+  /** Default: revisions and history stay as they are. */
+  readonly bump?: RevisionBump | undefined;
+  /** Reads the whole file and asks the cluster, but sends nothing. */
+  readonly isDryRun?: boolean | undefined;
+  /** Called before the upload if the store was ever written to. Saves it, and resolves with the file. */
+  readonly keepReplaced?: (() => Promise<string>) | undefined;
   /** Gets a line for each step, and for each 16 MiB that the members have taken. */
   readonly log?: ((line: string) => void) | undefined;
 }
@@ -51,7 +67,7 @@ export async function restore(
   target: Target,
   file: string,
   isReplacing: boolean,
-  { timeoutMs = 60_000, follower = (content) => content, log }: RestoreSettings = {},
+  { timeoutMs = 60_000, follower = (content) => content, bump, isDryRun, keepReplaced, log }: RestoreSettings = {},
 ): Promise<RestoreResult> {
   const client = new RetryingClient(target, timeoutMs);
   let id: string | undefined;
@@ -59,6 +75,8 @@ export async function restore(
     log?.("checking the file");
     await checkFile(file);
     if (!isReplacing) await checkEmpty(client);
+    if (isDryRun) return { ...(await summaryOf(file)), presentKeys: (await presentStore(client)).keys };
+    const replacedFile = keepReplaced && (await presentStore(client)).revision > 1 && (await keepReplaced());
     const session = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
     id = session.id;
     if (session.isCopy !== true)
@@ -67,10 +85,10 @@ export async function restore(
         "The members run an older version. Upgrade them, or use that version's command.",
       );
     log?.("sending it to the members");
-    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes, log);
+    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes, { bump, log });
     log?.("replacing all keys");
-    const { keys } = await finish(client, id, { ...sent, isFirst: !isReplacing });
-    return { keys, revision };
+    const { keys, revision: newRevision } = await finish(client, id, { ...sent, isFirst: !isReplacing });
+    return { keys, revision, ...(bump !== undefined && { newRevision }), ...(replacedFile && { replacedFile }) };
   } catch (error) {
     if (systemCode(error) === "unknown") throw error;
     // If this fails, the members remove the parts by themselves after a minute.
@@ -87,8 +105,21 @@ interface RestoreSession {
   readonly isCopy?: boolean;
 }
 
+async function presentStore(client: RetryingClient): Promise<Pick<LogEnd, "keys" | "revision">> {
+  try {
+    return await client.json<LogEnd>({ path: "/v1/log/end" });
+  } catch (error) {
+    // Earlier versions lack that route. This one needs a user.
+    if (systemCode(error) !== "not-found") throw error;
+    const { count, revision } = await client.json<{ count: number; revision: number }>({
+      path: "/v1/kv/?prefix&count",
+    });
+    return { keys: count, revision };
+  }
+}
+
 async function checkEmpty(client: RetryingClient): Promise<void> {
-  const { count } = await client.json<{ count: number }>({ path: "/v1/kv/?prefix&count" });
+  const { keys: count } = await presentStore(client);
   if (count > 0) throw new WhitewaterError("conflict", `There are ${count} keys already; --replace replaces them all.`);
 }
 
@@ -102,7 +133,7 @@ async function send(
   id: string,
   backup: AsyncIterable<Draft<BackupPart>>,
   maxBytes: number,
-  log: RestoreSettings["log"],
+  { bump, log }: RestoreSettings,
 ): Promise<SentParts & { readonly revision: number }> {
   let parts = 0;
   let sum = 0;
@@ -110,8 +141,9 @@ async function send(
   let revision = 0;
   const content = async function* () {
     for await (const piece of backup) {
-      revision = piece.totals?.revision ?? revision;
-      yield piece;
+      const { totals } = piece;
+      revision = totals?.revision ?? revision;
+      yield totals && bump !== undefined ? { ...piece, totals: bumpedTotals(totals, bump, Date.now()) } : piece;
     }
   };
   for await (const body of partsOf(content(), Math.min(PART_BYTES, maxBytes))) {
@@ -133,7 +165,7 @@ async function finish(
   client: RetryingClient,
   id: string,
   request: SentParts & { readonly isFirst: boolean },
-): Promise<{ readonly keys: number }> {
+): Promise<{ readonly keys: number; readonly revision: number }> {
   try {
     return await client.json({ method: "POST", path: `/v1/restore/${id}`, body: JSON.stringify(request) });
   } catch (error) {
@@ -171,7 +203,7 @@ class RetryingClient {
       } catch (error) {
         const code = systemCode(error);
         this.mayHaveTakenEffect ||= code === "timeout" || code === "indeterminate";
-        if (!TRANSIENT_CODES.has(code) || performance.now() > deadline) throw error;
+        if (!TRANSIENT_CODES.has(code) || this.#target.signal?.aborted || performance.now() > deadline) throw error;
       }
       await delay(PAUSE_MS);
     }

@@ -1,9 +1,11 @@
 /** Defines the commands `whitewater snapshot save` and `snapshot restore`. */
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { WhitewaterError } from "../errors.ts";
 import type { BackupFormat } from "../kv/backup.ts";
 import type { EtcdSource } from "./etcd-client.ts";
-import type { RestoreResult } from "./restore.ts";
+import { KEEP_OPTIONS, type KeepOptions, keepReplaced } from "./keep-replaced.ts";
+import type { RestoreResult, RestoreSettings } from "./restore.ts";
+import type { RevisionBump } from "./revision-bump.ts";
 import { type GlobalOptions, print } from "./shared.ts";
 
 const FORMATS: readonly BackupFormat[] = ["etcd", "whitewater"];
@@ -17,13 +19,17 @@ Example:
 const RESTORE_HELP = `
 Takes snapshots of etcd and of whitewater, and copies of a stopped etcd's member/snap/db. Revisions, leases, the past,
 users and roles are kept. Where there were keys before, watches are told to read anew, and what others write before the
-last step is replaced too.
+last step is replaced too. After the loss of a cluster, add --bump-revision, so that no revision is used twice.
 
 Examples:
   whitewater snapshot restore backup.db --replace
+  whitewater snapshot restore backup.db --bump-revision auto
   whitewater snapshot restore --from http://etcd:2379 --follow`;
 
-interface RestoreOptions {
+interface RestoreOptions extends KeepOptions {
+  readonly dryRun?: boolean;
+  readonly bumpRevision?: RevisionBump;
+  readonly markCompacted?: boolean;
   readonly replace?: boolean;
   readonly progress?: boolean;
   readonly size?: string;
@@ -59,7 +65,19 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
   group
     .command("restore [file]")
     .description("load a copy into a running cluster, in one step or not at all; - means standard input")
-    .option("--replace", "replace all present keys")
+    .option("--replace", "replace all present keys, after saving them")
+    .option(...KEEP_OPTIONS[0])
+    .option(...KEEP_OPTIONS[1])
+    .option("--dry-run", "check the copy and say what it would replace, but change nothing")
+    .option(
+      "--bump-revision <amount>",
+      "raise the copy's revision by this much, or with auto above any that was used; implies --mark-compacted",
+      parseBump,
+    )
+    .option(
+      "--mark-compacted",
+      "drop the copy's history, so that clients which watch from an earlier revision read anew",
+    )
     .option("--progress", "print how far it is (default: on a terminal, without --json)")
     .option("--size <bytes>", "how much to read from standard input (default: to its end)")
     .option("--from <url>", "copy from a running etcd instead of a file")
@@ -71,17 +89,27 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
       "user name for that etcd, if authentication is on; the password comes from --from-password-file, ETCDCTL_PASSWORD or a prompt",
     )
     .option("--from-password-file <file>", "file with the password")
-    .option("--follow", "with --from, also copy later writes until standard input has a line or ends")
+    .option(
+      "--follow",
+      "with --from, also copy later writes until standard input has a line, or has ended and etcd is quiet",
+    )
     .addHelpText("after", RESTORE_HELP)
     .action(async (file: string | undefined, options: RestoreOptions) => {
       const restored = await runRestore(globals(), file, options);
-      const source = options.from ?? file;
-      print(
-        globals().json
-          ? JSON.stringify(restored)
-          : `${source}: ${restored.keys} keys of revision ${restored.revision} restored`,
-      );
+      print(globals().json ? JSON.stringify(restored) : `${options.from ?? file}: ${restoredText(restored)}`);
     });
+}
+
+function restoredText({ keys, revision, newRevision, presentKeys }: RestoreResult): string {
+  const copy = `${keys} keys of revision ${revision}`;
+  if (presentKeys !== undefined) return `${copy} would replace ${presentKeys} keys. Nothing was changed.`;
+  return newRevision === undefined ? `${copy} restored` : `${copy} restored; the revision is now ${newRevision}`;
+}
+
+function parseBump(text: string): RevisionBump {
+  if (text === "auto") return text;
+  if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('expected a whole number, or "auto"');
+  return Number(text);
 }
 
 async function runRestore(
@@ -90,18 +118,27 @@ async function runRestore(
   options: RestoreOptions,
 ): Promise<RestoreResult> {
   const { replace = false, size, from: url, progress = process.stdout.isTTY && !json } = options;
-  const log = progress ? (line: string) => print(json ? JSON.stringify({ progress: line }) : line) : undefined;
   if ((file === undefined) === (url === undefined))
     throw new WhitewaterError("usage", "Name either a file or --from with an address.");
-  if (file !== undefined && file !== "-") return (await import("./restore.ts")).restore(target, file, replace, { log });
+  const settings: RestoreSettings = {
+    log: progress ? (line) => print(json ? JSON.stringify({ progress: line }) : line) : undefined,
+    bump: options.bumpRevision || (options.markCompacted ? 0 : undefined),
+    isDryRun: options.dryRun,
+    keepReplaced: replace && options.backup ? () => keepReplaced(target, options) : undefined,
+  };
+  if (file !== undefined && file !== "-")
+    return (await import("./restore.ts")).restore(target, file, replace, settings);
   const { restoreFrom } = await import("./stdio-backup.ts");
   if (url === undefined)
-    return restoreFrom(target, process.stdin, replace, size === undefined ? undefined : Number(size), { log });
+    return restoreFrom(target, process.stdin, replace, size === undefined ? undefined : Number(size), settings);
   const { snapshotOf } = await import("./etcd-source.ts");
+  const { followUntilEnter, warnOfLaterWrites } = await import("./live-migration.ts");
   const { fromCacert: caFile, fromCert: certFile, fromKey: keyFile, follow = false } = options;
   const source = { url, timeoutMs: target.timeoutMs, caFile, certFile, keyFile, user: await userOf(options) };
-  const follower = follow ? (await import("./live-migration.ts")).followUntilEnter(source, process.stdin) : undefined;
-  return restoreFrom(target, snapshotOf(source), replace, undefined, { follower, log });
+  const follower = follow ? followUntilEnter(source, process.stdin) : undefined;
+  const restored = await restoreFrom(target, snapshotOf(source), replace, undefined, { ...settings, follower });
+  if (!options.dryRun) await warnOfLaterWrites(source, restored.revision);
+  return restored;
 }
 
 async function userOf({ fromUser: name, fromPasswordFile: file }: RestoreOptions): Promise<EtcdSource["user"]> {

@@ -21,6 +21,8 @@ export interface ClusterAnswer {
   readonly leader: MemberLine | null;
   readonly term: number;
   readonly revision: number;
+  /** Earlier versions don't say. */
+  readonly keys?: number;
   readonly self: {
     readonly id: string;
     readonly role: string;

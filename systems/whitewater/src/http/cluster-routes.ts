@@ -41,6 +41,7 @@ export function cluster({ raft, kv }: RunningMember): RouteResponse {
     leader: members.find((member) => member.id === leader) ?? null,
     term,
     revision: kv.status().revision,
+    keys: kv.status().keys,
     self: { id, role, commitIndex, appliedIndex, lastIndex },
     members,
   });

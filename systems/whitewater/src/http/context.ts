@@ -1,20 +1,25 @@
 /** The dependencies of the HTTP routes. */
 import type { Damage } from "@coracle/base/integrity";
 import type { HealthServer } from "@coracle/pod";
-import type { Raft } from "@coracle/raft";
+import type { CommittedLog, Raft } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
 import type { RequiredAccess } from "../auth/required-access.ts";
 import { WhitewaterError } from "../errors.ts";
 import type { Kv } from "../kv/types.ts";
 import type { BootstrapRequest, PodReport } from "../membership/types.ts";
+import type { Store } from "../store/types.ts";
 import type { MessageMacs } from "./message-macs.ts";
 
 /** A member that takes part in its cluster. */
 export interface RunningMember {
-  readonly raft: Raft;
+  readonly raft: Raft & { readonly log: CommittedLog };
+  /** Without any checks of permissions. */
+  readonly store: Store;
   readonly kv: Kv;
   readonly auth: Auth;
+  /** Has all members keep the entries after `index` for the backup agent. */
+  keepLogAfter(index: number): void;
   /** Why the store is incomplete or wrong, if it is. */
   damage?(): Damage | undefined;
 }
@@ -27,6 +32,8 @@ export interface HttpContext {
   handleBootstrap(request: BootstrapRequest): Promise<PodReport>;
   /** How membership requests and replies prove that they come from a member; default: no proof is needed. */
   readonly macs?: MessageMacs | undefined;
+  /** The members' secrets; see `request-proof.ts`. */
+  readonly secrets?: (() => readonly string[]) | undefined;
   /** The peers that discovery has found. */
   peers(): readonly { readonly name: string; readonly address: string }[];
   /** The leader's HTTP address, for redirects. */
@@ -40,7 +47,7 @@ export interface HttpContext {
 export async function contextForCaller(
   context: HttpContext,
   access: RequiredAccess,
-  caller: Caller,
+  caller: Caller | "member",
 ): Promise<HttpContext> {
   const member = context.member();
   if (member === undefined) return context;
@@ -51,6 +58,7 @@ export async function contextForCaller(
       "not-formed",
       `This pod takes no part until ${damage.file} is repaired: ${damage.problem}.`,
     );
+  if (caller === "member") return context;
   const { kv } = await member.auth.servicesFor(access, caller);
   return { ...context, member: () => ({ ...member, kv }) };
 }

@@ -24,7 +24,7 @@ import { grouped } from "./row-groups.ts";
 const RANGE_PARAMETERS = ["prefix", "end", "encoding"] as const;
 const GET_PARAMETERS = [...RANGE_PARAMETERS, "limit", "revision", "keys", "count", "stale", "raw", "redirect"] as const;
 const PUT_PARAMETERS = ["encoding", "if-revision", "lease", "redirect"] as const;
-const DELETE_PARAMETERS = [...RANGE_PARAMETERS, "if-revision", "redirect"] as const;
+const DELETE_PARAMETERS = [...RANGE_PARAMETERS, "all", "if-revision", "redirect"] as const;
 const DEFAULT_LIMIT = 1000;
 
 type Encoding = "text" | "base64";
@@ -134,6 +134,13 @@ export async function deleteKey(kv: Kv, call: RouteRequest): Promise<RouteRespon
   refuseUnknownParameters(call.query, DELETE_PARAMETERS);
   const { key, rangeEnd, isMany } = rangeOf(call);
   const ifRevision = wholeNumber(call.query, "if-revision");
+  // An unset variable gives an empty prefix, and so does "." once the client has normalized the path.
+  if (
+    keyInPath(call.rest, encodingOf(call) === "base64") === "" &&
+    flag(call.query, "prefix") &&
+    !flag(call.query, "all")
+  )
+    throw badRequest("The prefix is empty. Nothing was deleted. To delete every key: DELETE /v1/kv/?prefix&all");
   if (ifRevision !== undefined && isMany) throw badRequest("?if-revision takes one key, not a range.");
   if (ifRevision !== undefined) return writeIfUnchanged(kv, call, key, ifRevision, { requestDeleteRange: { key } });
   const { header, deleted } = await kv.deleteRange({ key, rangeEnd }, call.signal);

@@ -51,6 +51,7 @@ const statusOfCode: Readonly<Partial<Record<WhitewaterErrorCode, number>>> = {
   busy: 409,
   unsafe: 409,
   "not-transferred": 409,
+  "log-gap": 410,
   "too-large": 413,
   overloaded: 429,
   "no-space": 507,

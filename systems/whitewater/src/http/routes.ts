@@ -6,6 +6,7 @@ import { badRequest, JSON_BYTES, jsonBody, type RouteRequest } from "./call.ts";
 import { addMember, cluster, listMembers, moveLeader, promoteMember, removeMember } from "./cluster-routes.ts";
 import type { HttpContext, RunningMember } from "./context.ts";
 import { deleteKey, getKey, putKey } from "./kv-routes.ts";
+import { getBase, getLog, getLogEnd } from "./log-routes.ts";
 import { macHeader, macIn, noMacs } from "./message-macs.ts";
 import { PEER_PATH } from "./peer-paths.ts";
 import { failure, json, type RouteResponse } from "./response.ts";
@@ -18,6 +19,8 @@ export interface Route {
   readonly path: string;
   /** The permission that the caller needs once authentication is on. */
   readonly access: RequiredAccess;
+  /** Proof of the members' secret counts as that permission. */
+  readonly takesProof?: boolean;
   /** With TLS, only for clients that have a certificate of the cluster's CA. */
   readonly isForPeers?: boolean;
   /** The answer continues for as long as the client listens, so there is no deadline. */
@@ -55,7 +58,9 @@ const redirect = (address: string, { path, scheme }: RouteRequest): RouteRespons
   failure(307, "not-leader", `The leader is at ${address}.`, { location: `${scheme}://${address}${path}` });
 
 /** Clients of earlier versions don't name a format, and only understand whitewater's own. */
-const snapshot: MemberHandler = ({ kv }, { query }) => {
+const snapshot: MemberHandler = async ({ kv, raft }, { query, signal }) => {
+  // Catches up if it can. Without a quorum, what this member has may be the last copy.
+  if (raft.status().leader !== undefined) await raft.readBarrier(signal).catch(() => undefined);
   const { revision, sizeBytes, chunks } = kv.snapshot(query.get("format") === "etcd" ? "etcd" : "whitewater");
   const headers = { "x-whitewater-revision": String(revision), "x-whitewater-size": String(sizeBytes) };
   return { status: 200, headers, stream: chunks };
@@ -98,17 +103,20 @@ export const routes: readonly Route[] = [
     isEndless: true,
     run: withMember(({ kv }, call) => watchKey(kv, call)),
   },
-  { method: "GET", path: "/v1/cluster", access: "user", run: withMember(cluster) },
-  { method: "GET", path: "/v1/members", access: "user", run: withMember(listMembers) },
+  { method: "GET", path: "/v1/cluster", access: "user", takesProof: true, run: withMember(cluster) },
+  { method: "GET", path: "/v1/members", access: "user", takesProof: true, run: withMember(listMembers) },
   { method: "POST", path: "/v1/members", access: "root", run: withMember(addMember) },
   { method: "DELETE", path: "/v1/members/*", access: "root", run: withMember(removeMember) },
   { method: "POST", path: "/v1/members/*/promote", access: "root", run: withMember(promoteMember) },
   { method: "POST", path: "/v1/leader", access: "root", run: withMember(moveLeader) },
-  { method: "GET", path: "/v1/snapshot", access: "root", isEndless: true, run: withMember(snapshot) },
-  { method: "POST", path: "/v1/restore", access: "root", run: withMember(beginRestore) },
-  { method: "PUT", path: "/v1/restore/*", access: "root", run: withMember(addPart) },
-  { method: "POST", path: "/v1/restore/*", access: "root", run: withMember(finishRestore) },
-  { method: "DELETE", path: "/v1/restore/*", access: "root", run: withMember(dropRestore) },
+  { method: "GET", path: "/v1/snapshot", access: "root", takesProof: true, isEndless: true, run: withMember(snapshot) },
+  { method: "GET", path: "/v1/log", access: "root", takesProof: true, run: withMember(getLog) },
+  { method: "GET", path: "/v1/log/end", access: "root", takesProof: true, run: withMember(getLogEnd) },
+  { method: "GET", path: "/v1/log/base", access: "root", takesProof: true, isEndless: true, run: withMember(getBase) },
+  { method: "POST", path: "/v1/restore", access: "root", takesProof: true, run: withMember(beginRestore) },
+  { method: "PUT", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(addPart) },
+  { method: "POST", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(finishRestore) },
+  { method: "DELETE", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(dropRestore) },
   { method: "POST", path: "/v1/authenticate", access: "open", run: withMember(authenticate) },
   { method: "GET", path: "/v1/status", access: "user", run: status },
   { method: "POST", path: PEER_PATH, access: "open", isForPeers: true, run: serveBootstrap },

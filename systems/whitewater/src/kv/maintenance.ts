@@ -55,8 +55,9 @@ export class Maintenance {
       },
       renewed: (lease) => this.clock.restart(lease),
       removed: (id) => this.clock.forget(id),
-      restored: () => {
+      restored: (isBackup) => {
         this.clock.reset(store.leases());
+        if (isBackup) hub.endWatchesAhead();
         hub.restored();
       },
     });

@@ -4,11 +4,11 @@
  * takes a new id (`rejoin.ts`).
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Logger } from "@coracle/pod";
+import type { Logger, Peer } from "@coracle/pod";
 import { WhitewaterError } from "../errors.ts";
 import { nextStep } from "./formation.ts";
 import type { MemberRecord } from "./member-record.ts";
-import type { PodLocations } from "./pod-locations.ts";
+import { addressOf, type PodLocations } from "./pod-locations.ts";
 import { decideRejoin } from "./rejoin.ts";
 import {
   actionFor,
@@ -22,6 +22,8 @@ import {
 const PAUSE_MS = 100;
 const MAX_PAUSE_MS = 1000;
 const MAX_FIRST_ANSWER_MS = 2000;
+/** Bounded, because a file may list pods that are gone, or that start only once this one is ready. */
+const MAX_SILENCE_MS = 30_000;
 const STATUS_ONLY: BootstrapAction = { kind: "standing" };
 
 export interface BootstrapOptions {
@@ -32,6 +34,8 @@ export interface BootstrapOptions {
   readonly founderNames: readonly string[];
   /** Names of the other pods that must answer before a first cluster is formed. */
   readonly others: () => readonly string[];
+  /** The pods that discovery lists. Undefined without discovery. */
+  readonly discovered?: (() => readonly Peer[]) | undefined;
   /** Rejects if nobody answers at this address in time. */
   readonly ask: (address: string, request: BootstrapRequest, signal: AbortSignal) => Promise<PodReport>;
   readonly clusterIdOf: (members: readonly MemberIdentity[]) => string;
@@ -46,6 +50,7 @@ export interface BootstrapOptions {
 export async function bootstrap(options: BootstrapOptions, signal: AbortSignal): Promise<InitialCluster> {
   const { memberRecord } = options;
   await checkRejoin(options, signal);
+  await lookForCluster(options, signal);
   let action: BootstrapAction = STATUS_ONLY;
   let lastReason = "";
   for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_PAUSE_MS)) {
@@ -82,6 +87,27 @@ const describeStep = (step: string): string =>
     accept: "proposes a cluster",
     renew: "takes a new id",
   })[step] ?? step;
+
+/**
+ * A lone founder needs nobody's consent, so after the loss of its disk it would at once form a second, empty cluster.
+ * Hence it first waits for discovery, and for the pods that are listed.
+ */
+async function lookForCluster(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  const { memberRecord, size, discovered, ask, onWaiting } = options;
+  if (size > 1 || memberRecord.record.cluster || !discovered) return;
+  const request = { from: memberRecord.identity, ask: STATUS_ONLY };
+  const startedAt = performance.now();
+  const isWithin = (ms: number): boolean => performance.now() - startedAt < ms;
+  while (discovered().length === 0 && isWithin(MAX_FIRST_ANSWER_MS)) await delay(PAUSE_MS, undefined, { signal });
+  while (isWithin(MAX_SILENCE_MS)) {
+    const addresses = discovered().flatMap((peer) => (peer.id === request.from.name ? [] : addressOf(peer)));
+    const reports = await Promise.all(addresses.map((each) => ask(each, request, signal).catch(() => undefined)));
+    const silent = addresses.filter((_, at) => reports[at] === undefined);
+    if (silent.length === 0 || reports.some((report) => report?.cluster)) return;
+    onWaiting(`its disk is empty: waits for ${silent.join(", ")}, which may have a cluster's data`);
+    await delay(PAUSE_MS, undefined, { signal });
+  }
+}
 
 /** If the disk already belongs to a cluster, checks whether it is still wanted there. */
 async function checkRejoin(options: BootstrapOptions, signal: AbortSignal): Promise<void> {

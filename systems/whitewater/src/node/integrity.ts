@@ -62,6 +62,12 @@ export class VolumeIntegrity implements IntegritySource {
     return this.#beyondRepair ?? this.#raft?.problem();
   }
 
+  warnings(): readonly string[] {
+    const warnings = this.#raft?.warnings() ?? [];
+    if (this.problem()?.state !== "damaged") return warnings;
+    return [...warnings, `If no majority of the members is intact, nobody can lead. ${NO_COPY_ADVICE}`];
+  }
+
   digests(): readonly MemberDigest[] {
     return this.#digests;
   }

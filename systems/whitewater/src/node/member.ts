@@ -25,6 +25,7 @@ import { Reconciler, type ReconcilerOptions } from "../membership/reconciler.ts"
 import { raftDir } from "../membership/record-file.ts";
 import type { InitialCluster, MemberIdentity } from "../membership/types.ts";
 import { refuse } from "../refusals.ts";
+import { withTime } from "../store/command-time.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
 import { catchUp, untilStateIsSound } from "./catch-up.ts";
@@ -32,6 +33,7 @@ import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
 import type { OwnPod } from "./identity.ts";
+import { KEEP_LOG, keepLogOnAllMembers } from "./keep-log.ts";
 import type { PeerAuth } from "./peer-auth.ts";
 import { progressInterval } from "./progress-interval.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
@@ -111,8 +113,9 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   });
   await raft.start();
   const stopped = new AbortController();
+  const proposing = withTimes(disk.guarded(raft));
   const kv = createKv({
-    raft: disk.guarded(raft),
+    raft: proposing,
     store,
     quotaBytes: mibToBytes(settings.quotaMib),
     memory,
@@ -123,7 +126,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   const auth = createAuth({
     kv,
     store,
-    raft: disk.guarded(raft),
+    raft: proposing,
     tokens: options.tokens,
     tokenTtlMs: settings.authTokenTtl * 1000,
     bcryptCost: settings.bcryptCost,
@@ -161,6 +164,8 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     raft,
     kv,
     auth,
+    store,
+    keepLogAfter: keepLogOnAllMembers(raft),
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
     hasLeader: () => raft.status().leader !== undefined,
@@ -178,9 +183,14 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   };
 }
 
+const withTimes = <T extends Pick<Raft, "propose">>(raft: T): T => ({
+  ...raft,
+  propose: (command, signal) => raft.propose(withTime(command, Date.now()), signal),
+});
+
 /** Getters for what peers' requests need. These objects are created later, but before the first request. */
 interface PeerRequestTargets {
-  readonly raft: () => Raft;
+  readonly raft: () => RaftMember;
   readonly reconciler: () => Reconciler;
   readonly etcdPort: () => number;
 }
@@ -204,6 +214,7 @@ const raftOptions = (
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
       if (method === IS_CLUSTER_COMPLETE) return Buffer.from(reconciler().isClusterComplete() ? "yes" : "no");
+      if (method === KEEP_LOG) raft().log.keepAfter(Number(Buffer.from(payload).toString()));
       if (method === JOIN_REQUEST)
         await requestJoinAndWait(reconciler(), parseMemberIdentity(JSON.parse(Buffer.from(payload).toString())));
       return new Uint8Array();

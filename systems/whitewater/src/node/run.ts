@@ -218,6 +218,7 @@ class Server {
         handleBootstrap: (request) => memberRecord.answer(request),
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
         macs: peerAuth?.macs,
+        secrets: peerAuth?.proof.secrets,
         leaderAddress: () => this.#leaderAddress(locations),
         statusFields: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
         health,
@@ -287,7 +288,7 @@ class Server {
     return member;
   }
 
-  #bootstrapOptions({ memberRecord, locations, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
+  #bootstrapOptions({ memberRecord, locations, discovery, source, tls, peerAuth }: ProcessResources): BootstrapOptions {
     const founderNames = (): readonly string[] => this.#ordinals.foundingPods();
     return {
       memberRecord,
@@ -298,6 +299,7 @@ class Server {
         return founderNames();
       },
       others: () => this.#ordinals.otherPods(source),
+      discovered: discovery && (() => discovery.peers()),
       ask: (address, request, signal) => askMembership(address, request, tls, signal, peerAuth?.macs),
       clusterIdOf,
       wipeData: () => rm(raftDir(this.#settings.dataDir), { recursive: true, force: true }),

@@ -56,7 +56,7 @@ export function* addBackupPart(
   body: Uint8Array,
 ): Steps<{ readonly metadata: BackupMetadata; readonly rowCount: number }> {
   const part = backupPart.decode(body);
-  checkOrder(keys, part.versions);
+  checkOrder(keys.history.last, part.versions);
   if (part.leases.some(({ id, ttl }) => id === 0n || ttl > MAX_TTL)) throw new Refused("malformed");
   yield* loadAll(keys, part.versions);
   return {
@@ -72,8 +72,9 @@ export function* addBackupPart(
   };
 }
 
-function checkOrder(keys: Keyspace, versions: readonly VersionRow[]): void {
-  let before: Pick<VersionRow, "modRevision" | "sub"> = keys.history.last ?? { modRevision: 0, sub: 0 };
+/** Throws Refused unless `versions` are valid, and follow `last` in order. */
+export function checkOrder(last: VersionRow | undefined, versions: readonly VersionRow[]): void {
+  let before: Pick<VersionRow, "modRevision" | "sub"> = last ?? { modRevision: 0, sub: 0 };
   for (const row of versions) {
     const isLater =
       row.modRevision > before.modRevision || (row.modRevision === before.modRevision && row.sub > before.sub);

@@ -45,18 +45,28 @@ export const commands = {
 
 export type CommandName = keyof typeof commands;
 
-const allowedWithoutSpace: ReadonlySet<number | undefined> = new Set(
-  (["deleteRange", "compact", "leaseRevoke", "leaseRenew", "leaseExpire", "alarm", "signIn"] as const).map(
-    (name) => commands[name][0],
-  ),
+const namesByNumber = new Map<number | undefined, CommandName>(
+  Object.entries(commands).map(([name, [number]]) => [number, name as CommandName]),
 );
+
+export const commandNameOf = (command: Uint8Array): CommandName | undefined =>
+  namesByNumber.get((splitAuthInfo(command)?.command ?? command)[0]);
+
+const allowedWithoutSpace = new Set<CommandName | undefined>([
+  "deleteRange",
+  "compact",
+  "leaseRevoke",
+  "leaseRenew",
+  "leaseExpire",
+  "alarm",
+  "signIn",
+]);
 
 /**
  * Whether the command frees space or lets an operator continue. etcd accepts these commands even under its NOSPACE
  * alarm.
  */
-export const isAllowedWithoutSpace = (command: Uint8Array): boolean =>
-  allowedWithoutSpace.has((splitAuthInfo(command)?.command ?? command)[0]);
+export const isAllowedWithoutSpace = (command: Uint8Array): boolean => allowedWithoutSpace.has(commandNameOf(command));
 
 export type Request<N extends CommandName> = (typeof commands)[N][1] extends Message<infer T> ? T : never;
 

@@ -24,6 +24,14 @@ const BUFFER_BYTES = 256;
 /** A lease, its deadline, and its copy while a snapshot is written. */
 export const LEASE_BYTES = 640;
 
+/** V8 stores a larger integer in an object of its own. */
+const MAX_SMALL_INTEGER = 2 ** 31 - 1;
+const NUMBER_BYTES = 16;
+
+/** What a version's revision numbers take beyond `VERSION_BYTES`, as after a restore that raised the revision. */
+export const heapOfRevisions = (createRevision: number, modRevision: number): number =>
+  NUMBER_BYTES * (Number(createRevision > MAX_SMALL_INTEGER) + Number(modRevision > MAX_SMALL_INTEGER));
+
 export const heapOfKey = (key: string): number => KEY_BYTES + key.length;
 
 export const heapOfVersion = (valueBytes: number, lease: bigint): number =>

@@ -3,7 +3,14 @@
 import { Slabs } from "@coracle/base/slabs";
 import { noBytes } from "../proto/fields.ts";
 import type { KeyValue } from "../proto/kv.ts";
-import { BUCKET_BYTES, buffersOfValue, type Footprint, heapOfKey, heapOfVersion } from "./footprint.ts";
+import {
+  BUCKET_BYTES,
+  buffersOfValue,
+  type Footprint,
+  heapOfKey,
+  heapOfRevisions,
+  heapOfVersion,
+} from "./footprint.ts";
 import { History } from "./history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { OrderedKeys } from "./ordered.ts";
@@ -114,6 +121,7 @@ export class Keyspace implements Footprint {
   *moveTo(revision: number): Steps<void> {
     for (const block of this.history.capture()) {
       for (const version of block) version.moveTo(revision);
+      this.heapBytes += block.length * heapOfRevisions(revision, revision);
       yield block.length;
     }
     this.#changes = [];
@@ -172,8 +180,8 @@ export class Keyspace implements Footprint {
   }
 }
 
-const heapOf = ({ key, length, lease }: KeyVersion, withKey: boolean): number =>
-  heapOfVersion(length, lease) + (withKey ? heapOfKey(key) : 0);
+const heapOf = ({ key, length, lease, createRevision, modRevision }: KeyVersion, withKey: boolean): number =>
+  heapOfVersion(length, lease) + heapOfRevisions(createRevision, modRevision) + (withKey ? heapOfKey(key) : 0);
 
 const buffersOf = ({ length }: KeyVersion, withKey: boolean): number =>
   buffersOfValue(length) + (withKey ? BUCKET_BYTES : 0);

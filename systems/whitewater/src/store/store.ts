@@ -11,6 +11,7 @@ import { type Footprint, NO_FOOTPRINT, plus } from "./footprint.ts";
 import { hashOf } from "./hash.ts";
 import { Keyspace } from "./keyspace.ts";
 import type { Lease } from "./leases.ts";
+import { MassChanges } from "./mass-changes.ts";
 import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
@@ -34,6 +35,7 @@ export interface StoreOptions {
 export const createStore = (options: StoreOptions = {}): Store => new ReplicatedStore(options);
 
 class ReplicatedStore implements Store {
+  readonly massChanges = new MassChanges();
   readonly #options: StoreOptions;
   readonly #listeners = new Set<StoreListener>();
   readonly #accountListeners = new Set<AccountEvents>();
@@ -260,6 +262,7 @@ class ReplicatedStore implements Store {
     const oldCompactRevision = keys.compactRevision;
     const allowance = new RowAllowance(keys.liveKeys);
     for (const { index, command } of entries) {
+      const keysBefore = keys.liveKeys;
       // Raft's own entries, such as a new leader's first, have no command.
       const outcome = command.length === 0 ? undefined : applyCommand(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
@@ -269,8 +272,9 @@ class ReplicatedStore implements Store {
       if (this.#state.keys !== keys) {
         this.#retire(keys);
         keys = this.#state.keys;
-        this.#notify((listener) => listener.restored());
-      }
+        this.massChanges.noteRestore(index, keysBefore, keys.liveKeys);
+        this.#notify((listener) => listener.restored(true));
+      } else if (keys.liveKeys < keysBefore) this.massChanges.noteDeletion(index, command, keysBefore, keys.liveKeys);
       const committed = this.#state.keys.commit();
       if (committed.length <= STEP_KEYS) for (const version of committed) changed.push(version);
       else {

@@ -7,6 +7,7 @@ import type { LeaseEvents } from "./apply.ts";
 import type { Footprint } from "./footprint.ts";
 import type { Changes } from "./history.ts";
 import type { Lease } from "./leases.ts";
+import type { MassChanges } from "./mass-changes.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import type { CapturedState } from "./snapshot.ts";
 import type { StagedRestore } from "./staged-restore.ts";
@@ -15,8 +16,8 @@ import type { KeyVersion } from "./version.ts";
 export interface StoreListener extends LeaseEvents {
   /** The changes of one or more whole revisions, in order. */
   changed(versions: readonly KeyVersion[]): void;
-  /** The whole state was replaced. */
-  restored(): void;
+  /** The whole state was replaced: by a later one of the same history, or by a backup. */
+  restored(isBackup?: boolean): void;
 }
 
 /**
@@ -45,6 +46,7 @@ export interface Store extends StateMachine {
   valueBytesOf(key: string): number;
   /** The restore whose parts are being collected. */
   readonly stagedRestore: StagedRestore | undefined;
+  readonly massChanges: Pick<MassChanges, "between">;
   /** A snapshot of only what readers can see. */
   backup(): AsyncIterable<Uint8Array>;
   /** The same content, to be written in another format. */

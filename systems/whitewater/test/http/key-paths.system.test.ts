@@ -53,3 +53,13 @@ it.each([
   await del(`a?end=${end}`);
   expect(await keys()).toEqual(left);
 });
+
+it.each([
+  ["?prefix", 400, ["a"]],
+  ["?prefix=true&encoding=base64", 400, ["a"]],
+  ["?prefix&all", 200, []],
+  ["%00?end=%00", 200, []],
+])("DELETE of %s deletes all keys only if it says so", async (rest, status, left) => {
+  const { del, keys } = await follower("a");
+  expect([(await del(rest)).status, await keys()]).toEqual([status, left]);
+});

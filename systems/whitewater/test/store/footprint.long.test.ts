@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
 import { type CommandName, encodeCommand } from "../../src/store/commands.ts";
 import { KeyIndex } from "../../src/store/key-index.ts";
+import { write } from "../../src/store/snapshot.ts";
 import { createStore } from "../../src/store/store.ts";
 
 setFlagsFromString("--expose-gc");
@@ -41,6 +42,17 @@ it.each<[string, (at: number) => { key: string; lease?: bigint }]>([
   const ratio = (liveHeap() - before) / store.footprint.heapBytes;
   expect(ratio).toBeGreaterThan(0.9);
   expect(ratio).toBeLessThan(1.1);
+});
+
+it("the heap that is counted covers the real one after a restore has raised the revision", async () => {
+  const { store, apply } = open();
+  await store.restore(1, write(1, { ...store.capture(), revision: 2 ** 50 }));
+  const before = liveHeap();
+  for (let at = 0; at < COUNT; at++) apply("put", { key: `/svc/${at % (COUNT / 2)}`, value });
+  const ratio = (liveHeap() - before) / store.footprint.heapBytes;
+  // Versions may share their numbers, which they don't once they are loaded from a snapshot.
+  expect(ratio).toBeGreaterThan(0.8);
+  expect(ratio).toBeLessThan(1.05);
 });
 
 it("live values don't pin slabs whose other values were freed by many small compactions", async () => {

@@ -75,6 +75,16 @@ export class WatchHub {
     for (const watch of this.#watches) if (watch.state !== "paused") this.#markBehind(watch);
   }
 
+  /** A watch that is ahead of a restored backup has seen writes that are lost, so its client must read again. */
+  endWatchesAhead(): void {
+    const { revision } = this.#store;
+    for (const watch of this.#watches) {
+      if (watch.nextRevision <= revision + 1) continue;
+      this.#end(watch);
+      watch.sink.compacted(revision);
+    }
+  }
+
   stop(): void {
     for (const watch of [...this.#watches]) this.#end(watch);
   }

@@ -1,0 +1,42 @@
+/** Brings back a moment from a base backup and the archived log, with the members' own state machine. */
+import { BackupError } from "@coracle/backup";
+import type { Chunks, RecoveryContext, ShardHistory } from "@coracle/backup/archive";
+import { messageOf, systemCode } from "../errors.ts";
+import { keysText } from "../store/mass-changes.ts";
+import { createStore } from "../store/store.ts";
+import type { Store } from "../store/types.ts";
+import { BASE_FILE } from "./source.ts";
+
+/** Their results are all in memory at once. */
+const ENTRIES_AT_ONCE = 2048;
+
+/** Takes as much memory as the store took in a member. */
+export async function replay({ signal, log }: RecoveryContext, history: ShardHistory): Promise<Store> {
+  const store = createStore();
+  await loadBase(store, history);
+  log(`loaded the base backup: ${keysText(store.liveKeys)}`);
+  for await (const batch of history.entries()) {
+    for (let at = 0; at < batch.length; at += ENTRIES_AT_ONCE) {
+      signal.throwIfAborted();
+      const entries = batch.slice(at, at + ENTRIES_AT_ONCE);
+      await store.apply(entries.map(({ index, epoch, data }) => ({ index, term: epoch, command: data })));
+      await store.waitForReclaim();
+    }
+  }
+  return store;
+}
+
+/** The store stops reading at the last frame, but the archive checks the object only at its very end. */
+async function loadBase(store: Store, history: ShardHistory): Promise<void> {
+  const chunks = history.read(BASE_FILE)[Symbol.asyncIterator]();
+  const keptOpen: Chunks = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
+  try {
+    await store.restore(history.base.position.index, keptOpen);
+  } catch (cause) {
+    if (systemCode(cause) !== "bad-snapshot") throw cause;
+    throw new BackupError("damaged", `The base backup is damaged: ${messageOf(cause)}.`, { cause });
+  } finally {
+    // If this throws too, its message is the better one: it names the object.
+    for await (const _ of keptOpen);
+  }
+}

@@ -1,0 +1,53 @@
+/** What `@coracle/backup/archive` needs of whitewater for scheduled backups and point-in-time recovery. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { BackupError } from "@coracle/backup";
+import type { BackupSystem } from "@coracle/backup/archive";
+import { checkFile, summaryOf } from "../cli/backup-file.ts";
+import { type RestoreResult, restore } from "../cli/restore.ts";
+import { backupOf } from "../kv/backup.ts";
+import { keysText } from "../store/mass-changes.ts";
+import { Members } from "./members.ts";
+import { replay } from "./replay.ts";
+import { digestSnapshot } from "./snapshot-digest.ts";
+import { ClusterSource, storeText } from "./source.ts";
+
+/** The file in a backup's folder. It is a snapshot of etcd. */
+export const STORE_FILE = "store";
+const REQUEST_TIMEOUT_MS = 10_000;
+
+/** `env` says how to reach the members; see `Members`. */
+export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
+  name: "whitewater",
+  hasPrivateKeys: false,
+  connect: async ({ scratch }) => new ClusterSource(new Members(env), scratch),
+  digest: async (context, history) => digestSnapshot((await replay(context, history)).backup()),
+
+  async rebuild(context, [history], { folder }) {
+    if (!history) throw new BackupError("missing", "There is no base backup to begin with.");
+    const store = await replay(context, history);
+    const file = join(folder, STORE_FILE);
+    const expected = storeText({ keys: store.liveKeys, revision: store.revision });
+    context.log(`writing and checking ${expected}`);
+    await writeFile(file, backupOf(store, "etcd").chunks, { mode: 0o600, signal: context.signal });
+    await checkFile(file);
+    const written = storeText(await summaryOf(file));
+    if (written !== expected) throw new BackupError("damaged", `${file} has ${written}, not ${expected}.`);
+    return written;
+  },
+
+  async load({ signal, log }, { folder, isDryRun }) {
+    using members = new Members(env);
+    const target = { ...(await members.all(signal)), timeoutMs: REQUEST_TIMEOUT_MS };
+    return outcomeText(await restore(target, join(folder, STORE_FILE), true, { bump: "auto", isDryRun, log }));
+  },
+});
+
+export function outcomeText({ presentKeys, newRevision, ...backup }: RestoreResult): string {
+  if (presentKeys !== undefined) return `${storeText(backup)} would take the place of ${keysText(presentKeys)}.`;
+  const revisions =
+    newRevision === undefined
+      ? "The members are too old to raise the revision: if this is a new cluster, restart all clients that watch."
+      : `Revisions continue at ${newRevision}, and clients that watch are told to read again.`;
+  return `${backup.keys} keys as of revision ${backup.revision} took the place of all that was there.\n${revisions}`;
+}

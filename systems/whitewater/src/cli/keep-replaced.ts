@@ -1,0 +1,37 @@
+/** Saves the store before a command replaces or deletes all of its keys. */
+import { access, constants, mkdir } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { resolve } from "node:path";
+import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
+import type { Target } from "./client.ts";
+
+export interface KeepOptions {
+  readonly backup?: boolean;
+  readonly backupDir?: string;
+}
+
+export const KEEP_OPTIONS = [
+  ["--backup-dir <folder>", "where to save the store before all keys go (default: here, or the temporary folder)"],
+  ["--no-backup", "don't save the store before all keys go"],
+] as const;
+
+/** Resolves with the file, which it also names on standard error. */
+export async function keepReplaced(target: Target, { backupDir }: KeepOptions): Promise<string> {
+  const folder = backupDir ?? (await defaultFolder());
+  const file = resolve(folder, `whitewater-replaced-${new Date().toISOString().replaceAll(/[-:.]/g, "")}.db`);
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await (await import("./snapshot.ts")).save(target, file);
+  } catch (cause) {
+    if (systemCode(cause) === "unreachable") throw cause;
+    const advice = "Name another folder with --backup-dir, or do without a copy with --no-backup.";
+    throw new WhitewaterError("refused", `The present keys can't be saved first: ${messageOf(cause)}. ${advice}`, {
+      cause,
+    });
+  }
+  process.stderr.write(`The present keys are saved. To undo: whitewater snapshot restore ${file} --replace\n`);
+  return file;
+}
+
+/** In a pod, only the temporary folder can be written to. */
+const defaultFolder = (): Promise<string> => access(".", constants.W_OK).then(() => ".", tmpdir);

@@ -1,0 +1,54 @@
+/**
+ * The HTTP routes from which the backup agent pulls base backups and committed entries. Any member serves them, after a
+ * read barrier. So a deposed leader or a member that is cut off gives no answer rather than an old one.
+ */
+import { WhitewaterError } from "../errors.ts";
+import { whilePinned } from "../kv/revision-pins.ts";
+import { refuse } from "../refusals.ts";
+import { badRequest, type RouteRequest, refuseUnknownParameters, wholeNumber } from "./call.ts";
+import type { RunningMember } from "./context.ts";
+import { LOG_END_HEADER, type LogEnd, logPage } from "./log-messages.ts";
+import { json, type RouteResponse } from "./response.ts";
+
+/** A page is encoded at once, on the thread that sends heartbeats. Only a single larger entry makes a larger page. */
+const PAGE_BYTES = 1 << 20;
+
+export async function getLogEnd(member: RunningMember, { signal }: RouteRequest): Promise<RouteResponse> {
+  await member.raft.readBarrier(signal);
+  return json(logEndOf(member));
+}
+
+/** Unlike `/v1/snapshot`, this includes a restore that is under way, because the entries that follow continue it. */
+export async function getBase(member: RunningMember, { signal }: RouteRequest): Promise<RouteResponse> {
+  const { raft, store, kv } = member;
+  await raft.readBarrier(signal);
+  const headers = { [LOG_END_HEADER]: JSON.stringify(logEndOf(member)) };
+  return { status: 200, headers, stream: whilePinned(kv.pinRevisions, store.snapshot().chunks) };
+}
+
+function logEndOf({ raft, store }: RunningMember): LogEnd {
+  const index = store.applied();
+  const term = raft.log.termAt(index);
+  if (term === undefined || store.isLoading) throw refuse("loading");
+  return { clusterId: raft.status().clusterId, term, index, revision: store.revision, keys: store.liveKeys };
+}
+
+export async function getLog(member: RunningMember, { query, signal }: RouteRequest): Promise<RouteResponse> {
+  const { raft, store } = member;
+  refuseUnknownParameters(query, ["cluster", "term", "index"]);
+  const [cluster, term, index] = [query.get("cluster"), wholeNumber(query, "term"), wholeNumber(query, "index")];
+  if (cluster === null || term === undefined || index === undefined)
+    throw badRequest("?cluster, ?term and ?index name the entry after which to read. See /v1/log/end.");
+  await raft.readBarrier(signal);
+  const { clusterId, firstIndex, appliedIndex } = raft.status();
+  if (cluster !== clusterId) throw new WhitewaterError("conflict", `This is cluster ${clusterId}, not ${cluster}.`);
+  const entries = raft.log.read({ term, index }, PAGE_BYTES);
+  if (!entries) {
+    const reason = index < firstIndex - 1 ? "is no longer kept" : "is not part of this cluster's history";
+    throw new WhitewaterError("log-gap", `Entry ${index} of term ${term} ${reason}.`);
+  }
+  member.keepLogAfter(index);
+  const lastIndex = index + entries.length;
+  const massChanges = store.massChanges.between(index, lastIndex);
+  return { status: 200, body: logPage.encode({ entries, massChanges, isComplete: lastIndex >= appliedIndex }) };
+}

@@ -1,0 +1,40 @@
+/** What a restore or the deletion of volumes would cost. */
+import type { BackupContext, Loss } from "@coracle/backup";
+import { storeText } from "../archive/source.ts";
+import type { ClusterAnswer } from "../cli/text.ts";
+import { FIRST_REVISION } from "../store/keyspace.ts";
+import { type MemberPod, memberPods, statusOf } from "./pods.ts";
+
+const dataLoss = (text: string): Loss[] => [{ kind: "data", text }];
+
+/** `fate` follows "would be". A store without keys still has its history, unless nobody ever wrote to it. */
+export async function lossOfStore(context: BackupContext, fate: string): Promise<Loss[]> {
+  const status = await firstStatus(context, await memberPods(context));
+  if (!status) return dataLoss(`No ready member says what the store holds. All of it would be ${fate}.`);
+  const { keys, revision } = status;
+  if (revision === FIRST_REVISION) return [];
+  const present = keys === undefined ? `All keys as of revision ${revision}` : storeText({ keys, revision });
+  return dataLoss(`${present} would be ${fate}.`);
+}
+
+/** Only a majority of the voters is sure to have every write, and only it can take a new disk in. */
+export async function lossOfVolumes(context: BackupContext, names: readonly string[]): Promise<Loss[]> {
+  const others = (await memberPods(context)).filter(({ name, isReady }) => isReady && !names.includes(name));
+  const status = await firstStatus(context, others);
+  if (!status) return dataLoss(`No other member is ready and answers, so ${names.join(", ")} may have the last copy.`);
+  const voters = status.members.filter(({ role }) => role !== "learner");
+  const left = voters.filter(({ name, isActive }) => isActive !== false && others.some((pod) => pod.name === name));
+  if (2 * left.length > voters.length) return [];
+  return dataLoss(
+    `Without ${names.join(", ")}, only ${left.length} of ${voters.length} voters would be ready. ` +
+      "That is no majority: the cluster would stop, and acknowledged writes could be lost.",
+  );
+}
+
+async function firstStatus(context: BackupContext, pods: readonly MemberPod[]): Promise<ClusterAnswer | undefined> {
+  for (const pod of pods) {
+    const status = pod.isReady && (await statusOf(context, pod));
+    if (status) return status;
+  }
+  return undefined;
+}

@@ -1,0 +1,49 @@
+/** The members' pods, as an operator's machine reaches them through the Kubernetes API server. */
+import { type BackupContext, isBackupError, readOutput, waitFor } from "@coracle/backup";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
+import { MEMBER_SELECTOR } from "../archive/members.ts";
+import type { ClusterAnswer } from "../cli/text.ts";
+import { WhitewaterError } from "../errors.ts";
+
+export interface MemberPod {
+  readonly name: string;
+  readonly container: string;
+  readonly isReady: boolean;
+}
+
+export async function memberPods({ kube, namespace }: BackupContext): Promise<MemberPod[]> {
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: MEMBER_SELECTOR });
+  return items.map((pod) => ({
+    name: nameOf(pod),
+    container: "whitewater",
+    isReady: isPodReady(pod) && pod.metadata?.deletionTimestamp === undefined,
+  }));
+}
+
+/** During an election no member is ready, so this waits. Undefined if there are no pods, or the time is over. */
+export async function readyMember(context: BackupContext): Promise<MemberPod | undefined> {
+  let pods: MemberPod[] = [];
+  await waitFor(context, "a ready member", async () => {
+    pods = await memberPods(context);
+    return pods.length === 0 || pods.some(({ isReady }) => isReady);
+  }).catch((error: unknown) => {
+    if (!isBackupError(error, "timeout")) throw error;
+  });
+  return pods.find(({ isReady }) => isReady);
+}
+
+/** The member that has applied most, for a cluster without a quorum. Undefined if none answers. */
+export async function furthestMember(context: BackupContext): Promise<MemberPod | undefined> {
+  const pods = await memberPods(context);
+  const applied = await Promise.all(pods.map(async (pod) => (await statusOf(context, pod))?.self.appliedIndex ?? -1));
+  return pods[applied.indexOf(Math.max(0, ...applied))];
+}
+
+/** Undefined if the member does not say. */
+export const statusOf = (context: BackupContext, pod: MemberPod): Promise<ClusterAnswer | undefined> =>
+  readOutput(context, pod, ["whitewater", "--json", "status"])
+    .then(({ code, stdout }) => (code === 0 ? (JSON.parse(stdout) as ClusterAnswer) : undefined))
+    .catch(() => undefined);
+
+export const noMember = (): WhitewaterError =>
+  new WhitewaterError("not-found", "No member is ready. See: coracle status whitewater");
