@@ -24,8 +24,8 @@ export function followUntilEnter(
     input.destroy();
   };
   const askForLine = (): void => {
-    if (input.readableEnded) return endBy("end");
-    input.once("data", () => endBy("line")).once("end", () => endBy("end"));
+    if (input.readableEnded) endBy("end");
+    else input.once("data", () => endBy("line")).once("end", () => endBy("end"));
     process.stderr.write(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
   };
   return async function* (file) {
