@@ -21,6 +21,8 @@ export interface BackupContext {
     /** @deprecated Use `stderr`. */
     readonly said: string;
   }>;
+  /** Forwards a loopback port to a pod's, until `stop`. Only on the operator's machine. */
+  forwardPort?(pod: string, port: number): Promise<{ readonly host: string; readonly port: number; stop(): void }>;
   log(line: string): void;
   /** @deprecated Use `log`. */
   say(line: string): void;
@@ -69,6 +71,8 @@ export interface BackupModule {
   /** Creates the backup as a folder in `parent`; see `saveFolder`. */
   save(context: BackupContext, options: SaveOptions): Promise<BackupResult>;
   restore(context: BackupContext, options: RestoreOptions): Promise<BackupResult>;
+  /** Before a restore that runs inside the cluster: waits for the pods, and restarts members whose data is lost. */
+  prepareRestore?(context: BackupContext, options: Pick<RestoreOptions, "shard" | "isForced">): Promise<void>;
   /**
    * What would be lost? Changes nothing, and answers also if pods are down or gone: what it can't see counts as lost. For
    * a restore, it rejects if the backup fails its checks.

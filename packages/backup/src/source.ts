@@ -59,11 +59,21 @@ export interface BackupSource extends AsyncDisposable {
   ): Promise<BaseFacts>;
   /**
    * Only for systems with a log. Resolves without waiting for new entries. Rejects with `log-gap` if the entry at `after`
-   * is no longer kept, or is not part of the shard's history.
+   * is no longer kept, or is not part of the shard's history. `timeMs`, if known, is not before that entry: it tells
+   * apart a log that was begun anew, and has reached the same position.
    */
-  readLog?(shard: number, after: Position, signal: AbortSignal): Promise<LogBatch>;
+  readLog?(
+    shard: number,
+    after: Position & { readonly timeMs?: number | undefined },
+    signal: AbortSignal,
+  ): Promise<LogBatch>;
   /** The last committed entry. With it, the log is archived already while the first base backup is taken. */
   logEnd?(shard: number, signal: AbortSignal): Promise<Position>;
+  /**
+   * The empty state before the shard's first entry, if its whole log is still kept. It becomes a base backup without
+   * files, so that a new shard can be restored from its first moment.
+   */
+  origin?(shard: number, signal: AbortSignal): Promise<BaseFacts | undefined>;
 }
 
 /** A shard's base backup and the archived log after it. Reading throws `missing`, `damaged` or `wrong-key`. */
@@ -100,7 +110,10 @@ export interface BackupSystem {
   readonly hasPrivateKeys: boolean;
   /** Runs in the agent's pod. */
   connect(context: RecoveryContext): Promise<BackupSource>;
-  /** Writes and checks the backup that `BackupModule.restore` takes, without a running system. Resolves with a summary. */
+  /**
+   * Writes and checks the backup that `BackupModule.restore` takes, without a running system. Resolves with a summary. A
+   * shard that was just being removed may be left out: it must reject with `out-of-range` if that one still had data.
+   */
   rebuild(context: RecoveryContext, shards: readonly ShardHistory[], target: RebuildTarget): Promise<string>;
   /** Restores a history into the scratch folder. A base backup taken at its last entry has the same digest. */
   digest(context: RecoveryContext, history: ShardHistory): Promise<string>;

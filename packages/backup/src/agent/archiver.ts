@@ -1,0 +1,131 @@
+/** The running agent. It follows whichever store the members are, and keeps no state outside the destination. */
+import { createSerialQueue } from "@coracle/base/async";
+import { loadCatalogue } from "../catalogue/load.ts";
+import { BackupError } from "../errors.ts";
+import { MINUTE_MS } from "../units.ts";
+import { describeSource, type Sighting } from "./context.ts";
+import { sleep, within } from "./runtime.ts";
+import type { AgentStatus } from "./status.ts";
+import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { StoreArchiver } from "./store-archiver.ts";
+
+const FLUSH_POLL_MS = 50;
+const LAST_FLUSH_MS = 3000;
+
+export class Archiver {
+  readonly #context: AgentContext;
+  readonly #stopper = createStopper();
+  readonly #serially = createSerialQueue();
+  #tasks: Promise<unknown>;
+  #current: StoreArchiver | undefined;
+  #nextRefresh: Promise<void> | undefined;
+  #refreshedAtMs = 0;
+
+  constructor(context: Omit<AgentContext, "signal">) {
+    this.#context = { ...context, signal: this.#stopper.signal };
+    const everyMs = context.source.readLog ? context.intervalMs : MINUTE_MS;
+    this.#tasks = repeat(this.#context, { everyMs, maxRetryMs: Math.min(everyMs, 10_000) }, async () => {
+      // While the store is written, each segment has asked already.
+      if (Math.abs(context.runtime.wallMs() - this.#refreshedAtMs) >= 0.9 * everyMs) await this.#refresh();
+    });
+  }
+
+  status(): AgentStatus {
+    const { system, destination, source, recipients, schedule, retentionMs, intervalMs, runtime, tally } =
+      this.#context;
+    const archivers = this.#current?.shards ?? [];
+    const shards = archivers.map((shard) => shard.status()).sort((a, b) => a.shard - b.shard);
+    const progress = this.#current?.commonMs === undefined ? "starting" : "ok";
+    return {
+      system,
+      url: destination.url,
+      store: this.#current?.store ?? null,
+      state: tally.lastError ? "failing" : progress,
+      nowMs: runtime.wallMs(),
+      hasLog: source.readLog !== undefined,
+      isEncrypted: recipients.length > 0,
+      schedule: schedule.text,
+      retentionMs,
+      intervalMs: source.readLog ? intervalMs : schedule.periodMs,
+      restorableAtMs: this.#current?.restorableAtMs ?? null,
+      lastBaseAtMs: earliest(shards.map(({ lastBaseAtMs }) => lastBaseAtMs)),
+      nextBaseAtMs: earliest(archivers.map(({ nextBaseAtMs }) => nextBaseAtMs)),
+      gaps: tally.gaps,
+      failures: Object.values(tally.failures).reduce((sum, count) => sum + count),
+      lastError: tally.lastError,
+      shards,
+    };
+  }
+
+  async flush(signal: AbortSignal): Promise<void> {
+    const scope = { ...this.#context, signal };
+    let targetMs: number | undefined;
+    const isFlushed = async () => {
+      await this.#refresh();
+      const store = this.#current;
+      if (!(await this.#catchUp()) || store?.commonMs === undefined) return false;
+      targetMs ??= Math.max(...store.shards.map(({ range }) => range?.toMs ?? 0));
+      return store.commonMs >= targetMs;
+    };
+    while (!signal.aborted && !this.#stopper.signal.aborted) {
+      if (await within(scope, MINUTE_MS, isFlushed).catch(() => false)) return;
+      await sleep(scope, FLUSH_POLL_MS);
+    }
+    const reason = this.#context.tally.lastError?.message ?? "A base backup or the log is still being copied.";
+    throw new BackupError("timeout", `The archive has not caught up. ${reason}`);
+  }
+
+  async stop(): Promise<void> {
+    // The second round takes every shard past the last write of the others.
+    const flush = () => this.#catchUp().then(() => this.#catchUp());
+    await within(this.#context, LAST_FLUSH_MS, flush).catch(() => undefined);
+    this.#stopper.abort();
+    await Promise.all([this.#tasks, this.#current?.stop()]);
+  }
+
+  /** Resolves with whether every shard's log was archived to its end. */
+  async #catchUp(): Promise<boolean> {
+    if (!this.#context.source.readLog) return true;
+    const results = await Promise.allSettled(
+      (this.#current?.shards ?? []).map(async (shard) => {
+        let outcome = await shard.archiveLog({ isUrgent: true });
+        while (outcome === "more") outcome = await shard.archiveLog({ isUrgent: true });
+        return outcome;
+      }),
+    );
+    return results.every((result) => result.status === "fulfilled" && result.value === "complete");
+  }
+
+  /** Acts on a description of the store that is asked for after this call. Callers that wait together share one. */
+  #refresh(): Promise<void> {
+    const context = this.#context;
+    this.#nextRefresh ??= this.#serially(async () => {
+      this.#nextRefresh = undefined;
+      // A wrong setting shows even while the members are still starting.
+      if (!this.#current)
+        await tracked(context, "destination", () => context.destination.folders(`${context.system}/`, context.signal));
+      const sighting = await tracked(context, "describe", () => describeSource(context));
+      await tracked(context, "destination", () => this.#follow(sighting));
+      this.#refreshedAtMs = sighting.askedAtMs;
+    });
+    return this.#nextRefresh;
+  }
+
+  async #follow(sighting: Sighting): Promise<void> {
+    const { system, logger, destination, signal } = this.#context;
+    if (this.#current?.store !== sighting.store) {
+      // Not awaited, because its shards may be waiting for this very refresh.
+      if (this.#current) this.#tasks = Promise.all([this.#tasks, this.#current.stop()]);
+      this.#current = undefined;
+      const catalogue = await loadCatalogue(this.#context, system, sighting.store);
+      signal.throwIfAborted();
+      this.#current = new StoreArchiver(this.#context, catalogue, () => this.#refresh());
+      logger.info("archiving", { store: sighting.store, url: destination.url });
+    }
+    await this.#current.update(sighting);
+  }
+}
+
+/** Null if any is unknown. */
+const earliest = (times: readonly (number | null)[]): number | null =>
+  times.length > 0 && times.every((time) => time !== null) ? Math.min(...times) : null;

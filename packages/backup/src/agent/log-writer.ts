@@ -1,0 +1,121 @@
+import type { Branch } from "../catalogue/types.ts";
+import { BackupError } from "../errors.ts";
+import { catalogueFolder, eventsKey, HAS_DATA, type Span, segmentName, spanFolder, spanKey } from "../format/names.ts";
+import { noBytes } from "../format/objects.ts";
+import { encodeRecord } from "../format/records.ts";
+import { ENTRY_HEADER_BYTES, encodeSegment } from "../format/segment.ts";
+import type { LogBatch, Position } from "../source.ts";
+import { type ShardContext, SOURCE_TIMEOUT_MS } from "./context.ts";
+import { within } from "./runtime.ts";
+import { nextSegment, splitByEpoch } from "./segments.ts";
+
+const TARGET_SEGMENT_BYTES = 4 << 20;
+const MAX_READS = 16;
+const MAX_EVENTS = 100;
+
+/** Extends one branch of a shard's archived log. Calls must not overlap. */
+export class LogWriter {
+  readonly #context: ShardContext;
+  readonly #id: string;
+  /** A write that fails may still arrive, so it is repeated with the same bytes before anything else is read. */
+  readonly #pending: { readonly key: string; readonly bytes: Uint8Array; readonly branch?: Branch }[] = [];
+  #branch: Branch;
+  #hasMarkedData = false;
+  #storedBytes = 0;
+
+  constructor(context: ShardContext, branch: Branch) {
+    this.#context = context;
+    this.#id = context.runtime.newId();
+    this.#branch = branch;
+  }
+
+  /** What the destination has confirmed. */
+  get branch(): Branch {
+    return this.#branch;
+  }
+
+  get storedBytes(): number {
+    return this.#storedBytes;
+  }
+
+  /** Forgets the spans up to this one, which is gone from the destination. It must not be the last. */
+  forget(span: Span): void {
+    const { spans } = this.#branch;
+    this.#branch = { ...this.#branch, spans: spans.slice(spans.indexOf(span) + 1) };
+  }
+
+  /** Reads about one segment's worth of entries. */
+  async read(): Promise<LogBatch> {
+    await this.#storePending();
+    const { position, untilMs } = this.#branch.tip;
+    // The last entry of an incomplete batch is a millisecond later than its segment.
+    let last = await this.#readAfter(position, untilMs > 0 ? untilMs + 1 : undefined);
+    const batches = [last];
+    for (let sizeBytes = 0; last.completeAtMs === undefined && batches.length < MAX_READS; ) {
+      const end = last.entries.at(-1);
+      for (const { data } of last.entries) sizeBytes += ENTRY_HEADER_BYTES + data.length;
+      if (!end || sizeBytes >= TARGET_SEGMENT_BYTES) break;
+      // Keep what has been read. The next call meets the error again.
+      last = await this.#readAfter(end, end.timeMs).catch(() => ({ entries: [], events: [] }));
+      batches.push(last);
+    }
+    return {
+      entries: batches.map(({ entries }) => entries).reduce((all, entries) => all.concat(entries)),
+      events: batches.flatMap(({ events }) => events),
+      completeAtMs: last.completeAtMs,
+      hasWrites: batches.some(({ hasWrites, entries }) => hasWrites ?? entries.some(({ data }) => data.length > 0)),
+    };
+  }
+
+  /** Stores what `read` has returned last. */
+  async append(batch: LogBatch): Promise<void> {
+    const { root, shard, recipients, destination, signal } = this.#context;
+    if (batch.hasWrites && !this.#hasMarkedData) {
+      await destination.put(catalogueFolder(root) + HAS_DATA, noBytes, signal);
+      this.#hasMarkedData = true;
+    }
+    let previous = this.#branch;
+    for (const part of splitByEpoch(batch)) {
+      const { span, name, branch } = nextSegment(previous, this.#id, part);
+      const key = spanFolder(root, span) + segmentName(name);
+      const bytes = await encodeSegment(key, part.entries, recipients);
+      if (name.number === 0) this.#pending.push({ key: spanKey(root, span), bytes: noBytes });
+      if (part.events.length > 0) {
+        const events = part.events
+          .slice(0, MAX_EVENTS)
+          .map((event) => ({ ...event, timeMs: Math.max(Math.floor(event.timeMs), previous.tip.untilMs + 1) }));
+        const recordKey = eventsKey(root, span, name);
+        this.#pending.push({
+          key: recordKey,
+          bytes: encodeRecord(recordKey, { shard, timeline: span.timeline, events }),
+        });
+      }
+      this.#pending.push({ key, bytes, branch });
+      previous = branch;
+    }
+    await this.#storePending();
+  }
+
+  async #readAfter({ epoch, index }: Position, timeMs: number | undefined): Promise<LogBatch> {
+    const { source, shard } = this.#context;
+    const batch = await within(this.#context, SOURCE_TIMEOUT_MS, async (signal) =>
+      source.readLog?.(shard, { epoch, index, timeMs }, signal),
+    );
+    if (batch?.entries.every((entry, at) => entry.index === index + 1 + at && Number.isFinite(entry.timeMs)))
+      return batch;
+    throw new BackupError(
+      "damaged",
+      `Shard ${shard} sent entries that don't follow entry ${index}. They were not archived.`,
+    );
+  }
+
+  async #storePending(): Promise<void> {
+    for (const { key, bytes, branch } of [...this.#pending]) {
+      await this.#context.destination.put(key, bytes, this.#context.signal);
+      this.#pending.shift();
+      this.#branch = branch ?? this.#branch;
+      this.#storedBytes += bytes.length;
+      this.#context.onUploaded(bytes.length);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import type { Registry } from "prom-client";
+import type { AgentStatus, Tally } from "./status.ts";
+
+export async function registerMetrics(
+  registry: Registry,
+  status: () => AgentStatus,
+  tally: Tally,
+  basePeriodMs: number,
+): Promise<void> {
+  const { Counter, Gauge } = (await import("prom-client")).default;
+  const { system } = status();
+  const registers = [registry];
+  const seconds = (name: string, help: string, readMs: () => number | null) =>
+    new Gauge({
+      name,
+      help,
+      registers,
+      labelNames: ["system"],
+      collect() {
+        this.set({ system }, (readMs() ?? 0) / 1000);
+      },
+    });
+  const total = (name: string, help: string, read: () => number) =>
+    new Counter({
+      name,
+      help,
+      registers,
+      labelNames: ["system"],
+      collect() {
+        this.reset();
+        this.inc({ system }, read());
+      },
+    });
+  seconds(
+    "coracle_backup_restorable_timestamp_seconds",
+    "The newest moment that can be restored, or 0",
+    () => status().restorableAtMs,
+  );
+  seconds(
+    "coracle_backup_last_base_timestamp_seconds",
+    "The oldest of the shards' last base backups, or 0",
+    () => status().lastBaseAtMs,
+  );
+  seconds(
+    "coracle_backup_interval_seconds",
+    "How often the newest restorable moment should advance",
+    () => status().intervalMs,
+  );
+  seconds(
+    "coracle_backup_base_interval_seconds",
+    "The longest scheduled time between base backups",
+    () => basePeriodMs,
+  );
+  total("coracle_backup_gaps_total", "Gaps in the archived log", () => tally.gaps);
+  total("coracle_backup_uploaded_bytes_total", "Bytes sent to the destination", () => tally.uploadedBytes);
+  new Counter({
+    name: "coracle_backup_failures_total",
+    help: "Steps of the backup agent that failed",
+    registers,
+    labelNames: ["system", "operation"],
+    collect() {
+      this.reset();
+      for (const [operation, count] of Object.entries(tally.failures)) this.inc({ system, operation }, count);
+    },
+  });
+}

@@ -1,0 +1,127 @@
+import { continues } from "../catalogue/branches.ts";
+import { type BaseSummary, summarizeBase } from "../catalogue/listing.ts";
+import { loadCatalogue } from "../catalogue/load.ts";
+import type { Base, Catalogue } from "../catalogue/types.ts";
+import { BackupError, isBackupError } from "../errors.ts";
+import { nextTimeline, storeRoot } from "../format/names.ts";
+import { countBytes } from "../progress.ts";
+import { openScratch, type ScratchOptions } from "../scratch.ts";
+import { checkEncryption } from "../settings.ts";
+import type { BackupSystem } from "../source.ts";
+import { formatBytes, formatTime } from "../units.ts";
+import { describeSource, type ShardContext, storeChanged } from "./context.ts";
+import { LogWriter } from "./log-writer.ts";
+import { sleep, systemRuntime } from "./runtime.ts";
+import { emptyBranch, resumePoint } from "./segments.ts";
+import { ShardSetWriter } from "./shard-sets.ts";
+import type { AgentOptions } from "./start.ts";
+import { writeBase } from "./write-base.ts";
+
+const WAIT_MS = 500;
+const MAX_WAITS = 60;
+
+export interface BackupNowResult {
+  readonly text: string;
+  readonly store: string;
+  /** A moment that can now be restored. */
+  readonly timeMs: number;
+  readonly bases: readonly BaseSummary[];
+}
+
+export type BackupNowOptions = ScratchOptions & Pick<AgentOptions, "destination" | "recipients">;
+
+/** Takes a base backup of every shard. It may run beside the agent, whose log then continues them. */
+export async function backupNow(system: BackupSystem, options: BackupNowOptions): Promise<BackupNowResult> {
+  const { store, timeMs, taken } = await archivePresent(system, options, { isLogEnough: false });
+  const bases = taken.map(summarizeBase);
+  const lines = bases.map(
+    ({ timeMs, summary, sizeBytes }) => `  ${formatTime(timeMs)}  ${summary}, ${formatBytes(sizeBytes)}`,
+  );
+  return {
+    text: [`Backed up ${system.name} to ${options.destination.url}:`, ...lines].join("\n"),
+    store,
+    timeMs,
+    bases,
+  };
+}
+
+/** Makes the present restorable, whether or not an agent runs. With `isLogEnough`, it takes only the bases that it must. */
+export async function archivePresent(
+  system: BackupSystem,
+  options: BackupNowOptions,
+  { isLogEnough }: { readonly isLogEnough: boolean },
+) {
+  const { destination, recipients = [] } = options;
+  checkEncryption(system, destination, recipients);
+  await using scratch = await openScratch(options);
+  await using source = await system.connect(scratch);
+  const onUploaded = countBytes((sum) => scratch.log(`Uploaded ${sum}.`));
+  const context = { source, destination, recipients, onUploaded, runtime: systemRuntime, signal: scratch.signal };
+  const { store, shards } = await describeSource(context);
+  const load = () => loadCatalogue(context, system.name, store);
+  const shardSets = new ShardSetWriter(context, await load());
+  const confirm = async () => {
+    const sighting = await describeSource(context);
+    if (sighting.store !== store || sighting.shards.join() !== shards.join()) throw storeChanged();
+    await shardSets.record(sighting);
+  };
+  const contextOf = (shard: number) => ({ ...context, root: storeRoot(system.name, store), shard, confirm });
+
+  const taken: Base[] = [];
+  const reused: Base[] = [];
+  for (const shard of shards) {
+    const { timeline, base } = await findTimeline(contextOf(shard), await load());
+    if (base && isLogEnough && source.readLog) {
+      reused.push(base);
+      continue;
+    }
+    scratch.log(`Taking a base backup of ${shards.length > 1 ? `shard ${shard}` : system.name}.`);
+    taken.push(await writeBase(contextOf(shard), timeline));
+  }
+
+  // The bases are of different moments. Their logs take them to a common one.
+  const { branches } = await load();
+  const writerOf = (base: Base) => {
+    const branch =
+      branches.findLast((each) => continues(each, base)) ?? emptyBranch(base.shard, base.timeline, base.facts);
+    return new LogWriter(contextOf(base.shard), branch);
+  };
+  const writers = reused.map(writerOf);
+  const ends = await Promise.all(writers.map((writer) => archiveToEnd(contextOf(writer.branch.shard), writer, 0)));
+  const timeMs = Math.max(...ends, ...taken.map(({ facts }) => facts.timeMs));
+  for (const writer of [...writers, ...taken.filter(({ facts }) => facts.timeMs < timeMs).map(writerOf)])
+    if (writer.branch.tip.untilMs < timeMs) await archiveToEnd(contextOf(writer.branch.shard), writer, timeMs);
+  return { store, timeMs, taken };
+}
+
+/** The archive's timeline and its newest base if the members continue it, and otherwise a new timeline. */
+async function findTimeline(
+  context: ShardContext,
+  catalogue: Catalogue,
+): Promise<{ timeline: string; base?: Base | undefined }> {
+  const branch = resumePoint(catalogue, context.shard);
+  try {
+    if (branch && context.source.readLog) await new LogWriter(context, branch).read();
+    if (branch) return { timeline: branch.timeline, base: catalogue.bases.findLast((base) => continues(branch, base)) };
+  } catch (error) {
+    if (!isBackupError(error, "log-gap")) throw error;
+  }
+  return { timeline: nextTimeline(branch?.timeline, context.runtime.newId()) };
+}
+
+/** Resolves with the time up to which the log is complete, which is `minMs` at least. */
+async function archiveToEnd(context: ShardContext, writer: LogWriter, minMs: number): Promise<number> {
+  for (let waits = 0; waits < MAX_WAITS; ) {
+    const batch = await writer.read();
+    await context.confirm();
+    await writer.append(batch);
+    if (batch.completeAtMs === undefined && batch.entries.length > 0) continue;
+    if (batch.completeAtMs !== undefined && writer.branch.tip.untilMs >= minMs) return writer.branch.tip.untilMs;
+    waits++;
+    await sleep(context, WAIT_MS);
+  }
+  throw new BackupError(
+    "timeout",
+    `The log of shard ${context.shard} could not be archived up to the present. Check its members and their clocks.`,
+  );
+}

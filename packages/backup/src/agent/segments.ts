@@ -1,0 +1,87 @@
+/** Decides which segments and spans a batch of entries becomes. */
+import { tipOf } from "../catalogue/branches.ts";
+import { onPresentClock } from "../catalogue/coverage.ts";
+import type { Branch, Catalogue, Tip } from "../catalogue/types.ts";
+import type { SegmentName, Span } from "../format/names.ts";
+import type { LogBatch, LogEntry, Position } from "../source.ts";
+
+/** One page of S3's listing. */
+const MAX_SPAN_SEGMENTS = 1000;
+const MAX_HEARTBEAT_MS = 30_000;
+
+export interface NextSegment {
+  readonly span: Span;
+  readonly name: SegmentName;
+  /** Once the segment is stored. */
+  readonly branch: Branch;
+}
+
+export interface LogStart {
+  readonly position: Position;
+  /** A time at which the log ended there, if one is known. */
+  readonly timeMs?: number;
+}
+
+export function emptyBranch(shard: number, timeline: string, { position, timeMs = 0 }: LogStart): Branch {
+  return { shard, timeline, spans: [], tip: { position, untilMs: timeMs, writtenMs: 0, segments: 0 } };
+}
+
+/** Where the archive of a shard ends. Whether the members can continue it remains to be seen. */
+export function resumePoint(catalogue: Catalogue, shard: number): Branch | undefined {
+  const { bases, branches, gaps, shardSets } = onPresentClock(catalogue);
+  // A shard with the number of a removed one has another log.
+  const absentAtMs = shardSets.findLast(({ shards }) => !shards.includes(shard))?.timeMs ?? -1;
+  const isOpen = (each: Pick<Branch, "shard" | "timeline">) =>
+    each.shard === shard && !gaps.some(({ timeline }) => timeline === each.timeline);
+  const branch = branches.findLast((each) => isOpen(each) && each.tip.untilMs > absentAtMs);
+  const base = bases.findLast((each) => isOpen(each) && each.facts.timeMs > absentAtMs);
+  return branch ?? (base && emptyBranch(shard, base.timeline, base.facts));
+}
+
+/**
+ * A moment is restorable only if every shard's log is known to be complete up to it. So an idle shard keeps step while
+ * any other is written. After the store's last write, the pauses double up to half a minute.
+ */
+export const isHeartbeatDue = ({ untilMs }: Tip, completeAtMs: number, storeWrittenMs: number): boolean =>
+  completeAtMs - untilMs >= Math.min(MAX_HEARTBEAT_MS, untilMs - storeWrittenMs);
+
+export function splitByEpoch(batch: LogBatch): LogBatch[] {
+  const { entries, events } = batch;
+  const cut = entries.findIndex(({ epoch }) => epoch !== entries[0]?.epoch);
+  const next = entries[cut];
+  if (!next) return [batch];
+  const first = { entries: entries.slice(0, cut), events: events.filter(({ index }) => index < next.index) };
+  const rest = { entries: entries.slice(cut), events: events.filter(({ index }) => index >= next.index) };
+  return [{ ...batch, ...first, completeAtMs: undefined }, ...splitByEpoch({ ...batch, ...rest })];
+}
+
+/** The batch's entries must have one epoch. */
+export function nextSegment(branch: Branch, writer: string, batch: LogBatch): NextSegment {
+  const { spans, tip } = branch;
+  const end = batch.entries.at(-1) ?? tip.position;
+  const last = spans.at(-1);
+  const fits = last?.writer === writer && last.epoch === end.epoch && tip.segments < MAX_SPAN_SEGMENTS;
+  const span = fits ? last : nextSpan(branch, writer, end.epoch);
+  const newestMs = newestTime(batch.entries);
+  // If the log goes on, its next entry may be of the same millisecond.
+  const untilMs = batch.completeAtMs === undefined ? newestMs - 1 : Math.max(newestMs, Math.floor(batch.completeAtMs));
+  const name = {
+    number: fits ? tip.segments : 0,
+    afterIndex: tip.position.index,
+    lastIndex: end.index,
+    // Whatever their own times, entries count as later than a time at which the log was complete.
+    untilMs: Math.max(tip.untilMs + Math.sign(batch.entries.length), untilMs),
+    writtenMs: Math.max(tip.writtenMs, batch.hasWrites ? newestMs : 0),
+  };
+  return { span, name, branch: { ...branch, spans: fits ? spans : [...spans, span], tip: tipOf(span, name) } };
+}
+
+function nextSpan({ shard, timeline, spans, tip }: Branch, writer: string, epoch: number): Span {
+  const last = spans.at(-1);
+  const number = last?.writer === writer ? last.number + 1 : 0;
+  const parent = last && { writer: last.writer, number: last.number, segments: tip.segments };
+  return { shard, timeline, writer, number, epoch, after: tip.position, fromMs: tip.untilMs, parent };
+}
+
+const newestTime = (entries: readonly LogEntry[]) =>
+  Math.ceil(entries.reduce((max, { timeMs }) => Math.max(max, timeMs), 0));

@@ -1,0 +1,250 @@
+/** Archives one shard. Its log and its base backups run in separate loops, so that neither waits for the other. */
+import { createSerialQueue } from "@coracle/base/async";
+import { continues } from "../catalogue/branches.ts";
+import { newestMoment, sizeOf } from "../catalogue/coverage.ts";
+import type { TimeRange } from "../catalogue/ranges.ts";
+import type { Base, Catalogue } from "../catalogue/types.ts";
+import { isBackupError } from "../errors.ts";
+import { type Gap, gapKey, nextTimeline, spanId } from "../format/names.ts";
+import { noBytes } from "../format/objects.ts";
+import type { LogBatch } from "../source.ts";
+import { MINUTE_MS } from "../units.ts";
+import { type ShardContext, SOURCE_TIMEOUT_MS } from "./context.ts";
+import { LogWriter } from "./log-writer.ts";
+import { within } from "./runtime.ts";
+import { emptyBranch, isHeartbeatDue, type LogStart, resumePoint } from "./segments.ts";
+import type { ShardStatus } from "./status.ts";
+import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { writeBase } from "./write-base.ts";
+
+/** A clock that goes back by more ends the timeline, since times would no longer tell its moments apart. */
+const MAX_CLOCK_STEP_MS = MINUTE_MS;
+/** A log that is shorter or younger than this replays quickly, however small its base is. */
+const OUTGROWN_BYTES = 256 << 20;
+const OUTGROWN_MS = 10 * MINUTE_MS;
+
+type Context = AgentContext &
+  ShardContext & {
+    /** The time of the newest archived write to any shard. */
+    storeWrittenMs(): number;
+    /** Runs the routine base backups of all shards one after the other. */
+    inTurn(task: () => Promise<void>): Promise<void>;
+    onProgress(): void;
+  };
+
+/** `waiting`: there is no position to read from yet, or the members can't tell whether their log goes on. */
+type LogOutcome = "complete" | "more" | "waiting";
+
+export class ShardArchiver {
+  readonly #context: Context;
+  readonly #stopper = createStopper();
+  readonly #serially = createSerialQueue();
+  readonly #loops: Promise<void>[] = [];
+  #timeline: string;
+  #writer: LogWriter | undefined;
+  /** Those of this timeline, oldest first. */
+  #bases: readonly Base[];
+  #logBytesAtBase = 0;
+  #restorableAtMs: number | undefined;
+  #lastBaseAtMs: number | undefined;
+  /** If so, reading the log from its origin would only meet them again. */
+  #hasWrongTimes = false;
+  #hasReadLog = false;
+  #isTakingBase = false;
+
+  constructor(context: Context, catalogue: Catalogue, { isNew }: { readonly isNew: boolean }) {
+    const { shard, runtime, source, intervalMs } = context;
+    const branch = isNew ? undefined : resumePoint(catalogue, shard);
+    const lastBase = catalogue.bases.findLast((base) => base.shard === shard);
+    this.#context = { ...context, signal: this.#stopper.signal };
+    this.#timeline = branch?.timeline ?? nextTimeline(lastBase?.timeline, runtime.newId());
+    this.#writer = branch && source.readLog && new LogWriter(this.#context, branch);
+    this.#bases = catalogue.bases.filter(({ timeline }) => timeline === this.#timeline);
+    this.#restorableAtMs = isNew ? undefined : newestMoment(catalogue, shard);
+    this.#lastBaseAtMs = isNew ? undefined : lastBase?.facts.timeMs;
+    if (source.readLog) this.#loops.push(repeat(this.#context, { everyMs: intervalMs }, () => this.archiveLog()));
+    const takeBase = () => tracked(this.#context, "base", () => this.#takeBaseIfDue());
+    this.#loops.push(repeat(this.#context, { everyMs: intervalMs, maxRetryMs: 5 * MINUTE_MS }, takeBase));
+  }
+
+  get writtenMs(): number {
+    return this.#writer?.branch.tip.writtenMs ?? 0;
+  }
+
+  /** What the present timeline can restore. Undefined until the members have been seen to continue it. */
+  get range(): TimeRange | undefined {
+    if (this.#context.source.readLog && !this.#hasReadLog) return undefined;
+    const branch = this.#writer?.branch;
+    const bases = branch ? this.#bases.filter((base) => continues(branch, base)) : this.#bases.slice(-1);
+    const fromMs = bases[0]?.facts.timeMs;
+    return fromMs === undefined ? undefined : { fromMs, toMs: Math.max(fromMs, branch?.tip.untilMs ?? 0) };
+  }
+
+  get nextBaseAtMs(): number {
+    const { schedule, runtime } = this.#context;
+    const base = this.#currentBase();
+    const nowMs = runtime.wallMs();
+    if (!base || base.startedAtMs > nowMs + MAX_CLOCK_STEP_MS) return nowMs;
+    const logBytes = (this.#writer?.storedBytes ?? 0) - this.#logBytesAtBase;
+    const isOutgrown = logBytes > Math.max(OUTGROWN_BYTES, sizeOf(base));
+    return Math.min(schedule.nextAfter(base.startedAtMs), isOutgrown ? base.startedAtMs + OUTGROWN_MS : Infinity);
+  }
+
+  status(): ShardStatus {
+    return {
+      shard: this.#context.shard,
+      timeline: this.#timeline,
+      index: (this.#writer?.branch.tip ?? this.#bases.at(-1)?.facts)?.position.index ?? null,
+      restorableAtMs: this.#restorableAtMs ?? null,
+      lastBaseAtMs: this.#lastBaseAtMs ?? null,
+      isTakingBase: this.#isTakingBase,
+    };
+  }
+
+  /** Archives the next entries. If there are none, `isUrgent` records that at once. */
+  archiveLog({ isUrgent = false } = {}): Promise<LogOutcome> {
+    const step = async (): Promise<LogOutcome> => {
+      await this.#startLog();
+      if (!this.#writer) return "waiting";
+      try {
+        return await this.#extend(this.#writer, isUrgent);
+      } catch (error) {
+        if (!isBackupError(error, "log-gap")) throw error;
+        await this.#endTimeline("log", error.message);
+        return "waiting";
+      }
+    };
+    return this.#serially(() => tracked(this.#context, "log", step));
+  }
+
+  /**
+   * Call this before loading a catalogue, and the result with it. The archiver then learns of others' base backups, and
+   * stops relying on what was deleted.
+   */
+  prepareReconcile(): (catalogue: Catalogue) => Promise<void> {
+    const [knownBases, writer] = [this.#bases, this.#writer];
+    const knownSpans = writer?.branch.spans ?? [];
+    return (catalogue) =>
+      this.#serially(async () => {
+        const listed = catalogue.bases.filter(({ timeline }) => timeline === this.#timeline);
+        const added = this.#bases.filter(
+          (base) => !knownBases.includes(base) && !listed.some(({ id }) => id === base.id),
+        );
+        this.#bases = [...listed, ...added];
+        const spans = new Set(catalogue.branches.flatMap((branch) => branch.spans.map(spanId)));
+        const lost = knownSpans.findLast((span) => !spans.has(spanId(span)));
+        if (lost && writer && writer === this.#writer) {
+          if (lost === writer.branch.spans.at(-1)) this.#startAt(writer.branch.tip);
+          else writer.forget(lost);
+        }
+        this.#restorableAtMs = newestMoment(catalogue, this.#context.shard);
+        this.#noteProgress();
+      });
+  }
+
+  async stop(): Promise<void> {
+    this.#stopper.abort();
+    for (const operation of ["log", "base"] as const) this.#context.tally.clear(operation, this.#context.shard);
+    await Promise.all(this.#loops);
+  }
+
+  async #extend(writer: LogWriter, isUrgent: boolean): Promise<LogOutcome> {
+    const batch = await writer.read();
+    const { entries, completeAtMs } = batch;
+    if (completeAtMs !== undefined && completeAtMs < writer.branch.tip.untilMs - MAX_CLOCK_STEP_MS) {
+      await this.#endTimeline("clock", "the members' clock went back");
+      return "waiting";
+    }
+    if (this.#isWorthStoring(writer, batch, isUrgent)) {
+      await this.#context.confirm();
+      await writer.append(batch);
+    }
+    this.#hasReadLog = true;
+    this.#noteProgress();
+    if (completeAtMs === undefined) return entries.length > 0 ? "more" : "waiting";
+    // A base beyond the log's end has entries that the members have lost since.
+    const { index } = writer.branch.tip.position;
+    this.#bases = this.#bases.filter(({ facts }) => facts.position.index <= index);
+    return "complete";
+  }
+
+  #isWorthStoring({ branch: { tip } }: LogWriter, { entries, completeAtMs = 0 }: LogBatch, isUrgent: boolean): boolean {
+    if (entries.length > 0) return true;
+    if (completeAtMs <= tip.untilMs) return false;
+    return isUrgent || isHeartbeatDue(tip, completeAtMs, this.#context.storeWrittenMs());
+  }
+
+  async #startLog(): Promise<void> {
+    if (this.#writer) return;
+    const { source, shard } = this.#context;
+    const origin = await within(this.#context, SOURCE_TIMEOUT_MS, async (signal) => source.origin?.(shard, signal));
+    if (origin && !this.#hasWrongTimes) {
+      const base = await writeBase(this.#context, this.#timeline, origin);
+      this.#bases = [base];
+      return this.#startAt(base.facts);
+    }
+    const end = await within(this.#context, SOURCE_TIMEOUT_MS, async (signal) => source.logEnd?.(shard, signal));
+    if (end) this.#startAt({ position: end });
+  }
+
+  #startAt(start: LogStart): void {
+    this.#writer = new LogWriter(this.#context, emptyBranch(this.#context.shard, this.#timeline, start));
+    this.#logBytesAtBase = 0;
+  }
+
+  async #endTimeline(cause: Gap["cause"], reason: string): Promise<void> {
+    const { destination, root, shard, runtime, signal, tally, logger } = this.#context;
+    const timeline = this.#timeline;
+    await this.#context.confirm();
+    await destination.put(gapKey(root, { shard, timeline, cause, timeMs: runtime.wallMs() }), noBytes, signal);
+    this.#hasWrongTimes ||= cause === "clock";
+    tally.gaps++;
+    logger.warn("the archive has a gap; a new timeline begins with a base backup", { shard, timeline, reason });
+    this.#timeline = nextTimeline(timeline, runtime.newId());
+    this.#writer = undefined;
+    this.#bases = [];
+  }
+
+  /** The newest base with the present keys that the log continues, or has yet to reach. */
+  #currentBase(): Base | undefined {
+    const branch = this.#writer?.branch;
+    const fits = (base: Base) =>
+      !branch || base.facts.position.index > branch.tip.position.index || continues(branch, base);
+    return this.#bases.findLast(
+      (base) => !base.isOrigin && fits(base) && base.recipients.join() === this.#context.recipients.join(),
+    );
+  }
+
+  async #takeBaseIfDue(): Promise<void> {
+    const { source, runtime } = this.#context;
+    if (this.nextBaseAtMs > runtime.wallMs()) return;
+    if (source.readLog) await this.#serially(() => this.#startLog());
+    else if (this.#bases.some(({ startedAtMs }) => startedAtMs > runtime.wallMs() + MAX_CLOCK_STEP_MS))
+      await this.#endTimeline("clock", "the agent's clock went back");
+    await (this.#currentBase() ? this.#context.inTurn(() => this.#takeBase()) : this.#takeBase());
+  }
+
+  async #takeBase(): Promise<void> {
+    const { shard, source, logger } = this.#context;
+    const [writer, logBytes] = [this.#writer, this.#writer?.storedBytes ?? 0];
+    this.#isTakingBase = true;
+    const base = await writeBase(this.#context, this.#timeline).finally(() => {
+      this.#isTakingBase = false;
+    });
+    logger.info("stored a base backup", { shard, summary: base.facts.summary, sizeBytes: sizeOf(base) });
+    await this.#serially(async () => {
+      this.#lastBaseAtMs = base.facts.timeMs;
+      if (base.timeline !== this.#timeline) return;
+      this.#bases = [...this.#bases, base];
+      if (writer === this.#writer) this.#logBytesAtBase = logBytes;
+      if (source.readLog && !(this.#writer && this.#currentBase())) this.#startAt(base.facts);
+      this.#noteProgress();
+    });
+  }
+
+  #noteProgress(): void {
+    this.#restorableAtMs = this.range?.toMs ?? this.#restorableAtMs;
+    this.#lastBaseAtMs = this.#bases.at(-1)?.facts.timeMs ?? this.#lastBaseAtMs;
+    this.#context.onProgress();
+  }
+}

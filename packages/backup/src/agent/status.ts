@@ -1,0 +1,78 @@
+import { codeOf, messageOf } from "@coracle/base";
+import type { Logger } from "@coracle/pod";
+
+export type AgentOperation = "destination" | "describe" | "base" | "log" | "retention";
+
+export interface AgentError {
+  readonly atMs: number;
+  readonly operation: AgentOperation;
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface ShardStatus {
+  readonly shard: number;
+  readonly timeline: string | null;
+  /** Of the last archived entry. */
+  readonly index: number | null;
+  readonly restorableAtMs: number | null;
+  readonly lastBaseAtMs: number | null;
+  readonly isTakingBase: boolean;
+}
+
+/** The answer to `GET /backups`. Times are milliseconds since 1970. */
+export interface AgentStatus {
+  readonly system: string;
+  readonly url: string;
+  readonly store: string | null;
+  /** `ok`: every shard has a base backup that its archived log continues, and no step fails. */
+  readonly state: "starting" | "ok" | "failing";
+  readonly nowMs: number;
+  readonly hasLog: boolean;
+  readonly isEncrypted: boolean;
+  readonly schedule: string;
+  readonly retentionMs: number;
+  /** How often `restorableAtMs` should advance while the store is written. */
+  readonly intervalMs: number;
+  /** The newest moment that the destination has of all shards. */
+  readonly restorableAtMs: number | null;
+  /** Of the shard whose last base backup is the oldest. */
+  readonly lastBaseAtMs: number | null;
+  readonly nextBaseAtMs: number | null;
+  /** Since the agent started, like `failures`. */
+  readonly gaps: number;
+  readonly failures: number;
+  /** Null once the step that failed works again. */
+  readonly lastError: AgentError | null;
+  readonly shards: readonly ShardStatus[];
+}
+
+/** Counts what the agent does, and knows which of its steps are failing. */
+export class Tally {
+  readonly failures: Record<AgentOperation, number> = { destination: 0, describe: 0, base: 0, log: 0, retention: 0 };
+  gaps = 0;
+  uploadedBytes = 0;
+  readonly #errors = new Map<string, AgentError>();
+  readonly #logger: Logger;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  get lastError(): AgentError | null {
+    return [...this.#errors.values()].sort((a, b) => b.atMs - a.atMs)[0] ?? null;
+  }
+
+  fail(operation: AgentOperation, shard: number | undefined, error: unknown, atMs: number): void {
+    const step = `${operation} ${shard}`;
+    const message = messageOf(error);
+    if (this.#errors.get(step)?.message !== message)
+      this.#logger.warn("a step failed, and will be retried", { operation, shard, reason: message });
+    this.failures[operation]++;
+    this.#errors.set(step, { atMs, operation, code: codeOf(error) ?? "failed", message });
+  }
+
+  clear(operation: AgentOperation, shard?: number): void {
+    if (this.#errors.delete(`${operation} ${shard}`)) this.#logger.info("a step no longer fails", { operation, shard });
+  }
+}

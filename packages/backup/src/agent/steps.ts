@@ -1,0 +1,59 @@
+/** How the agent repeats its steps, and accounts for their failures. */
+import { setMaxListeners } from "node:events";
+import type { Logger } from "@coracle/pod";
+import type { Schedule } from "../settings.ts";
+import type { ArchiveContext } from "./context.ts";
+import { sleep } from "./runtime.ts";
+import type { AgentOperation, Tally } from "./status.ts";
+
+export interface AgentContext extends ArchiveContext {
+  readonly system: string;
+  readonly shard?: number;
+  readonly schedule: Schedule;
+  readonly retentionMs: number;
+  readonly intervalMs: number;
+  readonly logger: Logger;
+  readonly tally: Tally;
+}
+
+export async function tracked<T>(context: AgentContext, operation: AgentOperation, step: () => Promise<T>): Promise<T> {
+  const { tally, shard, signal, runtime } = context;
+  try {
+    const result = await step();
+    if (!signal.aborted) tally.clear(operation, shard);
+    return result;
+  } catch (error) {
+    if (!signal.aborted) tally.fail(operation, shard, error, runtime.wallMs());
+    throw error;
+  }
+}
+
+/**
+ * Starts a tracked step every `everyMs` until the signal aborts, and at once if it resolves with "more". After failures,
+ * the pause grows from the agent's interval to `maxRetryMs`.
+ */
+export async function repeat(
+  context: AgentContext,
+  { everyMs, maxRetryMs = everyMs }: { readonly everyMs: number; readonly maxRetryMs?: number },
+  step: () => Promise<unknown>,
+): Promise<void> {
+  const { runtime, signal, intervalMs } = context;
+  for (let failures = 0; !signal.aborted; ) {
+    const startedAtMs = runtime.wallMs();
+    try {
+      const outcome = await step();
+      failures = 0;
+      const tookMs = Math.max(0, runtime.wallMs() - startedAtMs);
+      await sleep(context, outcome === "more" ? 0 : Math.max(0, everyMs - tookMs));
+    } catch {
+      await sleep(context, Math.min(maxRetryMs, intervalMs * 1.5 ** failures++));
+    }
+  }
+}
+
+/** A controller whose signal many requests may listen to at once. */
+export function createStopper(): AbortController {
+  const stopper = new AbortController();
+  setMaxListeners(0, stopper.signal);
+  return stopper;
+}

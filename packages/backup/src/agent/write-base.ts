@@ -1,0 +1,85 @@
+import { createHash } from "node:crypto";
+import { packageVersion } from "@coracle/base/cli";
+import type { Base } from "../catalogue/types.ts";
+import type { Chunks } from "../destination/types.ts";
+import { encrypt } from "../encryption.ts";
+import { BackupError } from "../errors.ts";
+import { baseFolder, FILE_NAME, manifestKey } from "../format/names.ts";
+import { type BaseFile, decodeManifest, encodeRecord, type Manifest } from "../format/records.ts";
+import { collect } from "../prefetch.ts";
+import type { BaseFacts } from "../source.ts";
+import { HOUR_MS } from "../units.ts";
+import type { ShardContext } from "./context.ts";
+import { within } from "./runtime.ts";
+
+/** Long, because a system may copy and check all its data before it hands over the first byte. */
+const STALL_MS = HOUR_MS;
+
+/** Takes a base backup, or records an origin. It counts only once its manifest is stored, which comes last. */
+export async function writeBase(context: ShardContext, timeline: string, origin?: BaseFacts): Promise<Base> {
+  const { destination, root, shard, runtime, signal } = context;
+  const name = { shard, timeline, startedAtMs: runtime.wallMs(), id: runtime.newId() };
+  const key = manifestKey(root, name);
+  const bytes = encodeRecord(key, await writeFiles(context, baseFolder(root, name), origin));
+  const manifest = decodeManifest(key, bytes);
+  await destination.put(key, bytes, signal);
+  return { ...manifest, ...name };
+}
+
+async function writeFiles(context: ShardContext, folder: string, origin: BaseFacts | undefined): Promise<Manifest> {
+  const { source, destination, shard, recipients } = context;
+  const keys = new Set<string>();
+  const files: BaseFile[] = [];
+  const take = (signal: AbortSignal, extend: () => void) => {
+    const write = async (name: string, content: Chunks) => {
+      if (!FILE_NAME.test(name) || keys.has(folder + name))
+        throw new BackupError("refused", `The file name "${name}" is invalid in a base backup, or is used twice.`);
+      keys.add(folder + name);
+      files.push({ name, ...(await upload({ ...context, signal }, folder + name, content, extend)) });
+    };
+    return source.takeBase(shard, write, signal);
+  };
+  try {
+    const facts = origin ?? (await within(context, STALL_MS, take));
+    await context.confirm();
+    await checkStored(context, folder, files);
+    const release = packageVersion("../../package.json", import.meta.url);
+    const hasLog = source.readLog !== undefined;
+    return {
+      release,
+      hasLog,
+      isOrigin: origin !== undefined,
+      recipients,
+      facts: { ...facts, timeMs: Math.ceil(facts.timeMs) },
+      files,
+    };
+  } catch (error) {
+    // Retention sweeps up what this leaves.
+    if (keys.size > 0) await destination.delete([...keys], context.signal).catch(() => undefined);
+    throw error;
+  }
+}
+
+async function upload(context: ShardContext, key: string, content: Chunks, onChunk: () => void) {
+  const { destination, recipients, signal } = context;
+  const hash = createHash("sha256");
+  let sizeBytes = 0;
+  async function* measured(): Chunks {
+    for await (const chunk of recipients.length > 0 ? encrypt(recipients, content) : content) {
+      hash.update(chunk);
+      sizeBytes += chunk.length;
+      context.onUploaded(chunk.length);
+      onChunk();
+      yield chunk;
+    }
+  }
+  await destination.put(key, measured(), signal);
+  return { sizeBytes, sha256: hash.digest("hex") };
+}
+
+async function checkStored({ destination, signal }: ShardContext, folder: string, files: readonly BaseFile[]) {
+  const stored = await collect(destination.list(folder, { signal }));
+  const sizes = new Map(stored.map(({ key, sizeBytes }) => [key, sizeBytes]));
+  const lost = files.find(({ name, sizeBytes }) => sizes.get(folder + name) !== sizeBytes);
+  if (lost) throw new BackupError("missing", `${destination.url} accepted ${folder}${lost.name}, but has not kept it.`);
+}

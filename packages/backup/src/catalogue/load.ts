@@ -1,0 +1,87 @@
+/** Reads catalogues. It takes a request for each base backup and each start of an agent, however long the log is. */
+import type { Destination } from "../destination/types.ts";
+import { isBackupError } from "../errors.ts";
+import {
+  type BaseName,
+  catalogueFolder,
+  HAS_DATA,
+  manifestKey,
+  parseBaseName,
+  parseGap,
+  parseSegmentName,
+  parseShardSet,
+  parseSpan,
+  type Span,
+  STORE_ID,
+  spanFolder,
+  storeRoot,
+} from "../format/names.ts";
+import { readWhole } from "../format/objects.ts";
+import { decodeManifest, MAX_RECORD_BYTES } from "../format/records.ts";
+import type { Segment } from "../format/segment.ts";
+import { collect, prefetch } from "../prefetch.ts";
+import { branchesOf, openSpans, tipOf } from "./branches.ts";
+import type { Base, Catalogue } from "./types.ts";
+
+export interface Access {
+  readonly destination: Destination;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The stores of which anything was archived. */
+export async function loadCatalogues(access: Access, system: string): Promise<Catalogue[]> {
+  const stores = (await access.destination.folders(`${system}/`, access.signal)).filter((name) => STORE_ID.test(name));
+  const catalogues: Catalogue[] = [];
+  for (const store of stores) catalogues.push(await loadCatalogue(access, system, store));
+  return catalogues.filter(({ hasData, bases }) => hasData || bases.length > 0);
+}
+
+export async function loadCatalogue(access: Access, system: string, store: string): Promise<Catalogue> {
+  const root = storeRoot(system, store);
+  const folder = catalogueFolder(root);
+  const objects = await collect(access.destination.list(folder, { signal: access.signal }));
+  const names = objects.map(({ key }) => key.slice(folder.length));
+  const named = <T>(suffix: string, parse: (name: string) => T | undefined): T[] =>
+    names.filter((name) => name.endsWith(suffix)).flatMap((name) => parse(name.slice(0, -suffix.length)) ?? []);
+
+  const { bases, unreadableBases } = await loadBases(access, root, named(".base", parseBaseName));
+  const spans = named(".span", parseSpan);
+  const loadTip = async (span: Span) => [span, tipOf(span, (await listSegments(access, root, span)).at(-1))] as const;
+  return {
+    store,
+    root,
+    hasData: names.includes(HAS_DATA) || unreadableBases.length > 0 || bases.some(({ facts }) => !facts.isEmpty),
+    bases,
+    unreadableBases,
+    branches: branchesOf(spans, await collect(prefetch(openSpans(spans), loadTip))),
+    shardSets: named(".shards", parseShardSet),
+    gaps: named(".gap", parseGap).sort((a, b) => a.timeMs - b.timeMs),
+  };
+}
+
+async function loadBases({ destination, signal }: Access, root: string, names: readonly BaseName[]) {
+  const unreadableBases: Catalogue["unreadableBases"][number][] = [];
+  const load = async (name: BaseName): Promise<Base[]> => {
+    const key = manifestKey(root, name);
+    try {
+      return [
+        { ...decodeManifest(key, await readWhole(key, destination.get(key, signal), MAX_RECORD_BYTES)), ...name },
+      ];
+    } catch (error) {
+      if (isBackupError(error, "damaged") || isBackupError(error, "refused")) unreadableBases.push({ ...name, error });
+      // Retention may have deleted it since it was listed.
+      else if (!isBackupError(error, "missing")) throw error;
+      return [];
+    }
+  };
+  const bases = (await collect(prefetch(names, load))).flat();
+  return { bases: bases.sort((a, b) => a.facts.timeMs - b.facts.timeMs), unreadableBases };
+}
+
+export async function listSegments({ destination, signal }: Access, root: string, span: Span): Promise<Segment[]> {
+  const folder = spanFolder(root, span);
+  return (await collect(destination.list(folder, { signal }))).flatMap((object) => {
+    const name = parseSegmentName(object.key.slice(folder.length));
+    return name ? { ...name, ...object, epoch: span.epoch } : [];
+  });
+}

@@ -1,0 +1,38 @@
+import type { BackupError } from "../errors.ts";
+import type { BaseName, Gap, ShardSet, Span } from "../format/names.ts";
+import type { Manifest } from "../format/records.ts";
+import type { Position } from "../source.ts";
+
+export interface Base extends BaseName, Manifest {}
+
+/** Where an archived log ends. For the times, see `SegmentName`. */
+export interface Tip {
+  readonly position: Position;
+  readonly untilMs: number;
+  readonly writtenMs: number;
+  /** How many the last span has. */
+  readonly segments: number;
+}
+
+/** One history of a shard: each span continues the one before. A timeline has several if agents have overlapped. */
+export interface Branch {
+  readonly shard: number;
+  readonly timeline: string;
+  readonly spans: readonly Span[];
+  readonly tip: Tip;
+}
+
+/** What a destination holds of one store. */
+export interface Catalogue {
+  readonly store: string;
+  /** The prefix of its keys. */
+  readonly root: string;
+  /** Whether it ever had any. */
+  readonly hasData: boolean;
+  /** Oldest first, like the other lists. */
+  readonly bases: readonly Base[];
+  readonly branches: readonly Branch[];
+  readonly shardSets: readonly ShardSet[];
+  readonly gaps: readonly Gap[];
+  readonly unreadableBases: readonly (BaseName & { readonly error: BackupError })[];
+}

@@ -1,0 +1,58 @@
+/** What the subcommands read: flags, variables and keys. */
+import type { Readable, Writable } from "node:stream";
+import { codeOf } from "@coracle/base";
+import { decodeText, readText } from "@coracle/base/text";
+import { openDestination } from "../destination/open.ts";
+import type { Destination } from "../destination/types.ts";
+import { parseIdentities, parseRecipients } from "../encryption.ts";
+import { BackupError } from "../errors.ts";
+
+export interface CommandIo {
+  readonly env: NodeJS.ProcessEnv;
+  readonly stdin: Readable;
+  readonly stdout: Writable;
+  readonly stderr: Writable;
+}
+
+const MAX_KEY_BYTES = 64 << 10;
+const KEY_LINE = /^\s*AGE-SECRET-KEY-.*\r?\n/m;
+
+export function destinationOf(env: NodeJS.ProcessEnv, url = env.BACKUP_URL?.trim()): Promise<Destination> {
+  if (url) return openDestination(url, { env });
+  throw new BackupError(
+    "bad-setting",
+    "No destination is set. Set BACKUP_URL to file:///FOLDER or s3://BUCKET/PREFIX.",
+  );
+}
+
+export const recipientsOf = async ({ BACKUP_RECIPIENTS: text }: NodeJS.ProcessEnv): Promise<string[]> =>
+  text?.trim() ? parseRecipients(text, "BACKUP_RECIPIENTS") : [];
+
+export function parseShard(text: string): number {
+  if (/^\d{1,5}$/.test(text)) return Number(text);
+  throw new BackupError("bad-setting", `--shard takes a shard's number, not "${text}".`);
+}
+
+export async function readIdentities(file: string | undefined, io: CommandIo): Promise<string[]> {
+  if (file === undefined) return [];
+  if (file === "-") return parseIdentities(await readKeyLine(io.stdin), "The standard input");
+  if (file.includes("AGE-SECRET-KEY-"))
+    throw new BackupError(
+      "bad-setting",
+      "--backup-key takes a file, or - for the standard input, but not the key itself.",
+    );
+  const text = await readText(file).catch((cause: unknown) => {
+    throw new BackupError("bad-setting", `The key file ${file} can't be read: ${codeOf(cause)}.`, { cause });
+  });
+  return parseIdentities(text, file);
+}
+
+/** Stops at the line with a key, because `exec` can't always signal the end of the input. */
+async function readKeyLine(input: Readable): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of input) {
+    bytes = Buffer.concat([bytes, Buffer.from(chunk)]);
+    if (bytes.length > MAX_KEY_BYTES || KEY_LINE.test(decodeText(bytes))) break;
+  }
+  return decodeText(bytes);
+}

@@ -1,0 +1,87 @@
+import { codeOf, messageOf } from "@coracle/base";
+import { Command, CommanderError } from "commander";
+import { createStopper } from "../agent/steps.ts";
+import { BackupError } from "../errors.ts";
+import { parseTime } from "../settings.ts";
+import type { BackupSystem } from "../source.ts";
+import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
+import { serveAgent } from "./serve.ts";
+import { type Flags, type Subcommand, subcommands } from "./subcommands.ts";
+
+const stopSignals = ["SIGINT", "SIGTERM"] as const;
+
+/**
+ * Runs `PROGRAM backups ARGS`, and resolves with the exit code: 1 for a failure, 2 for wrong usage. `agent` resolves only
+ * if it can't start.
+ */
+export async function runBackupsCommand(
+  system: BackupSystem,
+  args: readonly string[],
+  streams: Partial<CommandIo> = {},
+): Promise<number> {
+  const { env = process.env, stdin = process.stdin, stdout = process.stdout, stderr = process.stderr } = streams;
+  let exitCode = 0;
+  const program = new Command("backups")
+    .description(`Backups of ${system.name} in a folder or an S3 bucket`)
+    .exitOverride()
+    .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) });
+  program
+    .command("agent")
+    .description("archive to $BACKUP_URL, with $BACKUP_SCHEDULE, $BACKUP_RETENTION and $BACKUP_RECIPIENTS")
+    .action(() => serveAgent(system, env));
+  for (const [name, subcommand] of Object.entries(subcommands)) {
+    const command = program.command(name).description(subcommand.help);
+    for (const [flag, help] of Object.entries(subcommand.flags)) command.option(flag, help);
+    command.action(async (flags: Flags) => {
+      exitCode = await run(system, subcommand, flags, { env, stdin, stdout, stderr });
+    });
+  }
+  try {
+    await program.parseAsync(args, { from: "user" });
+    return exitCode;
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
+    stderr.write(`${messageOf(error)}\n`);
+    return 1;
+  }
+}
+
+async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, io: CommandIo): Promise<number> {
+  const log = (line: string) => void (flags.out === "-" ? io.stderr : io.stdout).write(`${line}\n`);
+  try {
+    const target = {
+      store: flags.store,
+      shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
+      toTimeMs: flags.toTime === undefined ? undefined : parseTime(flags.toTime),
+      identities: await readIdentities(flags.backupKey, io),
+    };
+    using destination = await destinationOf(io.env, flags.from);
+    using interrupt = listenForInterrupt();
+    const options = {
+      ...target,
+      destination,
+      log,
+      signal: interrupt.signal,
+      scratch: io.env.BACKUP_SCRATCH || undefined,
+    };
+    const result = await subcommand.run({ system, options, flags, io });
+    log(flags.json ? JSON.stringify(result) : result.text);
+    return result.isOk === false ? 1 : 0;
+  } catch (error) {
+    if (flags.json) log(JSON.stringify({ error: { code: codeOf(error) ?? "failed", message: messageOf(error) } }));
+    throw error;
+  }
+}
+
+/** The first signal lets the command delete its scratch folders, which hold decrypted data. A second ends the process. */
+function listenForInterrupt(): Disposable & { readonly signal: AbortSignal } {
+  const stopper = createStopper();
+  const abort = () => stopper.abort(new BackupError("refused", "The command was interrupted."));
+  for (const name of stopSignals) process.once(name, abort);
+  return {
+    signal: stopper.signal,
+    [Symbol.dispose]() {
+      for (const name of stopSignals) process.off(name, abort);
+    },
+  };
+}

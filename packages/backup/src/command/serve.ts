@@ -1,0 +1,38 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { createLogger, runPod, serveHealth } from "@coracle/pod";
+import { startAgent } from "../agent/start.ts";
+import { parseRetention } from "../settings.ts";
+import type { BackupSystem } from "../source.ts";
+import { destinationOf, recipientsOf } from "./inputs.ts";
+
+/**
+ * Runs the agent as a pod, until a signal ends the process. Readiness says only that it runs: an unready pod would hold
+ * up the system's rollout for a bucket's sake, and lose its metrics when they matter.
+ */
+export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): Promise<never> {
+  const logger = createLogger({ fields: { system: system.name } });
+  const settings = {
+    recipients: await recipientsOf(env),
+    schedule: env.BACKUP_SCHEDULE?.trim() || undefined,
+    retentionMs: env.BACKUP_RETENTION?.trim() ? parseRetention(env.BACKUP_RETENTION) : undefined,
+    scratch: env.BACKUP_SCRATCH ? join(env.BACKUP_SCRATCH, `${system.name}-backup-agent`) : undefined,
+  };
+  using destination = await destinationOf(env);
+  const health = await serveHealth({ env });
+  try {
+    health.hold("starting");
+    // An emptyDir outlives a container that was killed during a backup.
+    if (settings.scratch) await rm(settings.scratch, { recursive: true, force: true });
+    const agent = await startAgent(system, { ...settings, destination, logger, metrics: health.metrics });
+    health.serveJson("/backups", agent.status);
+    const phases = [
+      { name: "health", stop: () => health.stop() },
+      { name: "agent", stop: () => agent.stop() },
+    ];
+    await runPod({ logger, health, phases, drainMs: 0, graceMs: 10_000 });
+    return await new Promise<never>(() => undefined);
+  } finally {
+    await health.stop();
+  }
+}

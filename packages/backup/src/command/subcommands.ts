@@ -1,0 +1,115 @@
+import { resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { backupNow } from "../agent/now.ts";
+import { listBackups } from "../catalogue/list.ts";
+import { BackupError } from "../errors.ts";
+import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
+import { restoreBackup } from "../recovery/restore.ts";
+import { packBackup } from "../recovery/stream.ts";
+import { verifyBackups } from "../recovery/verify.ts";
+import { openScratch } from "../scratch.ts";
+import type { BackupSystem } from "../source.ts";
+import { type CommandIo, destinationOf, recipientsOf } from "./inputs.ts";
+
+export interface Flags {
+  readonly from?: string;
+  readonly json?: boolean;
+  readonly store?: string;
+  readonly toTime?: string;
+  readonly shard?: string;
+  readonly backupKey?: string;
+  readonly out?: string;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly backup?: boolean;
+}
+
+interface Call {
+  readonly system: BackupSystem;
+  readonly options: ArchiveOptions;
+  readonly flags: Flags;
+  readonly io: CommandIo;
+}
+
+export interface Subcommand {
+  readonly help: string;
+  /** Each flag's help. */
+  readonly flags: Readonly<Record<string, string>>;
+  run(call: Call): Promise<{ readonly text: string; readonly isOk?: boolean }>;
+}
+
+const common = {
+  "--from <url>": "file:///FOLDER or s3://BUCKET/PREFIX (default: $BACKUP_URL)",
+  "--json": "print the result as JSON, on the last line",
+};
+const reading = { ...common, "--store <id>": "which store, if the destination has several" };
+const recovering = {
+  ...reading,
+  "--to-time <time>": "the moment, in RFC 3339 with a zone (default: the newest)",
+  "--shard <number>": "only this shard",
+  "--backup-key <file>": "the private key, or - to read it from the standard input",
+};
+
+export const subcommands: Readonly<Record<string, Subcommand>> = {
+  list: {
+    help: "show what can be restored, and when mass deletions happened",
+    flags: reading,
+    run: ({ system, options }) => listBackups(system.name, options),
+  },
+  now: {
+    help: "take a base backup",
+    flags: common,
+    run: async ({ system, options, io }) => backupNow(system, { ...options, recipients: await recipientsOf(io.env) }),
+  },
+  fetch: {
+    help: "rebuild a moment as an ordinary backup",
+    flags: { ...recovering, "--out <folder>": "a new or empty folder, or - for a stream that coracle reads" },
+    run: fetch,
+  },
+  verify: {
+    help: "restore into a scratch folder, and compare digests",
+    flags: recovering,
+    run: ({ system, options }) => verifyBackups(system, options),
+  },
+  restore: {
+    help: "replace the running system's data",
+    flags: {
+      ...recovering,
+      "--dry-run": "rebuild and check, but change nothing",
+      "--yes": "confirm that the data is to be replaced",
+      "--no-backup": "don't archive the present data first",
+    },
+    run: restore,
+  },
+};
+
+async function fetch({ system, options, flags: { out }, io }: Call) {
+  if (!out) throw new BackupError("bad-setting", "Name a folder for the backup with --out.");
+  if (out !== "-") {
+    const folder = resolve(out);
+    const result = await fetchBackup(system, { ...options, folder });
+    return { ...result, folder, text: `${result.text}\nIt is in ${folder}.` };
+  }
+  await using rebuilt = await openScratch(options);
+  const result = await fetchBackup(system, { ...options, folder: rebuilt.scratch });
+  await pipeline(packBackup(rebuilt.scratch, result), io.stdout, { end: false, signal: rebuilt.signal });
+  return result;
+}
+
+async function restore({ system, options, flags, io: { env } }: Call) {
+  if (system.load && !flags.yes && !flags.dryRun)
+    throw new BackupError(
+      "refused",
+      `This replaces the data of ${system.name}. Add --yes to do so, or --dry-run to check first.`,
+    );
+  if (flags.dryRun || !flags.backup || !system.load)
+    return restoreBackup(system, { ...options, isDryRun: flags.dryRun });
+  // Not into --from, which may be another installation's, and encrypted.
+  if (!env.BACKUP_URL)
+    throw new BackupError(
+      "refused",
+      "The present data can't be archived first, because BACKUP_URL is not set. Set it, or add --no-backup.",
+    );
+  using destination = await destinationOf(env);
+  return await restoreBackup(system, { ...options, keepIn: { destination, recipients: await recipientsOf(env) } });
+}

@@ -1,0 +1,97 @@
+/** The archive's JSON objects. They are never encrypted: the agent, which has no private key, reads them. */
+import type { BaseFacts, LogEvent } from "../source.ts";
+import { FILE_NAME } from "./names.ts";
+import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
+
+export const MAX_RECORD_BYTES = 4 << 20;
+
+/** Size and checksum are those of the stored bytes, after encryption. */
+export interface BaseFile {
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly sha256: string;
+}
+
+export interface Manifest {
+  readonly release: string;
+  readonly hasLog: boolean;
+  /** See `BackupSource.origin`. */
+  readonly isOrigin: boolean;
+  /** The public keys that the files are encrypted to, if any. */
+  readonly recipients: readonly string[];
+  readonly facts: BaseFacts;
+  readonly files: readonly BaseFile[];
+}
+
+export interface EventsRecord {
+  readonly shard: number;
+  readonly timeline: string;
+  readonly events: readonly LogEvent[];
+}
+
+type Check = (value: unknown) => boolean;
+
+const isText: Check = (value) => typeof value === "string";
+const isFlag: Check = (value) => typeof value === "boolean";
+const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const isTime: Check = (value) => isCount(value) && (value as number) < 1e15;
+const matches =
+  (pattern: RegExp): Check =>
+  (value) =>
+    typeof value === "string" && pattern.test(value);
+const listOf =
+  (check: Check): Check =>
+  (value) =>
+    Array.isArray(value) && value.every(check);
+const shape =
+  (checks: Record<string, Check>): Check =>
+  (value) =>
+    value instanceof Object && Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
+
+const isManifest = shape({
+  release: isText,
+  hasLog: isFlag,
+  isOrigin: isFlag,
+  recipients: listOf(isText),
+  facts: shape({
+    position: shape({ epoch: isCount, index: isCount }),
+    timeMs: isTime,
+    digest: isText,
+    summary: isText,
+    isEmpty: (value) => value === undefined || isFlag(value),
+  }),
+  files: listOf(shape({ name: matches(FILE_NAME), sizeBytes: isCount, sha256: matches(/^[0-9a-f]{64}$/) })),
+});
+
+const isEventsRecord = shape({
+  shard: isCount,
+  timeline: isText,
+  events: listOf(shape({ index: isCount, timeMs: isTime, text: isText })),
+});
+
+export function encodeRecord(key: string, record: Manifest | EventsRecord): Buffer {
+  const content = { format: FORMAT_VERSION, ...record };
+  return Buffer.from(JSON.stringify({ ...content, sha256: checksumOf(key, content) }));
+}
+
+export const decodeManifest = (key: string, bytes: Buffer) => decode(key, bytes, isManifest) as Manifest;
+export const decodeEvents = (key: string, bytes: Buffer) => decode(key, bytes, isEventsRecord) as EventsRecord;
+
+const checksumOf = (key: string, content: object) => checksum(key, JSON.stringify(content)).toString("hex");
+
+function decode(key: string, bytes: Buffer, isValid: Check): unknown {
+  const { sha256, ...content } = parseObject(key, bytes);
+  if (sha256 !== checksumOf(key, content)) throw wrongChecksum(key);
+  const { format, ...record } = content;
+  checkVersion(key, format);
+  if (!isValid(record)) throw damaged(key, "a field is missing or invalid");
+  return record;
+}
+
+export function parseObject(key: string, bytes: Buffer): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(bytes.toString()) };
+  } catch {
+    throw damaged(key, "it is not complete JSON");
+  }
+}

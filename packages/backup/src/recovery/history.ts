@@ -1,0 +1,135 @@
+import { createHash } from "node:crypto";
+import { type Route, sizeOf } from "../catalogue/coverage.ts";
+import type { Base } from "../catalogue/types.ts";
+import type { Chunks } from "../destination/types.ts";
+import { decrypt, parseRecipients } from "../encryption.ts";
+import { BackupError, isBackupError } from "../errors.ts";
+import { baseFolder } from "../format/names.ts";
+import { damaged, wrongChecksum } from "../format/objects.ts";
+import type { BaseFile } from "../format/records.ts";
+import { countBytes } from "../progress.ts";
+import type { LogEntry, ShardHistory } from "../source.ts";
+import { formatBytes, formatTime } from "../units.ts";
+import { type LogBounds, type ReadAccess, readLog } from "./read-log.ts";
+
+export interface HistoryAccess extends ReadAccess {
+  log(line: string): void;
+}
+
+/** Reads a route for a system, and remembers what was wrong with its objects. */
+export class HistoryReader {
+  readonly route: Route;
+  readonly history: ShardHistory;
+  readonly #access: HistoryAccess;
+  readonly #bounds: LogBounds;
+  /** The files that were opened, but not read up to their checksum. */
+  readonly #unchecked = new Set<BaseFile>();
+  #endIndex: number | undefined;
+  #logError: BackupError | undefined;
+
+  /** The history ends before the first entry that is later than `end`. So it is a prefix even if times step back. */
+  constructor(access: HistoryAccess, route: Route, end: { readonly timeMs: number } | { readonly lastIndex: number }) {
+    const { shard, facts, files } = route.base;
+    const total = formatBytes(sizeOf(route.base));
+    const count = countBytes((sum) => access.log(`Shard ${shard}: read ${sum} of the base backup's ${total}.`));
+    this.route = route;
+    this.#access = access;
+    this.#bounds = { afterIndex: facts.position.index, lastIndex: Infinity, timeMs: Infinity, ...end };
+    this.history = {
+      shard,
+      base: { ...facts, files: files.map(({ name }) => name) },
+      read: (name) => this.#read(name, count),
+      entries: () => this.#entries(),
+      entriesBeyond: () => this.#entriesBeyond(),
+    };
+  }
+
+  /**
+   * What is wrong with the objects that were read. A system may trip over altered bytes before their checksum is due, or
+   * stop reading early, so those files are read again.
+   */
+  async findFault(): Promise<{ readonly error: BackupError; readonly isInBase: boolean } | undefined> {
+    if (this.#logError) return { error: this.#logError, isInBase: false };
+    try {
+      for (const file of [...this.#unchecked]) for await (const _ of this.#stored(file));
+      return undefined;
+    } catch (error) {
+      if (isBackupError(error, "damaged") || isBackupError(error, "missing")) return { error, isInBase: true };
+      throw error;
+    }
+  }
+
+  async *#read(name: string, count: (sizeBytes: number) => void): Chunks {
+    const { base } = this.route;
+    const folder = baseFolder(this.#access.root, base);
+    const file = base.files.find((each) => each.name === name);
+    if (!file) throw new BackupError("missing", `The base backup ${folder} has no file ${name}.`);
+    const stored = this.#stored(file, count);
+    yield* base.recipients.length > 0 ? decrypt(this.#access.identities, stored, folder + name) : stored;
+  }
+
+  async *#stored(file: BaseFile, count?: (sizeBytes: number) => void): Chunks {
+    const { destination, root, signal } = this.#access;
+    const key = baseFolder(root, this.route.base) + file.name;
+    const hash = createHash("sha256");
+    let sizeBytes = 0;
+    this.#unchecked.add(file);
+    for await (const chunk of destination.get(key, signal)) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > file.sizeBytes) throw damaged(key, `it has more than its ${file.sizeBytes} bytes`);
+      hash.update(chunk);
+      count?.(chunk.length);
+      yield chunk;
+    }
+    if (sizeBytes < file.sizeBytes) throw damaged(key, `it is truncated to ${sizeBytes} of ${file.sizeBytes} bytes`);
+    if (hash.digest("hex") !== file.sha256) throw wrongChecksum(key);
+    this.#unchecked.delete(file);
+  }
+
+  async *#entries(): AsyncGenerator<readonly LogEntry[]> {
+    const { shard, facts } = this.route.base;
+    const { timeMs, lastIndex } = this.#bounds;
+    let last = { index: facts.position.index, timeMs: facts.timeMs };
+    const count = countBytes((sum) =>
+      this.#access.log(`Shard ${shard}: replayed ${sum} of the log, up to ${formatTime(last.timeMs)}.`),
+    );
+    // At its own time the base is the answer, also if the log after it is damaged.
+    const isBaseEnough = timeMs === facts.timeMs && timeMs < this.route.toMs;
+    for await (const batch of isBaseEnough ? [] : this.#log(this.#bounds)) {
+      const cut = batch.findIndex((entry) => entry.timeMs > timeMs || entry.index > lastIndex);
+      const entries = cut < 0 ? batch : batch.slice(0, cut);
+      last = entries.at(-1) ?? last;
+      if (entries.length > 0) yield entries;
+      count(entries.reduce((sum, { data }) => sum + data.length, 0));
+      if (cut >= 0) break;
+    }
+    this.#endIndex = last.index;
+  }
+
+  async *#entriesBeyond(): AsyncGenerator<readonly LogEntry[]> {
+    while (this.#endIndex === undefined) for await (const _ of this.#entries());
+    yield* this.#log({ afterIndex: this.#endIndex, lastIndex: Infinity, timeMs: Infinity });
+  }
+
+  async *#log(bounds: LogBounds): AsyncGenerator<readonly LogEntry[]> {
+    const { branch, fromMs } = this.route;
+    try {
+      if (branch) yield* readLog(this.#access, branch, bounds, fromMs);
+    } catch (error) {
+      if (isBackupError(error)) this.#logError = error;
+      throw error;
+    }
+  }
+}
+
+/** Rejects with `wrong-key` before anything is downloaded. */
+export async function checkKey({ recipients, facts }: Base, identities: readonly string[]): Promise<void> {
+  if (recipients.length === 0) return;
+  const given = identities.length > 0 ? await parseRecipients(identities.join("\n"), "the backup key") : [];
+  if (given.some((recipient) => recipients.includes(recipient))) return;
+  const problem = given.length > 0 ? "the given key is another" : "no key was given";
+  throw new BackupError(
+    "wrong-key",
+    `The backup of ${formatTime(facts.timeMs)} is encrypted, and ${problem}. Give --backup-key FILE with the private key of ${recipients.join(" or ")}.`,
+  );
+}

@@ -1,0 +1,54 @@
+import { messageOf } from "@coracle/base";
+import { archivePresent, type BackupNowOptions } from "../agent/now.ts";
+import { BackupError } from "../errors.ts";
+import { openScratch } from "../scratch.ts";
+import type { BackupSystem } from "../source.ts";
+import { formatTime } from "../units.ts";
+import { type ArchiveOptions, type FetchResult, fetchBackup } from "./fetch.ts";
+
+export interface RestoreBackupOptions extends ArchiveOptions {
+  readonly isDryRun?: boolean | undefined;
+  /** Where the running store is archived before it is replaced. */
+  readonly keepIn?: Pick<BackupNowOptions, "destination" | "recipients"> | undefined;
+}
+
+export interface RestoreResult extends FetchResult {
+  readonly isDryRun: boolean;
+  /** What to restore to get back the data that was replaced. */
+  readonly undo: { readonly url: string; readonly store: string; readonly timeMs: number } | null;
+}
+
+/** Rebuilds a moment, and has the system load it. Rejects with `refused` if the system has no `load`. */
+export async function restoreBackup(system: BackupSystem, options: RestoreBackupOptions): Promise<RestoreResult> {
+  const { shard, isDryRun = false } = options;
+  if (!system.load)
+    throw new BackupError(
+      "refused",
+      `A restore of ${system.name} stops its pods, which this command can't do. Run: coracle restore ${system.name} --from URL`,
+    );
+  await using rebuilt = await openScratch(options);
+  const folder = rebuilt.scratch;
+  const result = await fetchBackup(system, { ...options, folder });
+  const undo = isDryRun ? null : await keepPresent(system, options);
+  await using context = await openScratch(options);
+  const loaded = await system.load(context, { folder, timeMs: result.timeMs, shard, isDryRun });
+  return { ...result, text: `${result.text}\n${loaded}`, isDryRun, undo };
+}
+
+async function keepPresent(system: BackupSystem, options: RestoreBackupOptions): Promise<RestoreResult["undo"]> {
+  const { keepIn, log } = options;
+  if (!keepIn) return null;
+  try {
+    const { store, timeMs } = await archivePresent(system, { ...options, ...keepIn }, { isLogEnough: true });
+    log?.(
+      `The present data is archived. To get it back, restore with --store ${store} --to-time ${formatTime(timeMs)}`,
+    );
+    return { url: keepIn.destination.url, store, timeMs };
+  } catch (cause) {
+    throw new BackupError(
+      "refused",
+      `The present data could not be archived, so nothing was changed: ${messageOf(cause)}\nIf it is lost or not needed, add --no-backup.`,
+      { cause },
+    );
+  }
+}

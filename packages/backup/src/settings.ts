@@ -1,0 +1,81 @@
+/** Checks of what operators type. All throw `bad-setting`, unless they say otherwise. */
+import { messageOf } from "@coracle/base";
+import { parseDurationMs } from "@coracle/base/duration";
+import { Cron } from "croner";
+import type { Destination } from "./destination/types.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupSystem } from "./source.ts";
+import { DAY_MS, formatTime } from "./units.ts";
+
+const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d)?$/;
+const SAMPLED_RUNS = 200;
+
+/** Parses RFC 3339 into milliseconds since 1970. */
+export function parseTime(text: string): number {
+  const [, date, time, fraction = "", zone] = RFC_3339.exec(text.trim().toUpperCase()) ?? [];
+  const local = `${date}T${time}`;
+  const timeMs = Date.parse(`${local}${fraction}${zone ?? "Z"}`);
+  // Date.parse takes February 30 for a day in March.
+  if (!date || Number.isNaN(timeMs) || !formatTime(Date.parse(`${local}Z`)).startsWith(local))
+    throw new BackupError("bad-setting", `"${text}" is not a time in RFC 3339, such as 2027-01-15T11:59:30Z.`);
+  if (!zone)
+    throw new BackupError(
+      "bad-setting",
+      `The time "${text}" has no time zone. Add Z for UTC, or an offset such as +01:00.`,
+    );
+  return timeMs;
+}
+
+/** Parses a recovery window, such as `7d` or `36h`, into milliseconds. */
+export function parseRetention(text: string): number {
+  const [, days = "0", rest] = /^(?:(\d{1,5})d)?(.*)$/.exec(text.trim()) ?? [];
+  const windowMs = Number(days) * DAY_MS + (parseDurationMs(rest || "0") ?? Number.NaN);
+  // Whoever means six months by "6m" would lose them.
+  if (/^\d+m$/.test(text.trim()))
+    throw new BackupError(
+      "bad-setting",
+      `The retention "${text}" could mean months or minutes. Write it in days or hours, such as 180d or 0.5h.`,
+    );
+  if (windowMs >= 1000) return windowMs;
+  throw new BackupError("bad-setting", `The retention "${text}" is not a duration such as 7d or 36h.`);
+}
+
+export interface Schedule {
+  readonly text: string;
+  /** The longest time between two of its next runs. */
+  readonly periodMs: number;
+  nextAfter(timeMs: number): number;
+}
+
+export function parseSchedule(text: string, nowMs: number): Schedule {
+  const invalid = (reason: string) =>
+    new BackupError("bad-setting", `The schedule "${text}" is not a cron expression such as "0 3 * * *": ${reason}`);
+  let cron: Cron;
+  let runs: number[];
+  try {
+    cron = new Cron(text.trim(), { utcOffset: 0 });
+    runs = cron.nextRuns(SAMPLED_RUNS, new Date(nowMs)).map(Number);
+  } catch (error) {
+    throw invalid(messageOf(error));
+  }
+  const periodMs = Math.max(0, ...runs.map((runMs, at) => runMs - (runs[at - 1] ?? runMs)));
+  if (periodMs === 0) throw invalid("it does not repeat.");
+  return { text, periodMs, nextAfter: (timeMs) => cron.nextRun(new Date(timeMs))?.getTime() ?? timeMs + periodMs };
+}
+
+/** Checks a cron expression. Its times are in UTC. */
+export const checkSchedule = (text: string): void => void parseSchedule(text, Date.now());
+
+/** Throws `refused` if private keys would reach a bucket unencrypted. */
+export function checkEncryption(
+  system: Pick<BackupSystem, "name" | "hasPrivateKeys">,
+  destination: Pick<Destination, "kind" | "url">,
+  recipients: readonly string[],
+): void {
+  if (!system.hasPrivateKeys || destination.kind !== "bucket" || recipients.length > 0) return;
+  throw new BackupError(
+    "refused",
+    `Backups of ${system.name} contain private keys, so they go to a bucket only encrypted. Nothing was written to ${destination.url}. ` +
+      "Give coracle up --backup-key FILE, or set BACKUP_RECIPIENTS to an age public key.",
+  );
+}
