@@ -17,9 +17,18 @@ export async function main(argv: readonly string[] = process.argv.slice(2)): Pro
   await runProgram({
     name: "whitewater",
     exitCodes: EXIT_CODES,
-    isServer,
-    run: async () => (isServer ? server(argv.slice(1)) : (await import("./cli/program.ts")).runProgram(argv)),
+    isServer: isServer || (argv[0] === "backups" && argv[1] === "agent"),
+    run: async () => {
+      if (isServer) return server(argv.slice(1));
+      return argv[0] === "backups" ? backups(argv.slice(1)) : (await import("./cli/program.ts")).runProgram(argv);
+    },
   });
+}
+
+async function backups(argv: readonly string[]): Promise<number> {
+  const { runBackupsCommand } = await import("@coracle/backup/archive");
+  const { createBackupSystem } = await import("./archive/system.ts");
+  return runBackupsCommand(createBackupSystem(process.env), argv);
 }
 
 async function server(argv: readonly string[]): Promise<undefined> {
