@@ -1,5 +1,6 @@
 /** The functions behind `coracle backup`, `backups`, `restore` and `down` for mojave. */
-export { saveKeys } from "./backup/keys.ts";
-export { findLosses } from "./backup/losses.ts";
-export { restore } from "./backup/restore.ts";
-export { save } from "./backup/save.ts";
+export { saveKeys } from "./recovery/keys.ts";
+export { findLosses } from "./recovery/losses.ts";
+export { restore } from "./recovery/restore.ts";
+export { save } from "./recovery/save.ts";
+export { backupSystem } from "./recovery/system.ts";

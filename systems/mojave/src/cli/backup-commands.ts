@@ -39,6 +39,7 @@ export function addBackupCommands(root: Command): void {
   const compare = addOptions(root.command("compare-backup", { hidden: true }), { ...NETWORK, ...BITCOIN_OPTIONS });
   compare.action(async () => (await import("./restore.ts")).runComparison(compare.opts()));
   addExportKeys(root);
+  addScheduledBackups(root);
 }
 
 function addExportKeys(root: Command): void {
@@ -54,4 +55,19 @@ function addExportKeys(root: Command): void {
     const { storedKeys } = await import("../backup/stored-keys.ts");
     for (const key of await storedKeys(command.opts<SequencerSettings>().datadir)) process.stdout.write(`${key}\n`);
   });
+}
+
+function addScheduledBackups(root: Command): void {
+  root
+    .command("backups")
+    .description("takes, lists, fetches and verifies backups in a folder or an S3 bucket")
+    .argument("[arguments...]", "see backups --help")
+    .helpOption(false)
+    .allowUnknownOption()
+    .passThroughOptions()
+    .action(async (args: readonly string[]) => {
+      const { runBackupsCommand } = await import("@coracle/backup/archive");
+      const { backupSystem } = await import("../recovery/system.ts");
+      process.exitCode = await runBackupsCommand(backupSystem, args);
+    });
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { findLosses } from "../../src/backup/losses.ts";
-import { restoreLosses } from "../../src/backup/restore-losses.ts";
+import { findLosses } from "../../src/recovery/losses.ts";
+import { restoreLosses } from "../../src/recovery/restore-losses.ts";
 
 const backup = { height: 40, accounts: ["a"], batches: 2, payouts: 1 };
 const live = { height: 91, accounts: ["a"], committed: 5, payouts: 4 };

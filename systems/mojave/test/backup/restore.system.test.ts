@@ -13,10 +13,10 @@ import {
   SEQUENCERS,
   SIGNERS,
 } from "../../src/backup/context.ts";
-import { restore } from "../../src/backup/restore.ts";
-import { podsOf } from "../../src/backup/workloads.ts";
 import { taprootOf } from "../../src/bitcoin/keys.ts";
 import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
+import { restore } from "../../src/recovery/restore.ts";
+import { podsOf } from "../../src/recovery/workloads.ts";
 import { damaged, MARKS, smallBackup } from "../support/backup.ts";
 import { tempDir } from "../support/temporary.ts";
 

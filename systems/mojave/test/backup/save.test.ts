@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { restoreBackup } from "../../src/backup/copy.ts";
-import { save } from "../../src/backup/save.ts";
 import { readNetwork } from "../../src/network/network.ts";
+import { save } from "../../src/recovery/save.ts";
 import { damaged, MARKS, smallBackup } from "../support/backup.ts";
 import { tempDir } from "../support/temporary.ts";
 

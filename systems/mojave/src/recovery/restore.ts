@@ -13,12 +13,12 @@ import { type BackupContext, claimOf, type RestoreOptions, volumePodOf, waitFor 
 import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { CONTAINER, LEASE, SEQUENCERS } from "../backup/context.ts";
+import { isCount } from "../backup/header.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { openBackup } from "./check.ts";
 import { remove, withPod } from "./cluster.ts";
-import { CONTAINER, LEASE, SEQUENCERS } from "./context.ts";
 import { restoreCustody } from "./custody.ts";
-import { isCount } from "./header.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 

@@ -5,7 +5,7 @@ import { selects } from "@coracle/drill";
 import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { NODES } from "./context.ts";
+import { NODES } from "../backup/context.ts";
 
 export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Deployment> {
   readonly kind: Resource<T>;

@@ -3,15 +3,15 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes, toHex, verifyCopy } from "@coracle/evm";
+import { ROLLUP_FILE } from "../backup/context.ts";
+import { BITCOIN_RECORDS, excerptOf } from "../backup/excerpt.ts";
+import { readHead } from "../backup/header.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requireVersion } from "../sequencer/command.ts";
 import { readSnapshot } from "../sequencer/snapshot.ts";
-import { ROLLUP_FILE } from "./context.ts";
 import { savedCustody } from "./custody.ts";
-import { BITCOIN_RECORDS, excerptOf } from "./excerpt.ts";
-import { readHead } from "./header.ts";
 
 export interface CheckedBackup {
   /** Of the newest block. */

@@ -5,12 +5,6 @@ import { type BackupContext, type BackupResult, copyOutput, readOutput, volumePo
 import { replaceFile } from "@coracle/base/files";
 import { addressOfKey, type Bytes, toChecksumAddress, toHex } from "@coracle/evm";
 import { ifFound, resources } from "@coracle/kube";
-import { MojaveError, messageOf } from "../errors.ts";
-import { privateKeysIn } from "../leader/rotation.ts";
-import { configuredKey } from "../options/private-key.ts";
-import { exportText, parseKey, type SignerKey } from "../signer/key.ts";
-import { checkBackup } from "./check.ts";
-import { isRunning, podsWithVolume, secretValues, withPod } from "./cluster.ts";
 import {
   CONTAINER,
   CUSTODY_FILE,
@@ -21,7 +15,13 @@ import {
   SIGNER_KEY_VOLUME,
   SIGNER_KEYS_SECRET,
   SIGNERS,
-} from "./context.ts";
+} from "../backup/context.ts";
+import { MojaveError, messageOf } from "../errors.ts";
+import { privateKeysIn } from "../leader/rotation.ts";
+import { configuredKey } from "../options/private-key.ts";
+import { exportText, parseKey, type SignerKey } from "../signer/key.ts";
+import { checkBackup } from "./check.ts";
+import { isRunning, podsWithVolume, secretValues, withPod } from "./cluster.ts";
 import { FORMER_CUSTODY_ANNOTATION } from "./custody.ts";
 
 const USAGE_EXIT_CODE = 2;

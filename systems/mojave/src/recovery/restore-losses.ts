@@ -6,6 +6,9 @@ import { Readable } from "node:stream";
 import { type BackupContext, type Loss, type RestoreOptions, readOutput } from "@coracle/backup";
 import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
 import { nameOf } from "@coracle/kube";
+import { type Comparison, FORCE_ADVICE } from "../backup/compare.ts";
+import { CONTAINER, SEQUENCER_SECRET } from "../backup/context.ts";
+import { type ComparisonRequest, encodeExcerpt } from "../backup/excerpt.ts";
 import { messageOf } from "../errors.ts";
 import { accountsIn } from "../leader/rotation.ts";
 import { configuredKey } from "../options/private-key.ts";
@@ -13,9 +16,6 @@ import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
 import { type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
-import { type Comparison, FORCE_ADVICE } from "./compare.ts";
-import { CONTAINER, SEQUENCER_SECRET } from "./context.ts";
-import { type ComparisonRequest, encodeExcerpt } from "./excerpt.ts";
 import { requireWholeRollup } from "./restore.ts";
 
 export interface RestoreFacts {

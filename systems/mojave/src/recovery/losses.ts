@@ -2,7 +2,6 @@
 import type { BackupContext, DestructiveAction, Loss } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { inSyncOf } from "@coracle/lease-log";
-import { liveStatus, podsWithVolume, runningPods, secretValues, statusIn } from "./cluster.ts";
 import {
   LEASE,
   NODES,
@@ -12,7 +11,8 @@ import {
   SIGNER_KEY_VOLUME,
   SIGNER_KEYS_SECRET,
   SIGNERS,
-} from "./context.ts";
+} from "../backup/context.ts";
+import { liveStatus, podsWithVolume, runningPods, secretValues, statusIn } from "./cluster.ts";
 import { findRestoreLosses } from "./restore-losses.ts";
 
 /** Pods with the same setting prune at slightly different times. */

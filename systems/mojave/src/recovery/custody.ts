@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { type BackupContext, waitFor } from "@coracle/backup";
 import { readText } from "@coracle/base/text";
 import { ifFound, nameOf, resources } from "@coracle/kube";
+import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "../backup/context.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
-import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "./context.ts";
 import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;

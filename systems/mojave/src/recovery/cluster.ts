@@ -2,9 +2,9 @@
 import { type BackupContext, readOutput, untilRunning, waitFor } from "@coracle/backup";
 import { ifFound, isPodReady, type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { CONTAINER } from "../backup/context.ts";
+import { isCount } from "../backup/header.ts";
 import type { SequencerStatus } from "../operator/status.ts";
-import { CONTAINER } from "./context.ts";
-import { isCount } from "./header.ts";
 
 /** Earlier releases lack the optional fields. */
 export type LiveStatus = Pick<SequencerStatus, "id" | "height" | "committed"> &

@@ -3,9 +3,9 @@ import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
+import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { checkBackup } from "./check.ts";
-import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "./context.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
 

@@ -2,11 +2,11 @@
 import { type BackupContext, readOutput, waitFor } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { NODES } from "../backup/context.ts";
 import type { CheckStatus } from "../checks/checker.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { isRunning, statusIn } from "./cluster.ts";
-import { NODES } from "./context.ts";
 import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 export interface LastBlock {
