@@ -169,6 +169,7 @@ describe("plain isolation's path mapping", () => {
     ["--dir=/data", "--dir=/v/data"],
     ["cat /data/a && ls '/mnt/.x'", "cat /v/data/a && ls '/v/x'"],
     ["/database /var/data x/data /data-old", "/database /var/data x/data /data-old"],
+    ["file:///data/x http://data", "file:///v/data/x http://data"],
     ["ls /data.", "ls /v/data."],
     ["PATH=/bin:/data", "PATH=/bin:/v/data"],
   ])("turns %s into %s", (text, expected) => expect(mapPaths(text, mounts)).toBe(expected));

@@ -212,3 +212,12 @@ test("outside a pod, the preloaded network module changes nothing", async () => 
   );
   expect(address).toBe("127.0.0.1");
 });
+
+test("a pod reaches a server on the machine's 127.0.0.1 as host.coracle.internal", async () => {
+  const host = createServer((socket) => socket.end('"the machine"')).listen(0, "127.0.0.1");
+  await once(host, "listening");
+  const answer = inPod(`
+    import { connect } from "node:net";
+    connect(${host.address().port}, "host.coracle.internal").pipe(process.stdout);`);
+  expect(await answer.finally(() => host.close())).toBe("the machine");
+});

@@ -72,6 +72,6 @@ export function mapPaths(text: string, mounts: readonly PathMapping[]): string {
   const paths = [...mappings.keys()].filter((path) => path !== "/").sort((a, b) => b.length - a.length);
   if (paths.length === 0) return text;
   const alternatives = paths.map((path) => path.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")).join("|");
-  const pattern = new RegExp(`(?<![\\w./-])(${alternatives})(?![\\w-]|\\.\\w)`, "g");
+  const pattern = new RegExp(`(?:(?<![\\w./-])|(?<=file://))(${alternatives})(?![\\w-]|\\.\\w)`, "g");
   return text.replace(pattern, (path) => mappings.get(path) ?? path);
 }

@@ -5,6 +5,7 @@
 import type dns from "node:dns";
 import net from "node:net";
 import { SystemError } from "../errors.ts";
+import { HOST } from "./host.ts";
 import { candidates, type Settings } from "./settings.ts";
 
 export interface LookupOptions {
@@ -48,7 +49,7 @@ export function createLookup(settings: Settings, resolver: () => dns.promises.Re
 
 function hostsFileAddress({ podIp, hostname, hosts }: Settings, name: string): string | undefined {
   if (name === "localhost" || name.endsWith(".localhost") || name === hostname) return podIp;
-  return hosts.get(name);
+  return hosts.get(name) ?? (name === HOST.name ? HOST.address : undefined);
 }
 
 const familyOf = (family: LookupOptions["family"]): Family =>

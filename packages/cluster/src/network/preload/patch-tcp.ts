@@ -13,6 +13,7 @@ import { announcedAddress } from "../ports/translate.ts";
 import { Blackholes } from "./blackholes.ts";
 import { Connections } from "./connections.ts";
 import type { PolicyGuard } from "./guard.ts";
+import { HOST } from "./host.ts";
 
 /** libuv's error code for a timeout. */
 const timedOut = -constants.errno.ETIMEDOUT;
@@ -28,7 +29,7 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
       if (!guard.permits(flow)) return undefined;
       if (peer.startsWith("127.") && !bound.has(this)) this.bind(podIp, 0);
       connections.add(this, flow);
-      return connect.call(this, request, peer, port);
+      return connect.call(this, request, peer === HOST.address ? "127.0.0.1" : peer, port);
     };
     return attempt() ?? retryUntilPermitted(this, request, attempt);
   };
