@@ -68,3 +68,35 @@ groups:
         annotations:
           summary: Several peers broke the rules within ten minutes.
           action: "The log names them (peer misbehaves); of your own nodes, one may run another version or network."
+  - name: blockchain-backups
+    rules:
+      - alert: BlockchainNoBackups
+        expr: |
+          count by (namespace) (blockchain_data_repairs_total)
+            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="blockchain"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No agent reports a backup of blockchain in {{ $labels.namespace }}."
+          action: "coracle status blockchain -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          runbook: docs/guides/monitoring.md#no-backups
+      - alert: BlockchainBackupTooOld
+        expr: |
+          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="blockchain"}) > 0)
+            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="blockchain"}) + 3600
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore of blockchain in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status blockchain -n {{ $labels.namespace }} shows the agent's error."
+          runbook: docs/guides/monitoring.md#backup-too-old
+      - alert: BlockchainBaseBackupOverdue
+        expr: |
+          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="blockchain"}) > 0)
+            > max by (namespace) (coracle_backup_base_interval_seconds{system="blockchain"}) + 3600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "A scheduled base backup of blockchain in {{ $labels.namespace }} is more than an hour late."
+          action: "coracle backup blockchain -n {{ $labels.namespace }} takes one, or says why it fails."
+          runbook: docs/guides/monitoring.md#base-backup-overdue

@@ -124,3 +124,44 @@ groups:
         annotations:
           summary: The files in the Secret kvstore-tls can't be used. Members keep the former ones, but one that restarts may stay down.
           action: "kubectl logs -n kvstore -l app=kvstore --tail=-1 | grep 'TLS for clients' says what is wrong with them."
+  - name: kvstore-backups
+    rules:
+      - alert: KvstoreNoBackups
+        expr: |
+          count by (namespace) (kvstore_is_primary)
+            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="kvstore"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No agent reports a backup of kvstore in {{ $labels.namespace }}."
+          action: "coracle status kvstore -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          runbook: docs/guides/monitoring.md#no-backups
+      - alert: KvstoreBackupTooOld
+        expr: |
+          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="kvstore"}) > 0)
+            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="kvstore"}) + 120
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore of kvstore in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status kvstore -n {{ $labels.namespace }} shows the agent's error."
+          runbook: docs/guides/monitoring.md#backup-too-old
+      - alert: KvstoreBaseBackupOverdue
+        expr: |
+          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="kvstore"}) > 0)
+            > max by (namespace) (coracle_backup_base_interval_seconds{system="kvstore"}) + 3600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "A scheduled base backup of kvstore in {{ $labels.namespace }} is more than an hour late."
+          action: "coracle backup kvstore -n {{ $labels.namespace }} takes one, or says why it fails."
+          runbook: docs/guides/monitoring.md#base-backup-overdue
+      - alert: KvstoreBackupGap
+        expr: |
+          sum by (namespace) (increase(coracle_backup_gaps_total{system="kvstore"}[1h])) > 0
+            or sum by (namespace) (coracle_backup_gaps_total{system="kvstore"} unless coracle_backup_gaps_total{system="kvstore"} offset 1h) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The archived log of kvstore in {{ $labels.namespace }} has a gap, whose moments can't be restored."
+          action: "coracle backups kvstore -n {{ $labels.namespace }} shows the gap and its cause."
+          runbook: docs/guides/monitoring.md#backup-gap

@@ -115,3 +115,35 @@ groups:
         annotations:
           summary: "{{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
           action: "Check the disk and the machine's memory. The damaged files are in data/quarantine."
+  - name: mezo-backups
+    rules:
+      - alert: MezoNoBackups
+        expr: |
+          count by (namespace) (mezo_data_repairs_total)
+            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No agent reports a backup of mezo in {{ $labels.namespace }}."
+          action: "coracle status mezo -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          runbook: docs/guides/monitoring.md#no-backups
+      - alert: MezoBackupTooOld
+        expr: |
+          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0)
+            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="mezo"}) + 3600
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore of mezo in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status mezo -n {{ $labels.namespace }} shows the agent's error."
+          runbook: docs/guides/monitoring.md#backup-too-old
+      - alert: MezoBaseBackupOverdue
+        expr: |
+          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="mezo"}) > 0)
+            > max by (namespace) (coracle_backup_base_interval_seconds{system="mezo"}) + 3600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "A scheduled base backup of mezo in {{ $labels.namespace }} is more than an hour late."
+          action: "coracle backup mezo -n {{ $labels.namespace }} takes one, or says why it fails."
+          runbook: docs/guides/monitoring.md#base-backup-overdue

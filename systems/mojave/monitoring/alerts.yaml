@@ -148,3 +148,35 @@ groups:
         annotations:
           summary: "Less than 15 % is free on {{ $labels.persistentvolumeclaim }}."
           action: "Grow the claim, or prune old blocks with MIN_RETAIN_BLOCKS. A sequencer whose disk is full gives the lead to another."
+  - name: mojave-backups
+    rules:
+      - alert: MojaveNoBackups
+        expr: |
+          count by (namespace) (mojave_height)
+            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No agent reports a backup of mojave in {{ $labels.namespace }}."
+          action: "coracle status mojave -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          runbook: docs/guides/monitoring.md#no-backups
+      - alert: MojaveBackupTooOld
+        expr: |
+          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0)
+            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="mojave"}) + 3600
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore of mojave in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status mojave -n {{ $labels.namespace }} shows the agent's error."
+          runbook: docs/guides/monitoring.md#backup-too-old
+      - alert: MojaveBaseBackupOverdue
+        expr: |
+          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="mojave"}) > 0)
+            > max by (namespace) (coracle_backup_base_interval_seconds{system="mojave"}) + 3600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "A scheduled base backup of mojave in {{ $labels.namespace }} is more than an hour late."
+          action: "coracle backup mojave -n {{ $labels.namespace }} takes one, or says why it fails."
+          runbook: docs/guides/monitoring.md#base-backup-overdue

@@ -80,3 +80,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired its data; its disk is suspect."
           action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."
+  - name: whitewater-backups
+    rules:
+      - alert: WhitewaterNoBackups
+        expr: |
+          count by (namespace) (whitewater_is_leader)
+            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No agent reports a backup of whitewater in {{ $labels.namespace }}."
+          action: "coracle status whitewater -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          runbook: docs/guides/monitoring.md#no-backups
+      - alert: WhitewaterBackupTooOld
+        expr: |
+          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0)
+            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="whitewater"}) + 120
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "A restore of whitewater in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status whitewater -n {{ $labels.namespace }} shows the agent's error."
+          runbook: docs/guides/monitoring.md#backup-too-old
+      - alert: WhitewaterBaseBackupOverdue
+        expr: |
+          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="whitewater"}) > 0)
+            > max by (namespace) (coracle_backup_base_interval_seconds{system="whitewater"}) + 3600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "A scheduled base backup of whitewater in {{ $labels.namespace }} is more than an hour late."
+          action: "coracle backup whitewater -n {{ $labels.namespace }} takes one, or says why it fails."
+          runbook: docs/guides/monitoring.md#base-backup-overdue
+      - alert: WhitewaterBackupGap
+        expr: |
+          sum by (namespace) (increase(coracle_backup_gaps_total{system="whitewater"}[1h])) > 0
+            or sum by (namespace) (coracle_backup_gaps_total{system="whitewater"} unless coracle_backup_gaps_total{system="whitewater"} offset 1h) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The archived log of whitewater in {{ $labels.namespace }} has a gap, whose moments can't be restored."
+          action: "coracle backups whitewater -n {{ $labels.namespace }} shows the gap and its cause."
+          runbook: docs/guides/monitoring.md#backup-gap
