@@ -27,7 +27,7 @@ export async function applyAll(deployment: SystemDeployment, report: (name: stri
 }
 
 /** Finds most mistakes before anything changes. Skips objects whose namespace or kind these manifests create. */
-async function dryRun(deployment: SystemDeployment): Promise<void> {
+export async function dryRun(deployment: SystemDeployment): Promise<void> {
   const created = new Set(
     deployment.items.filter(({ object }) => object.kind === "Namespace").map(({ object }) => object.metadata.name),
   );

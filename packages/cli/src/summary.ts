@@ -6,15 +6,17 @@ import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import { isPodReady } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
+import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";
 import { officialConfig } from "./connect.ts";
 import { dataPodsOf } from "./data-pods.ts";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
-import { type DataStatus, dataLines, dataStatusOf } from "./integrity/status.ts";
+import { type DataStatus, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
 import { openAddress } from "./listeners.ts";
 import { ignoring } from "./objects.ts";
+import { type Release, releaseLine, releasesOf } from "./releases.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { missingParts } from "./wait.ts";
@@ -66,6 +68,11 @@ export interface Summary {
   readonly shards?: ShardsReport;
   /** What the members' scrubbers have found. */
   readonly data?: readonly DataStatus[];
+  readonly backups?: BackupStatus;
+  /** Only for built-in systems. There are several during an upgrade. */
+  readonly releases?: readonly Release[];
+  /** What the pods list as `warnings` in their details. */
+  readonly warnings?: readonly string[];
 }
 
 export async function summarize(deployment: SystemDeployment, clusterRef: ClusterRef): Promise<Summary> {
@@ -73,13 +80,14 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
-  const [shards, data] = await Promise.all([
+  const [shards, data, backups] = await Promise.all([
     shardsOf(deployment, found),
     dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, found)),
+    backupStatusOf(deployment),
   ]);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
-    reason: whyNotReady(pod),
+    reason: whyNotReady(pod, dataReason(data, pod)),
     ...(shards && { shard: shardOfPod(pod) }),
   }));
   const isServing = pods.some(({ ready }) => ready);
@@ -107,6 +115,9 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(bridge && { bridge }),
     ...(shards && { shards }),
     ...(data.length > 0 && { data }),
+    ...(backups && { backups }),
+    ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
+    warnings: listedIn(pods, "warnings"),
   };
 }
 
@@ -214,10 +225,10 @@ function fillPlaceholders(line: string, { deployment, pods, addresses, clusterRe
     port: String(addresses[0]?.port ?? ""),
     url: addresses[0] ? new URL(`http://${addresses[0].host}:${addresses[0].port}`).origin : "",
   };
-  return line.replace(
-    /\{(coracle|kubectl|leader|namespace|host|port|url)\}/g,
-    (_, key: string) => values[key] as string,
-  );
+  const env = deployment.move ? `{coracle} env --namespace ${deployment.move.to}` : "{coracle} env";
+  return line
+    .replace("{coracle} env", env)
+    .replace(/\{(coracle|kubectl|leader|namespace|host|port|url)\}/g, (_, key: string) => values[key] as string);
 }
 
 export function summaryText(summary: Summary): string {
@@ -241,15 +252,21 @@ export function summaryText(summary: Summary): string {
   ]);
   const reasons = summary.pods.flatMap(({ name, reason }) => (reason ? `  ${name} ${reason}` : []));
   const connect = connectLines(summary.addresses);
+  const facts = [
+    ...(summary.releases?.length ? [releaseLine(summary.releases)] : []),
+    ...(summary.data ? dataLines(summary.data) : []),
+    ...(summary.backups ? backupLines(summary.backups) : []),
+  ];
   return [
     `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
     ...(reasons.length > 0 ? ["", "Not ready", ...reasons] : []),
     ...(summary.hasLeader === false
-      ? ["", noLeaderLine(summary), ...problemsOf(summary.pods).map((line) => `  ${line}`)]
+      ? ["", noLeaderLine(summary), ...listedIn(summary.pods, "problems").map((line) => `  ${line}`)]
       : []),
-    ...(summary.data ? ["", ...dataLines(summary.data)] : []),
+    ...(facts.length > 0 ? ["", ...facts] : []),
+    ...(summary.warnings?.length ? ["", "Warnings", ...summary.warnings.map((line) => `  ${line}`)] : []),
     ...(summary.shards ? ["", ...shardLines(summary.shards)] : []),
     ...(summary.bridge ? ["", bridgeTitle, ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
@@ -272,9 +289,9 @@ function connectLines(addresses: readonly ServiceAddress[]): string[] {
   });
 }
 
-/** What the pods list as `problems` in their details, each once. */
-const problemsOf = (pods: Summary["pods"]): readonly string[] => [
-  ...new Set(pods.flatMap(({ details }) => (Array.isArray(details?.problems) ? details.problems.map(String) : []))),
+/** What the pods list in a field of their details, each once. */
+const listedIn = (pods: Summary["pods"], field: "problems" | "warnings"): readonly string[] => [
+  ...new Set(pods.flatMap(({ details }) => (Array.isArray(details?.[field]) ? details[field].map(String) : []))),
 ];
 
 const noLeaderLine = ({ system, pods }: Summary): string =>

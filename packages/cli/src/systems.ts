@@ -32,13 +32,17 @@ export interface System {
   readonly shell?: ShellRule;
   /** The file of the system's own command. */
   readonly bin?: string;
+  /** The name of that command, as pods know it. */
+  readonly program?: string;
+  /** The file with the manifests of the backup agent. */
+  readonly backupAgent?: string;
   /** The file of the module that creates the objects which differ for each installation; see generated-manifests.ts. */
   readonly makes?: string;
   /** The file of the module that describes how to drill the system, or the name of a protocol. */
   readonly drill?: string;
   /** The command for a switchover. It runs in the leader's pod. ` --to POD` is appended if the user names a pod. */
   readonly switchover?: readonly string[];
-  /** The file of the `BackupModule`, for systems in which each pod has a copy of the data. */
+  /** The file of the `BackupModule`. */
   readonly backup?: string;
   /** The claims with data that no backup has, by the start of their names, and what to say before deleting them. */
   readonly irreplaceable?: { readonly claims: string; readonly warning: string };
@@ -72,7 +76,8 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
   }
   const { coracle = {}, bin = {} } = JSON.parse(text) as { coracle?: Settings; bin?: Record<string, string> };
   // Most commands have the name of their system, but that of mezo is mezod.
-  const program = bin[nameOrPath] ?? Object.values(bin)[0];
+  const program = nameOrPath in bin ? nameOrPath : Object.keys(bin)[0];
+  const backupAgent = join(systemsDir, nameOrPath, "backup-agent.yaml");
   const fileOf = (path: string): string => join(programsRoot, "systems", nameOrPath, path);
   const { variant: defaultVariant, makes, backup, drill, ...settings } = coracle;
   return {
@@ -81,7 +86,8 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
     ...settings,
     name: nameOrPath,
     manifests: await manifestsOf(nameOrPath, variant ?? defaultVariant),
-    ...(program && { bin: fileOf(program) }),
+    ...(program && { program, bin: fileOf(bin[program] as string) }),
+    ...(existsSync(backupAgent) && { backupAgent }),
     ...(makes && { makes: fileOf(makes) }),
     ...(backup && { backup: fileOf(backup) }),
     ...(drill && { drill: fileOf(drill) }),

@@ -5,15 +5,15 @@ import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
 /** Every container waits for these at first. */
 const normalWaitingReasons = new Set(["ContainerCreating", "PodInitializing"]);
 
-/** Undefined if the pod is ready. */
-export function whyNotReady(pod: Pod): string | undefined {
+/** Undefined if the pod is ready. `ownReason` is what its program says, if anything. */
+export function whyNotReady(pod: Pod, ownReason?: string): string | undefined {
   if (pod.metadata?.deletionTimestamp) return "is stopping";
   if (isPodReady(pod)) return undefined;
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unscheduled) return `waits for a node: ${unscheduled.message ?? unscheduled.reason ?? "none fits"}`;
   const all = [...initContainerStatuses, ...containerStatuses];
-  const problem = all.map(problemOf).find((text) => text !== undefined);
+  const problem = all.map(problemOf).find((text) => text !== undefined) ?? ownReason;
   if (problem !== undefined) return problem;
   const running = containerStatuses.filter(({ state }) => state?.running);
   if (running.some(({ started }) => started === false)) return "runs, but has not passed its startup probe";

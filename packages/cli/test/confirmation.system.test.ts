@@ -8,7 +8,7 @@ const coracle = fileURLToPath(new URL("../../../coracle", import.meta.url));
 
 it.each([
   "restore mezo --from 'my backup' --only mezo-node-2-0",
-  "restore kvstore --context staging --timeout 900",
+  "restore kvstore --context staging --timeout 900 --to-time 2026-01-01T00:00:00Z --no-backup",
   "cluster delete",
 ])("the command that `coracle %s` suggests keeps its options and its home", (words) => {
   const env = { ...process.env, CORACLE_HOME: tempDir() };

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { dataPodsOf } from "../src/data-pods.ts";
-import { dataLines } from "../src/integrity/status.ts";
+import { dataLines, dataReason } from "../src/integrity/status.ts";
+import { whyNotReady } from "../src/why-not-ready.ts";
 
 const pod = (name, kind, { phase = "Running", volumes = [{ persistentVolumeClaim: {} }] } = {}) => ({
   metadata: { name, ownerReferences: [{ kind }] },
@@ -28,4 +29,10 @@ it.each([
   ["Data: a problem on 1 of 1 members\n  a is damaged: data.mdb: it is cut", [{ ...scrubbed, problem }]],
 ])("status says only what was checked: %j", (text, members) => {
   expect(dataLines(members).join("\n")).toBe(text);
+});
+
+it("a running member with damaged data is called damaged, and not just unready", () => {
+  const running = { metadata: { name: "a-0" }, status: { containerStatuses: [{ state: { running: {} } }] } };
+  const members = [{ member: "a-0", problem: { state: "damaged", file: "data.mdb" } }];
+  expect(whyNotReady(running, dataReason(members, running))).toBe("is damaged: data.mdb");
 });

@@ -15,9 +15,10 @@ export function head(choose: (group: string) => void): Component<State> {
     ),
   );
   const health = h("h1", { "aria-live": "polite" });
+  const backups = h("p", { class: "backups" });
   const notice = h("p", { class: "error", role: "alert" });
   return {
-    element: h("header", { class: "top" }, tabs, health, notice),
+    element: h("header", { class: "top" }, tabs, health, backups, notice),
     show(state) {
       const groups = state.one("groups") ?? [];
       view = state.one("view") ?? "";
@@ -26,6 +27,8 @@ export function head(choose: (group: string) => void): Component<State> {
       const isEmpty = state.one("groups") !== undefined && groups.length === 0 && healthState !== "ill";
       text(health, isEmpty ? WELCOME : sentence);
       attribute(health, "data-state", healthState);
+      text(backups, state.one("backups")?.text ?? "");
+      attribute(backups, "data-state", state.one("backups")?.state);
       text(notice, state.notice);
       document.title = `${healthState === "well" ? "" : "! "}${groups.find(({ id }) => id === view)?.title ?? "Coracle"}`;
     },

@@ -1,6 +1,16 @@
 /** The rows of the command table that set up, take and restore backups. */
-import { context, namespace, variant } from "./common-options.ts";
-import type { CommandDefinition } from "./types.ts";
+import { context, keepOptions, namespace, variant } from "./common-options.ts";
+import type { CommandDefinition, CommandOption } from "./types.ts";
+
+const timeout: CommandOption = {
+  flags: "--timeout <seconds>",
+  description: "how long each step may take (default 600 for pods and Jobs, and no limit for a destination)",
+};
+const store: CommandOption = {
+  flags: "--store <id>",
+  description: "which installation, if the destination has several",
+};
+const backupKey: CommandOption = { flags: "--backup-key <file>", description: "the private key of encrypted backups" };
 
 export const upCommand: CommandDefinition = {
   usage: "up <system>",
@@ -10,8 +20,27 @@ export const upCommand: CommandDefinition = {
     namespace,
     variant,
     { flags: "--timeout <seconds>", description: "how long to wait (default 300)" },
+    {
+      flags: "--backup-to <url>",
+      description: "back up to s3://BUCKET/PREFIX or file:///FOLDER from now on; off ends that",
+    },
+    {
+      flags: "--backup-key <file>",
+      description: "encrypt backups with this age key, which is created if it is missing",
+    },
+    { flags: "--backup-schedule <cron>", description: "when to take base backups, in UTC" },
+    { flags: "--backup-retention <age>", description: "how far back a restore can go, such as 30d" },
+    {
+      flags: "--backup-claim <pvc>",
+      description: "with file://, the PVC to mount at that path instead of a local folder",
+    },
   ],
-  examples: ["coracle up kvstore", "coracle up ./my-manifests", "coracle up kvstore --context staging"],
+  examples: [
+    "coracle up kvstore",
+    "coracle up ./my-manifests",
+    "coracle up kvstore --context staging",
+    "coracle up kvstore --backup-to s3://acme-backups/prod --backup-key backup.key",
+  ],
   json: true,
   run: async (...call) => (await import("./up.ts")).up(...call),
 };
@@ -23,38 +52,66 @@ export const backupCommands: readonly CommandDefinition[] = [
     options: [
       context,
       namespace,
-      { flags: "--timeout <seconds>", description: "how long to wait for the system's backup job (default 600)" },
+      timeout,
       {
         flags: "--out <folder>",
-        description: "where backups of mezo, mojave and whitewater go (default $CORACLE_HOME/backups)",
+        description: "save it only here (default: $CORACLE_HOME/backups or kvstore's backup PVC, and the destination)",
       },
-      { flags: "--no-keys", description: "leave the keys out of mezo's backup" },
+      { flags: "--no-keys", description: "leave the private keys out of a chain's backup" },
       { flags: "--allow-missing-slots", description: "if a shard of kvstore is lost, save the others" },
     ],
-    examples: ["coracle backup kvstore", "coracle backup mezo --no-keys"],
+    examples: ["coracle backup kvstore", "coracle backup kvstore --out copies", "coracle backup mezo --no-keys"],
     json: true,
     run: async (...call) => (await import("./backup.ts")).backup(...call),
   },
   {
+    usage: "backups <system>",
+    summary: "show what can be restored, with gaps and mass deletions",
+    options: [
+      context,
+      namespace,
+      { flags: "--from <url>", description: "read this destination, without a cluster (default: the installed one)" },
+      store,
+      { flags: "--verify", description: "restore into a scratch folder, and compare digests" },
+      backupKey,
+      timeout,
+    ],
+    examples: [
+      "coracle backups kvstore",
+      "coracle backups mezo --from s3://acme-backups/prod --verify --backup-key backup.key",
+    ],
+    json: true,
+    run: async (...call) => (await import("./backups.ts")).backups(...call),
+  },
+  {
     usage: "restore <system>",
-    summary: "replace a running system's data with a backup, and verify it",
+    summary: "replace a running system's data with a backup, and keep what it replaces",
     options: [
       context,
       namespace,
       {
         flags: "--from <name>",
-        description: "name of the backup (default latest; required for that of another cluster)",
+        description: "a backup's name or path, a destination's URL, or agent for the installed one (default latest)",
       },
+      { flags: "--to-time <time>", description: "go back to this moment of the destination (RFC 3339, with a zone)" },
+      store,
+      backupKey,
+      { flags: "--shard <number>", description: "restore only this shard of kvstore" },
       { flags: "--only <pod>", description: "restore only this validator of mezo while the others go on" },
       { flags: "--yes", description: "replace all present data without asking" },
-      { flags: "--timeout <seconds>", description: "how long to wait (default 600)" },
+      { flags: "--dry-run", description: "check the backup and show what would be lost, but change nothing" },
+      { flags: "--force", description: "accept harm that no copy undoes, such as paying a withdrawal twice" },
+      ...keepOptions,
+      timeout,
     ],
     examples: [
       "coracle restore kvstore --yes",
       "coracle restore kvstore --from kvstore-20260101T020000Z-e3-i9.kvbackup --yes",
+      "coracle restore kvstore --to-time 2027-01-05T11:59:58Z --dry-run",
+      "coracle restore whitewater --from s3://acme-backups/prod --namespace rescue",
       "coracle restore mezo --only mezo-node-2-0",
     ],
     json: true,
-    run: async (...call) => (await import("./backup.ts")).restore(...call),
+    run: async (...call) => (await import("./restore.ts")).restore(...call),
   },
 ];

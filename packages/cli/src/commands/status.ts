@@ -6,7 +6,7 @@ import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { type ClusterRef, contextFlag } from "../hints.ts";
+import { type ClusterRef, targetFlags } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, systemNames } from "../systems.ts";
@@ -27,7 +27,7 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
     const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
-      () => `${start}${statusText(summaries, name, contextFlag(context))}${activeFaults}`,
+      () => `${start}${statusText(summaries, name, targetFlags(call))}${activeFaults}`,
     );
     if (isWatching) await delay(PAUSE_MS);
   } while (isWatching);
@@ -45,17 +45,17 @@ async function activeFaultsText(kube: KubeClient): Promise<string> {
 
 /** Covers the built-in systems and the user's folders of manifests. Skips any whose pods are all listed already. */
 async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<Summary[]> {
-  const systems = (await systemNames()).map((name) => summariesOf(kube, name, clusterRef));
-  // One folder whose files are wrong must not hide the others.
-  const folders = (await knownFolders(clusterRef.home)).map((folder) =>
-    summariesOf(kube, folder, clusterRef).catch((error: Error) => {
+  const names = [...(await systemNames()), ...(await knownFolders(clusterRef.home))];
+  // A folder whose files are wrong, or a system in several namespaces, must not hide the others.
+  const summaries = names.map((name) =>
+    summariesOf(kube, name, clusterRef).catch((error: Error) => {
       if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
-      process.stderr.write(`${folder} is left out. ${error.message}\n`);
+      process.stderr.write(`${name} is left out. ${error.message}\n`);
       return [];
     }),
   );
   const shown = new Set<string>();
-  return (await Promise.all([...systems, ...folders])).flat().filter(({ pods }) => {
+  return (await Promise.all(summaries)).flat().filter(({ pods }) => {
     const before = shown.size;
     for (const { namespace, name } of pods) shown.add(`${namespace}/${name}`);
     return shown.size > before;

@@ -1,19 +1,27 @@
 import { applyAll } from "../apply.ts";
+import { waitForFirstBackup } from "../backups/first-backup.ts";
+import { type AgentPlan, applyAgent, planAgent, prepareFiles, removeAgent } from "../backups/install.ts";
+import { urlOf } from "../backups/settings.ts";
+import type { SetupFlags } from "../backups/setup.ts";
+import type { BackupStatus } from "../backups/status.ts";
 import { connect } from "../connect.ts";
 import { ensureDaemon } from "../daemon-control.ts";
-import { planDeployment } from "../deployment.ts";
+import { namespaceOf, planDeployment } from "../deployment.ts";
 import { inspectCapacity, inspectImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
+import { usageError } from "../errors.ts";
 import { createMissing } from "../generated-manifests.ts";
 import { rememberFolder } from "../known-folders.ts";
+import { contextMismatch } from "../namespaces/choose.ts";
 import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
+import { refuseDowngrade } from "../releases.ts";
 import { withShards } from "../shards.ts";
 import { summarize, summaryText } from "../summary.ts";
-import { findSystem } from "../systems.ts";
+import { findSystem, type System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
-import type { CommandContext } from "./types.ts";
+import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
  * Starts a system, either on the cluster of `--context` or on the embedded cluster, which is started if necessary. Then
@@ -23,6 +31,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const { home, context, options, output } = call;
   const timeoutMs = timeoutOption(options.timeout, 300);
   const system = await findSystem(name, options.variant as string | undefined);
+  const backupFlags = backupFlagsOf(system, options);
   const startedAt = performance.now();
   const isEmbedded = context === undefined;
   const title = isEmbedded ? "Cluster on this machine" : `Cluster of context ${context}`;
@@ -33,25 +42,49 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   });
   using kube = client;
   const deployment = await withShards(await planDeployment(kube, system));
+  const mismatch = contextMismatch(kube, system, namespaceOf(deployment));
+  if (mismatch) process.stderr.write(`${mismatch}\n`);
+  await refuseDowngrade(deployment);
+  const agent = backupFlags === "off" ? undefined : await planAgent(call, deployment, backupFlags);
   const objects = deployment.items.map(({ object }) => object);
   const warnings = [
     ...(daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment)),
     ...(await inspectCapacity(deployment)),
   ];
   if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
+  if (agent) for (const note of await prepareFiles(agent)) process.stderr.write(`${note}\n`);
   await rememberFolder(home, system);
   await runStep(`Apply ${system.name}`, async (report) => {
     await createMissing(deployment, call, report);
     await applyAll(deployment, report);
   });
-  const summary = await runStep("Wait until it serves", (report) =>
+  if (backupFlags === "off") await runStep("Remove the backup agent; its backups stay", () => removeAgent(deployment));
+  const serving = await runStep("Wait until it serves", (report) =>
     waitUntilServing(deployment, () => summarize(deployment, call), { timeoutMs, report, isEmbedded }),
   );
+  const summary = agent ? { ...serving, backups: await startBackups(agent, timeoutMs) } : serving;
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   // Pods of manifests without settings are shown by namespace.
   const folderView = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
   const view = system.folder === undefined ? system.name : folderView;
-  const dashboardUrl = daemon?.dashboard;
+  // The cluster's own dashboard shows each system in the namespace of its manifests.
+  const dashboardUrl = deployment.move ? undefined : daemon?.dashboard;
   const dashboard = dashboardUrl === undefined ? "" : `\n\nWatch it\n  ${dashboardUrl.replace("#", `?view=${view}#`)}`;
   output.result(summary, () => `\n${summaryText(summary)}${dashboard}\n\nUp after ${seconds} s.`);
 }
+
+function backupFlagsOf({ name, backupAgent }: System, options: OptionValues): SetupFlags | "off" | undefined {
+  const given = Object.keys(options).filter((option) => option.startsWith("backup"));
+  if (given.length === 0) return undefined;
+  if (!backupAgent) throw usageError(`${name} has no backup agent, so the --backup options don't apply.`);
+  if (options.backupTo !== "off") return options as SetupFlags;
+  if (given.length > 1) throw usageError("--backup-to off takes no other --backup option. Nothing was changed.");
+  return "off";
+}
+
+/** This comes after the members serve, so that a new agent never meets members of an older release. */
+const startBackups = (agent: AgentPlan, timeoutMs: number): Promise<BackupStatus> =>
+  runStep(`Back up to ${urlOf(agent.settings)}`, async (report) => {
+    await applyAgent(agent, report);
+    return waitForFirstBackup(agent, { timeoutMs, report });
+  });

@@ -3,8 +3,10 @@ import { selects } from "@coracle/drill";
 import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
+import type { BackupStatus } from "../backups/status.ts";
 import { type Details, detailCellsOf } from "../details.ts";
 import type { FaultReport } from "../faults.ts";
+import { type DataStatus, dataReason } from "../integrity/status.ts";
 import type { Roles } from "../roles.ts";
 import { summarizePod } from "../summary.ts";
 import type { System } from "../systems.ts";
@@ -16,6 +18,9 @@ import type { FaultRow, PodRow } from "./protocol.ts";
 export interface PodReports {
   readonly roles: Roles;
   readonly details: ReadonlyMap<string, Details>;
+  /** Only of pods that are not ready. */
+  readonly data?: readonly DataStatus[];
+  readonly backups?: BackupStatus | undefined;
   readonly shards?: ShardsReport | undefined;
 }
 
@@ -29,7 +34,7 @@ export function podRow(
   const { role, details: rule } = system ?? {};
   const titles = Object.keys(rule?.columns ?? {});
   const cells = rule ? detailCellsOf(rule, details) : [];
-  const why = whyNotReady(pod) ?? (line.ready ? undefined : phase);
+  const why = whyNotReady(pod, dataReason(reports.data ?? [], pod)) ?? (line.ready ? undefined : phase);
   return {
     ...line,
     ...(why !== undefined && { why }),

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, contextFlag, coracleCommand, quoted } from "../hints.ts";
+import { type ClusterRef, coracleCommand, quoted, targetFlags } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
@@ -29,7 +29,7 @@ export async function drillChoice(system: System, clusterRef: ClusterRef): Promi
         .filter((name) => (name !== "heavy" || plugin.heavy) && (name !== "reshard" || plugin.shards))
         .map((name) => ({ name, summary: faults[name].summary }));
   const words = [coracleCommand(clusterRef.home), ...drillArguments(quoted(system.name), "{fault}")];
-  return { faults: availableFaults, command: `${words.join(" ")}${contextFlag(clusterRef.context)}` };
+  return { faults: availableFaults, command: `${words.join(" ")}${targetFlags(clusterRef)}` };
 }
 
 export class DrillLauncher {
@@ -47,8 +47,9 @@ export class DrillLauncher {
   /** Throws CliError if a drill that was started here is still running. */
   start(system: string, fault: string): void {
     if (this.#child) throw new CliError("A drill is running already. Stop it first.");
-    const { home, context } = this.#clusterRef;
+    const { home, context, namespace } = this.#clusterRef;
     const cluster = context === undefined ? [] : ["--context", context];
+    if (namespace !== undefined) cluster.push("--namespace", namespace);
     const child = spawn(process.execPath, [program, ...drillArguments(system, fault), ...cluster], {
       stdio: "ignore",
       // Ctrl-C in a terminal reaches all processes of a group. The drill must only get the signal from `stop`.

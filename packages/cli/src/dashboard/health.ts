@@ -1,5 +1,6 @@
 /** Summarises a system's health in one sentence, for the dashboard. Pure. */
 import type { ShardsReport } from "@coracle/drill/shards";
+import { type BackupStatus, backupLines } from "../backups/status.ts";
 import type { Health, PodRow } from "./protocol.ts";
 
 /** `wanted`: how many pods there should be. */
@@ -21,6 +22,14 @@ export function healthOf(
   if (unready.length > 0) return { state: "waiting", text: `${unreadyText(unready)}${sentenceEnd}` };
   if (pods.length < wanted) return { state: "waiting", text: `${countText(pods.length, wanted)}${sentenceEnd}` };
   return { state: "well", text: `${allText(pods.length)}${sentenceEnd}` };
+}
+
+export function backupHealthOf(status: BackupStatus): Health {
+  const text = backupLines(status)
+    .map((line) => line.trim())
+    .join(". ");
+  if ("problem" in status) return { state: "ill", text };
+  return { state: status.state === "restorable" ? "well" : "waiting", text };
 }
 
 function shardsProblem({ slotsUnavailable, slotsLeft, shards, problems }: ShardsReport): Health | undefined {

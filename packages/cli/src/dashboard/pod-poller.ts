@@ -1,8 +1,13 @@
-/** Polls pods for their roles, details and shards while the dashboard shows them. `access` is how to reach them. */
+/** Polls pods for their roles, details, shards and backups while the dashboard shows them. `access` is how to reach them. */
+
+import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { backupStatusOf } from "../backups/status.ts";
+import { dataPodsOf } from "../data-pods.ts";
 import type { SystemDeployment } from "../deployment.ts";
 import { type ClusterAccess, detailsOf } from "../details.ts";
 import type { ClusterRef } from "../hints.ts";
+import { dataStatusOf } from "../integrity/status.ts";
 import { rolesOf } from "../roles.ts";
 import { shardsOf } from "../shards.ts";
 import type { PodReports } from "./cards.ts";
@@ -62,14 +67,20 @@ export class PodPoller {
     this.#isPolling = true;
     const begun = performance.now();
     const pods = this.#pods();
+    const unready = pods.filter((pod) => !isPodReady(pod));
     const reports = await Promise.all([
       rolesOf(this.#deployment, pods, this.#access),
       detailsOf(this.#deployment.system.details, pods, this.#access),
       shardsOf(this.#deployment, pods),
+      backupStatusOf(this.#deployment),
+      dataStatusOf(this.#deployment.kube, dataPodsOf(this.#deployment.system.integrity, unready)),
     ]).catch(() => undefined);
     this.#isPolling = false;
     if (this.#isStopped) return;
-    if (reports) this.#onReports({ roles: reports[0], details: reports[1], shards: reports[2] });
+    if (reports) {
+      const [roles, details, shards, backups, data] = reports;
+      this.#onReports({ roles, details, shards, backups, data });
+    }
     this.#schedule(Math.min(MAX_MS, Math.max(MIN_MS, PAUSE_FACTOR * (performance.now() - begun))));
   }
 }

@@ -17,6 +17,8 @@ export interface SingleRows {
   readonly view: string;
   readonly groups: readonly GroupRow[];
   readonly health: Health;
+  /** Only for systems that can be backed up. */
+  readonly backups: Health;
   readonly actions: readonly ActionRow[];
   readonly drills: DrillChoice;
   /** The drill that is running, or else the last one. */

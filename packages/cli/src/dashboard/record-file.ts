@@ -3,5 +3,7 @@ import { join } from "node:path";
 import type { ClusterRef } from "../hints.ts";
 import type { System } from "../systems.ts";
 
-export const recordFile = ({ home, context }: ClusterRef, { name, folder = name }: System): string =>
-  join(home.dir, "drills", "live", `${encodeURIComponent(`${folder} ${context ?? ""}`.trim())}.jsonl`);
+export function recordFile({ home, context, namespace }: ClusterRef, { name, folder = name }: System): string {
+  const key = [folder, context, namespace].join(" ").trim();
+  return join(home.dir, "drills", "live", `${encodeURIComponent(key)}.jsonl`);
+}

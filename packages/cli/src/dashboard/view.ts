@@ -13,7 +13,7 @@ import { drillChoice } from "./drill-launcher.ts";
 import { DrillRecordWatcher } from "./drill-record-watcher.ts";
 import { eventLine, isAbout, timeOf } from "./events.ts";
 import type { Group } from "./groups.ts";
-import { healthOf } from "./health.ts";
+import { backupHealthOf, healthOf } from "./health.ts";
 import { Logs } from "./logs.ts";
 import { PageFeed } from "./page-feed.ts";
 import { PodPoller } from "./pod-poller.ts";
@@ -146,6 +146,7 @@ export class View {
       this.#reports.shards,
     );
     const rows: Record<string, unknown> = { health: problem ? { state: "ill", text: problem } : health };
+    if (this.#reports.backups) rows.backups = backupHealthOf(this.#reports.backups);
     for (const pod of pods) rows[`pod/${pod.namespace}/${pod.name}`] = pod;
     for (const fault of faults) rows[`fault/${fault.name}`] = fault;
     // A row that is set to null is removed from the pages.

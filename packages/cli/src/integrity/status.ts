@@ -6,18 +6,24 @@ import { getFromPod } from "../metrics.ts";
 
 /** Only `member` is set if the pod did not answer. */
 export type DataStatus = Pick<IntegrityReport, "member"> &
-  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair">>;
+  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings">>;
 
 export const dataStatusOf = (kube: KubeClient, pods: readonly DataPod[]): Promise<DataStatus[]> =>
   Promise.all(
     pods.map(async ({ pod, port }) => {
       const answer = await getFromPod(kube, pod, port, INTEGRITY_PATH).catch(() => undefined);
-      const { problem, intactAgoMs, repairs, lastRepair } = (answer ?? {}) as IntegrityReport;
-      return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair };
+      const { problem, intactAgoMs, repairs, lastRepair, warnings } = (answer ?? {}) as IntegrityReport;
+      return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair, warnings };
     }),
   );
 
 const STATES = { damaged: "is damaged", repairing: "is repairing itself", diverged: "reports that members differ" };
+
+/** Why a running member is not ready, if its data is the cause. */
+export function dataReason(members: readonly DataStatus[], pod: DataPod["pod"]): string | undefined {
+  const problem = members.find(({ member }) => member === nameOf(pod))?.problem;
+  return problem && `${STATES[problem.state]}: ${problem.file}`;
+}
 
 export function dataLines(members: readonly DataStatus[]): string[] {
   const details = members.flatMap(({ member, problem, lastRepair }) => {
@@ -26,7 +32,8 @@ export function dataLines(members: readonly DataStatus[]): string[] {
       ? `  ${member} repaired itself at ${lastRepair.finishedAt}: ${lastRepair.file}: ${lastRepair.problem}`
       : [];
   });
-  return [`Data: ${headline(members)}`, ...details];
+  const notes = members.flatMap(({ member, warnings = [] }) => warnings.map((text) => `  ${member}: ${text}`));
+  return [`Data: ${headline(members)}`, ...details, ...notes];
 }
 
 function headline(members: readonly DataStatus[]): string {
@@ -43,7 +50,7 @@ function headline(members: readonly DataStatus[]): string {
   return silent.length === 0 ? found : `${found}; no report from ${silent.join(", ")}`;
 }
 
-function ageText(ms: number): string {
+export function ageText(ms: number): string {
   if (ms < 120_000) return `${Math.ceil(ms / 1000)} s`;
   return ms < 7_200_000 ? `${Math.ceil(ms / 60_000)} min` : `${Math.ceil(ms / 3_600_000)} h`;
 }

@@ -1,22 +1,17 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, it } from "vitest";
-import { folderBackups } from "../src/commands/backup-folders.ts";
-import { tempDir } from "./temp-dir.ts";
-
-const MODULE = `import { mkdirSync } from "node:fs";
-export async function save({ name }, { parent }) {
-  const folder = parent + "/" + name;
-  mkdirSync(folder, { recursive: true });
-  return { folder };
-}`;
+import { findLocalBackup, recordOrigin } from "../../src/backups/folders.ts";
+import { tempDir } from "../temp-dir.ts";
 
 async function openBackups() {
   const dir = tempDir();
-  const backup = join(dir, "backup.mjs");
-  writeFileSync(backup, MODULE);
-  const { save, find } = await folderBackups({ name: "shop", backup }, { dir }, {});
-  return { dir, save, find: async (from, origin) => basename((await find(from, origin)).name) };
+  const save = async ({ name }, origin) => {
+    mkdirSync(join(dir, "backups", name), { recursive: true });
+    await recordOrigin(join(dir, "backups"), { folder: name }, origin);
+  };
+  const find = async (from, origin) => basename(await findLocalBackup({ dir }, { name: "shop" }, from, origin));
+  return { dir, save, find };
 }
 
 it("restore takes another cluster's backup only by its name", async () => {

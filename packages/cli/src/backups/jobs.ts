@@ -1,17 +1,14 @@
 /** Backs up and restores with Jobs made from the system's own CronJob, whose pods can reach the backup volume. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { BackupContext } from "@coracle/drill";
+import type { BackupContext } from "@coracle/backup";
 import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
-import { CliError, usageError } from "../errors.ts";
-import { readLog, trueCondition } from "../objects.ts";
-import { timeoutOption } from "../options.ts";
+import { CliError } from "../errors.ts";
+import { ignoring, readLog, trueCondition } from "../objects.ts";
 import type { System } from "../systems.ts";
-import type { Backups } from "./backup.ts";
-import type { OptionValues } from "./types.ts";
 
-const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
+export const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
 /** A running job's log is read once per this many polls. */
@@ -19,51 +16,50 @@ const POLLS_PER_READ = 10;
 /** A job's lines that say how far it has got. They are shown while it runs, and are no part of its result. */
 const PROGRESS = /^progress: (.*)\n?/gm;
 
-interface BackupTask {
-  readonly title: string;
-  readonly verb: "backup" | "restore";
-  /** Only for a restore: the name of the backup. */
-  readonly from?: string;
+/** How long a job stays if the command that made it was interrupted. */
+const TTL_SECONDS = 600;
+
+type BackupTask = { readonly verb: "backup" } | { readonly verb: "restore"; readonly from: string };
+
+/** `flags` are added to the program's arguments. */
+export async function runBackupJob(context: BackupContext, system: System, task: BackupTask, flags: readonly string[]) {
+  const { kube, namespace, timeoutMs = 600_000 } = context;
+  const rule = system.restore as NonNullable<System["restore"]>;
+  const cronJob = await kube.get(cronJobs, rule.cronJob, { namespace });
+  const job = jobFrom(cronJob, task.verb, (own) => [
+    ...(task.verb === "backup" ? own : [...rule.args, "--from", task.from]),
+    ...flags,
+  ]);
+  const name = nameOf(await kube.create(jobs, job, { namespace }));
+  context.log(`job/${name}`);
+  const log = await outcomeOf(context, name, timeoutMs).finally(() =>
+    deleteFinished(context, rule.cronJob, name).catch((error: Error) =>
+      context.log(`job/${name} stays: ${error.message}`),
+    ),
+  );
+  const title = task.verb === "backup" ? `Back up ${system.name}` : `Restore ${system.name} from ${task.from}`;
+  return { system: system.name, title, ...task, log, text: log };
 }
 
-export function jobBackups({ name, restore: rules }: System, options: OptionValues): Backups {
-  const timeoutMs = timeoutOption(options.timeout, 600);
-  if (!rules) throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
-  if (options.only !== undefined) throw usageError(`${name} can only be restored as a whole. Nothing was changed.`);
-  const backupArgs = options.allowMissingSlots === true ? ["--allow-missing-slots"] : [];
-  const run = async (context: BackupContext, task: BackupTask) => {
-    const { kube, namespace } = context;
-    const cronJob = await kube.get(cronJobs, rules.cronJob, { namespace });
-    const job = jobFrom(cronJob, task, { backup: backupArgs, restore: rules.args });
-    const jobName = nameOf(await kube.create(jobs, job, { namespace }));
-    context.log(`job/${jobName}`);
-    const log = await outcomeOf(context, jobName, timeoutMs);
-    return { system: name, ...task, log, text: log };
-  };
-  return {
-    save: (context) => run(context, { title: `Back up ${name}`, verb: "backup" }),
-    // The name can't be checked here: only the job sees the volume with the backups.
-    find: async (from) => ({
-      name: from,
-      restore: (context) => run(context, { title: `Restore ${name} from ${from}`, verb: "restore", from }),
-    }),
-  };
+/** Even a finished pod keeps its PVC from being deleted. Jobs without a TTL were left by an earlier release. */
+async function deleteFinished({ kube, namespace }: BackupContext, cronJob: string, own: string): Promise<void> {
+  const isLeftOver = ({ metadata, spec }: Job): boolean =>
+    [`${cronJob}-backup-`, `${cronJob}-restore-`].includes(metadata?.generateName ?? "") &&
+    spec?.ttlSecondsAfterFinished === undefined;
+  for (const job of (await kube.list(jobs, { namespace })).items) {
+    const isFinished = trueCondition(job, "Complete") ?? trueCondition(job, "Failed");
+    if (isFinished && (nameOf(job) === own || isLeftOver(job)))
+      await kube.delete(jobs, nameOf(job), { namespace, propagation: "Background" }).catch(ignoring("not-found"));
+  }
 }
 
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */
-function jobFrom(
-  { metadata, spec }: CronJob,
-  { verb, from }: BackupTask,
-  argsByVerb: Record<BackupTask["verb"], readonly string[]>,
-): Job {
+function jobFrom({ metadata, spec }: CronJob, verb: string, argsOf: (own: readonly string[]) => string[]): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;
   const [container, ...others] = pod?.containers ?? [];
   if (!pod || !container) throw new CliError(`cronjob/${metadata?.name} has no container.`);
-  const args =
-    verb === "backup"
-      ? [...(container.args ?? []), ...argsByVerb.backup]
-      : [...argsByVerb.restore, ...(from === undefined ? [] : ["--from", from])];
+  const args = argsOf(container.args ?? []);
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -71,6 +67,7 @@ function jobFrom(
     spec: {
       ...rest,
       backoffLimit: 0,
+      ttlSecondsAfterFinished: TTL_SECONDS,
       template: {
         metadata: { labels: { ...template?.metadata?.labels } },
         spec: {

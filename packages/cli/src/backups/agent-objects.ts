@@ -1,0 +1,95 @@
+/** The objects that `up` adds to a system's backup-agent.yaml, and its changes to the Deployment there. Pure. */
+import { createHash } from "node:crypto";
+import { fileURLToPath } from "node:url";
+import { defined } from "@coracle/base";
+import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Container, PodTemplateSpec } from "kubernetes-types/core/v1.js";
+import type { Manifest } from "../manifests.ts";
+import { parseImage } from "../releases.ts";
+import { type AgentSettings, agentName, annotationsOf, MOUNT_PATH } from "./settings.ts";
+
+export interface AgentInputs {
+  readonly system: { readonly name: string };
+  readonly namespace: string;
+  readonly settings: AgentSettings;
+  /** The Secret's `data`. One that is not new is left alone, since another tool may manage it. */
+  readonly secret: { readonly data: Readonly<Record<string, string>>; readonly isNew: boolean };
+  readonly members: readonly Container[];
+}
+
+/** Marks the PV and PVC that stand for a folder of this machine. Its value is the system's name. */
+export const FOLDER_LABEL = "coracle.dev/backup-folder-of";
+
+const hashOf = (value: unknown): string =>
+  createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 12);
+
+/** A volume's path can't be changed, so each folder has its own PV and PVC, both of this name. */
+const folderVolumeName = ({ system, namespace, settings }: AgentInputs): string =>
+  `${system.name}-backups-${hashOf([namespace, settings.folder])}`;
+
+export function agentObjects(manifests: readonly Manifest[], inputs: AgentInputs): Manifest[] {
+  const { system, namespace, settings, secret } = inputs;
+  const metadata = { name: agentName(system), namespace, labels: { app: agentName(system) } };
+  const annotations = annotationsOf(settings);
+  const added = [
+    { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, annotations }, data: settings.variables },
+    ...(secret.isNew ? [{ apiVersion: "v1", kind: "Secret", metadata, data: secret.data }] : []),
+    ...(settings.folder === undefined ? [] : folderVolume(settings.folder, inputs)),
+  ];
+  const own = manifests.map((object) => {
+    const { spec } = object as Deployment;
+    if (object.kind !== "Deployment" || !spec) return object;
+    return { ...object, spec: { ...spec, template: podTemplate(spec.template, inputs) } };
+  });
+  return [...added, ...own];
+}
+
+/** Pod Security forbids `hostPath` in a pod, but not in a PV. */
+function folderVolume(folder: string, inputs: AgentInputs) {
+  const { system, namespace } = inputs;
+  const name = folderVolumeName(inputs);
+  const metadata = { name, labels: { [FOLDER_LABEL]: system.name } };
+  const common = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
+  // Required, but no limit for a folder.
+  const size = { storage: "1Gi" };
+  const volume = {
+    ...common,
+    capacity: size,
+    persistentVolumeReclaimPolicy: "Retain",
+    hostPath: { path: folder, type: "Directory" },
+    claimRef: { name, namespace },
+  };
+  const claim = { ...common, volumeName: name, resources: { requests: size } };
+  return [
+    { apiVersion: "v1", kind: "PersistentVolume", metadata, spec: volume },
+    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, namespace }, spec: claim },
+  ];
+}
+
+function podTemplate({ metadata, spec }: PodTemplateSpec, inputs: AgentInputs): PodTemplateSpec {
+  const { settings, secret, members } = inputs;
+  const name = "destination";
+  const mounts = mountsOf(inputs);
+  const containers = (spec?.containers ?? []).map((container) => {
+    const member = members.find(({ image }) => parseImage(image).name === parseImage(container.image).name);
+    return {
+      ...container,
+      ...defined({ image: member?.image, imagePullPolicy: member?.imagePullPolicy }),
+      volumeMounts: [...(container.volumeMounts ?? []), ...mounts.map(({ mountPath }) => ({ name, mountPath }))],
+    };
+  });
+  const volumes = mounts.map(({ claimName }) => ({ name, persistentVolumeClaim: { claimName } }));
+  // A pod reads its environment once, so other settings need another pod.
+  const checksum = hashOf(Object.entries({ ...settings.variables, ...secret.data }).sort());
+  return {
+    metadata: { ...metadata, annotations: { ...metadata?.annotations, "coracle.dev/settings-checksum": checksum } },
+    spec: { ...spec, containers, volumes: [...(spec?.volumes ?? []), ...volumes] },
+  };
+}
+
+function mountsOf(inputs: AgentInputs): { claimName: string; mountPath: string }[] {
+  const { folder, claim, variables } = inputs.settings;
+  if (claim !== undefined) return [{ claimName: claim, mountPath: fileURLToPath(variables.BACKUP_URL ?? "") }];
+  if (folder === undefined) return [];
+  return [{ claimName: folderVolumeName(inputs), mountPath: MOUNT_PATH }];
+}

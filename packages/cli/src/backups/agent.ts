@@ -1,0 +1,46 @@
+/** Finds a system's backup agent, and asks it how far it is. */
+import type { AgentStatus } from "@coracle/backup/archive";
+import { isPodReady, nameOf, resources } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import { getFromPod } from "../metrics.ts";
+import { ignoring } from "../objects.ts";
+import { whyNotReady } from "../why-not-ready.ts";
+import { type AgentSettings, agentName, asSeenHere, settingsIn } from "./settings.ts";
+
+const HEALTH_PORT = 8080;
+
+export interface Agent {
+  readonly deployment: SystemDeployment;
+  readonly settings: AgentSettings;
+}
+
+/** Undefined if no destination is set. The agent's pod may be down. */
+export async function findAgent(deployment: SystemDeployment): Promise<Agent | undefined> {
+  const { kube, system } = deployment;
+  if (system.backupAgent === undefined) return undefined;
+  const configMap = await kube
+    .get(resources.configMaps, agentName(system), { namespace: namespaceOf(deployment) })
+    .catch(ignoring("not-found"));
+  return configMap && { deployment, settings: settingsIn(configMap) };
+}
+
+/** The user's PVC with the backups, which no command may delete. */
+export const destinationClaimOf = async (deployment: SystemDeployment): Promise<string | undefined> =>
+  (await findAgent(deployment))?.settings.claim;
+
+/** Rejects with the reason if no pod is ready. */
+export async function readyPodOf({ deployment }: Agent): Promise<Pod> {
+  const name = agentName(deployment.system);
+  const selection = { namespace: namespaceOf(deployment), labelSelector: `app=${name}` };
+  const { items } = await deployment.kube.list(resources.pods, selection);
+  const ready = items.find((pod) => isPodReady(pod) && !pod.metadata?.deletionTimestamp);
+  if (ready) return ready;
+  throw new CliError(items[0] ? `${nameOf(items[0])} ${whyNotReady(items[0])}` : `${name} has no pod`);
+}
+
+export async function askAgent(agent: Agent): Promise<AgentStatus> {
+  const answer = await getFromPod(agent.deployment.kube, await readyPodOf(agent), HEALTH_PORT, "/backups");
+  return JSON.parse(asSeenHere(agent.settings, JSON.stringify(answer))) as AgentStatus;
+}

@@ -1,0 +1,75 @@
+/** Reads a destination from this machine, without a cluster. */
+import { rmSync } from "node:fs";
+import { mkdir, mkdtemp } from "node:fs/promises";
+import { constants } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { type BackupSystem, parseIdentities } from "@coracle/backup/archive";
+import { readText } from "@coracle/base/text";
+import { CliError, usageError } from "../errors.ts";
+import type { Home } from "../home.ts";
+import { timeoutOption } from "../options.ts";
+import type { System } from "../systems.ts";
+
+/** Which backup of a destination is meant, and the private keys that open it. */
+export interface Selection {
+  readonly store?: string;
+  readonly shard?: number;
+  readonly toTimeMs?: number;
+  readonly identities?: readonly string[];
+}
+
+export async function backupSystemOf({ name, backup }: System): Promise<BackupSystem> {
+  const module: { backupSystem?: BackupSystem } = backup ? await import(pathToFileURL(backup).href) : {};
+  if (module.backupSystem) return module.backupSystem;
+  throw usageError(`${name} has no scheduled backups. Nothing was changed.`);
+}
+
+/** The text of the file that `--backup-key` names. Undefined if there is no such file. */
+export async function readKeyFile(file: string): Promise<string | undefined> {
+  if (/AGE-SECRET-KEY-|^age1\w{50,}$|^-?$/.test(file))
+    throw usageError("--backup-key takes the name of a file, not the key itself. Nothing was changed.");
+  return readText(file).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === "ENOENT") return undefined;
+    throw usageError(`The backup key ${file} can't be read: ${cause.message}. Nothing was changed.`);
+  });
+}
+
+export async function readIdentities(file: string | undefined): Promise<readonly string[] | undefined> {
+  if (file === undefined) return undefined;
+  const text = await readKeyFile(file);
+  if (text === undefined) throw usageError(`The backup key ${file} does not exist. Nothing was changed.`);
+  return parseIdentities(text, file);
+}
+
+/** A transfer takes as long as the data needs, so it has a limit only if the user sets one. */
+export const transferTimeout = (option: string | boolean | undefined): number | undefined =>
+  option === undefined ? undefined : timeoutOption(option, 0);
+
+export async function withinTimeout<T>(
+  timeoutMs: number | undefined,
+  run: (signal: AbortSignal) => Promise<T>,
+  outcome = "Nothing was changed.",
+): Promise<T> {
+  if (timeoutMs === undefined) return run(new AbortController().signal);
+  const signal = AbortSignal.timeout(timeoutMs);
+  return run(signal).catch((cause: unknown) => {
+    if (!signal.aborted) throw cause;
+    throw new CliError(`The step did not end within ${timeoutMs / 1000} s (--timeout). ${outcome}`, { cause });
+  });
+}
+
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+/**
+ * A private folder that is removed when the command ends, also by a signal: it holds decrypted data. It is in the home
+ * folder, since /tmp is often too small.
+ */
+export async function scratchFolder({ dir }: Pick<Home, "dir">): Promise<string> {
+  const parent = join(dir, "scratch");
+  await mkdir(parent, { recursive: true, mode: 0o700 });
+  const folder = await mkdtemp(join(parent, "restore-"));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+  for (const signal of STOP_SIGNALS) process.on(signal, () => process.exit(128 + constants.signals[signal]));
+  return folder;
+}

@@ -1,0 +1,184 @@
+/** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
+import { basename, join } from "node:path";
+import type { BackupContext, BackupModule, BackupResult, Loss } from "@coracle/backup";
+import { type FetchResult, fetchBackup, openDestination, type restoreBackup } from "@coracle/backup/archive";
+import { backupModuleOf, originOf } from "../backup-context.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import type { ClusterRef } from "../hints.ts";
+import { findLosses } from "../losses/find.ts";
+import { type Agent, askAgent, findAgent } from "./agent.ts";
+import { fetchFromAgent, runInAgent } from "./agent-command.ts";
+import { backupSystemOf, scratchFolder, withinTimeout } from "./archive.ts";
+import { findLocalBackup } from "./folders.ts";
+import { runBackupJob } from "./jobs.ts";
+import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
+import { urlOf } from "./settings.ts";
+
+/** Runs part of a command under a title, below which its progress is shown. */
+export type RunStep = <T>(title: string, run: (context: BackupContext) => Promise<T>) => Promise<T>;
+
+export interface RestoreInputs extends RestoreRequest {
+  readonly clusterRef: ClusterRef;
+  readonly deployment: SystemDeployment;
+  readonly step: RunStep;
+}
+
+/** Where the replaced data is, and the options of `coracle restore` that bring it back. */
+export interface Replaced {
+  readonly location: string;
+  readonly args: readonly string[];
+}
+
+export interface RestorePlan {
+  readonly name: string;
+  /** What the check has found. */
+  readonly findings: readonly string[];
+  /** Undefined if they can't be known beforehand. */
+  readonly losses?: readonly Loss[];
+  /** Whether `run` keeps what it replaces, so that no copy is needed on this machine. */
+  readonly keepsReplaced?: boolean;
+  run(context: BackupContext): Promise<{ readonly result: BackupResult; readonly replaced?: Replaced }>;
+}
+
+const CHECK_TITLE = "Check the backup";
+
+const planners: Record<RestoreSource, (inputs: RestoreInputs) => Promise<RestorePlan>> = {
+  local: planLocal,
+  job: planJob,
+  url: planUrl,
+  agent: planWithAgent,
+};
+
+export const planRestore = (inputs: RestoreInputs): Promise<RestorePlan> => planners[inputs.source](inputs);
+
+async function planLocal(inputs: RestoreInputs): Promise<RestorePlan> {
+  const { clusterRef, deployment, from } = inputs;
+  const origin = await originOf(clusterRef, namespaceOf(deployment));
+  return planFolder(inputs, await findLocalBackup(clusterRef.home, deployment.system, from, origin));
+}
+
+async function planFolder(inputs: RestoreInputs, folder: string): Promise<RestorePlan> {
+  const { deployment, step, only, selection, isForced } = inputs;
+  const module = (await backupModuleOf(deployment.system)) as BackupModule;
+  const options = { folder, only, shard: selection.shard, isForced };
+  return {
+    name: folder,
+    findings: [],
+    losses: await step(CHECK_TITLE, (context) => findLosses(deployment, context, { kind: "restore", ...options })),
+    run: async (context) => ({ result: await module.restore(context, options) }),
+  };
+}
+
+async function planUrl(inputs: RestoreInputs): Promise<RestorePlan> {
+  const system = await backupSystemOf(inputs.deployment.system);
+  using destination = await openDestination(inputs.from);
+  return await planRebuilt(inputs, destination.url, ({ log }, target) =>
+    fetchBackup(system, { ...inputs.selection, ...target, destination, log }),
+  );
+}
+
+type Fetch = (
+  context: BackupContext,
+  target: { readonly folder: string; readonly scratch: string; readonly signal: AbortSignal },
+) => Promise<FetchResult>;
+
+async function planRebuilt(inputs: RestoreInputs, url: string, fetch: Fetch): Promise<RestorePlan> {
+  const scratch = await scratchFolder(inputs.clusterRef.home);
+  const folder = join(scratch, "backup");
+  const fetched = await inputs.step(`Fetch the backup from ${url}`, (context) =>
+    withinTimeout(inputs.timeoutMs, (signal) => fetch(context, { folder, scratch, signal })),
+  );
+  const plan = await planFolder(inputs, folder);
+  const { store, timeMs } = fetched;
+  return {
+    ...plan,
+    name: momentIn(url, timeMs),
+    findings: findingsOf(fetched),
+    run: async (context) => ({ result: { store, timeMs, ...(await plan.run(context)).result } }),
+  };
+}
+
+const momentIn = (url: string, timeMs: number | undefined): string =>
+  timeMs === undefined ? url : `${url} as of ${new Date(timeMs).toISOString()}`;
+
+const findingsOf = ({ store, summary, warnings }: FetchResult): string[] => [`Store ${store}: ${summary}`, ...warnings];
+
+async function planWithAgent(inputs: RestoreInputs): Promise<RestorePlan> {
+  const { deployment, selection, only, isForced } = inputs;
+  const agent = await findAgent(deployment);
+  if (!agent)
+    throw new CliError(
+      `${deployment.system.name} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
+    );
+  // Only the module knows --only and --force.
+  if ((await backupSystemOf(deployment.system)).load && only === undefined && !isForced)
+    return planInPod(inputs, agent);
+  return planRebuilt(inputs, urlOf(agent.settings), (context, { folder, signal }) =>
+    fetchFromAgent({ ...selection, agent, context, signal }, folder),
+  );
+}
+
+/** The data stays in the cluster. The restore makes its own checks, so a rehearsal is only for a user who decides. */
+async function planInPod(inputs: RestoreInputs, agent: Agent): Promise<RestorePlan> {
+  const { deployment, step, timeoutMs, isDryRun, isConfirmed } = inputs;
+  const rehearse = (context: BackupContext) =>
+    withinTimeout(timeoutMs, (signal) =>
+      runInAgent<FetchResult>({ ...inputs.selection, agent, context, signal }, "restore", "--dry-run"),
+    );
+  const checked = isDryRun || !isConfirmed ? await step(CHECK_TITLE, rehearse) : undefined;
+  // The newest moment moves on while the user reads.
+  const selection = { ...inputs.selection, ...(checked && { store: checked.store, toTimeMs: checked.timeMs }) };
+  // An agent that fails, for example at a lost shard or a full bucket, can't archive the present data.
+  const status = await askAgent(agent).catch(() => undefined);
+  const keepsReplaced = !inputs.skipsBackup && status?.state === "ok";
+  const scope = selection.shard === undefined ? deployment.system.name : `shard ${selection.shard}`;
+  return {
+    name: momentIn(urlOf(agent.settings), selection.toTimeMs),
+    findings: checked ? findingsOf(checked) : [],
+    losses: [{ kind: "data", text: `All that ${scope} holds now is replaced.` }],
+    keepsReplaced,
+    async run(context) {
+      await prepare(inputs, context);
+      const args = ["restore", "--yes", ...(keepsReplaced ? [] : ["--no-backup"])];
+      const load = (signal: AbortSignal) => runInAgent<Loaded>({ ...selection, agent, context, signal }, ...args);
+      const { undo, ...loaded } = await withinTimeout(timeoutMs, load, "The restore may go on in the agent's pod.");
+      // Its own text would advise a command for the pod.
+      const result = { ...loaded, text: [loaded.summary, ...loaded.warnings].join("\n") };
+      return { result, ...(undo && { replaced: archivedAt(undo) }) };
+    },
+  };
+}
+
+type Loaded = Awaited<ReturnType<typeof restoreBackup>>;
+
+const archivedAt = ({ url, store, timeMs }: NonNullable<Loaded["undo"]>): Replaced => ({
+  location: `${url}, until its retention ends`,
+  args: ["--store", store, "--to-time", new Date(timeMs).toISOString()],
+});
+
+/** Only a Job sees the volume with the backups. It checks the backup itself, and saves what it replaces beside it. */
+async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
+  const { deployment, step, from, selection, isForced, isDryRun } = inputs;
+  const flags = [
+    ...(selection.shard === undefined ? [] : ["--shard", String(selection.shard)]),
+    ...(isForced ? ["--force"] : []),
+    ...(isDryRun ? ["--dry-run"] : []),
+  ];
+  const runJob = (context: BackupContext) => runBackupJob(context, deployment.system, { verb: "restore", from }, flags);
+  return {
+    name: from,
+    keepsReplaced: true,
+    findings: isDryRun ? [(await step(CHECK_TITLE, runJob)).text] : [],
+    async run(context) {
+      await prepare(inputs, context);
+      const result = await runJob(context);
+      const [, file] = /^What was there before: (.+)$/m.exec(result.text) ?? [];
+      return { result, ...(file && { replaced: { location: "the backup volume", args: ["--from", basename(file)] } }) };
+    },
+  };
+}
+
+async function prepare({ deployment, selection, isForced }: RestoreInputs, context: BackupContext): Promise<void> {
+  await (await backupModuleOf(deployment.system))?.prepareRestore?.(context, { shard: selection.shard, isForced });
+}

@@ -1,0 +1,43 @@
+/** The backup agent's settings, and the ConfigMap that keeps them from one `up` to the next. Pure. */
+import { pathToFileURL } from "node:url";
+import { defined } from "@coracle/base";
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
+
+export interface AgentSettings {
+  /** The agent's environment: `BACKUP_URL`, as its pod sees it, and the others. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** The folder of this machine that the agent sees as `MOUNT_PATH`. */
+  readonly folder?: string | undefined;
+  /** The user's PVC, which is mounted at the URL's path. */
+  readonly claim?: string | undefined;
+}
+
+export const MOUNT_PATH = "/backups";
+export const MOUNT_URL = `file://${MOUNT_PATH}`;
+/** How pods of the embedded cluster reach this machine's 127.0.0.1. */
+export const HOST_NAME = "host.coracle.internal";
+
+const FOLDER_ANNOTATION = "coracle.dev/backup-folder";
+const CLAIM_ANNOTATION = "coracle.dev/backup-claim";
+
+/** The name of the agent's Deployment, ConfigMap and Secret, and its label `app`. */
+export const agentName = (system: { readonly name: string }): string => `${system.name}-backup-agent`;
+
+export function settingsIn({ metadata, data = {} }: ConfigMap): AgentSettings {
+  // Somebody may have edited the URL, and left the annotations.
+  const annotations = data.BACKUP_URL?.startsWith("file:") ? metadata?.annotations : undefined;
+  return { variables: data, folder: annotations?.[FOLDER_ANNOTATION], claim: annotations?.[CLAIM_ANNOTATION] };
+}
+
+export const annotationsOf = ({ folder, claim }: AgentSettings): Record<string, string> =>
+  defined({ [FOLDER_ANNOTATION]: folder, [CLAIM_ANNOTATION]: claim });
+
+/** Replaces the pod's names for the destination by those that work on this machine. */
+export function asSeenHere({ folder }: AgentSettings, text: string): string {
+  if (folder === undefined) return text.replaceAll(HOST_NAME, "127.0.0.1");
+  return text
+    .replaceAll(MOUNT_URL, () => pathToFileURL(folder).href)
+    .replaceAll(`folder ${MOUNT_PATH} `, () => `folder ${encodeURI(folder)} `);
+}
+
+export const urlOf = (settings: AgentSettings): string => asSeenHere(settings, settings.variables.BACKUP_URL ?? "");

@@ -1,0 +1,134 @@
+/** Checks the `--backup-*` options of `up`, and merges them with the installed settings. Changes nothing. */
+import { resolve } from "node:path";
+import { isBackupError } from "@coracle/backup";
+import {
+  checkEncryption,
+  checkSchedule,
+  generateKeyFile,
+  openDestination,
+  parseDestination,
+  parseRecipients,
+  parseRetention,
+} from "@coracle/backup/archive";
+import { defined } from "@coracle/base";
+import { type CliError, usageError } from "../errors.ts";
+import type { System } from "../systems.ts";
+import { backupSystemOf, readKeyFile } from "./archive.ts";
+import { type AgentSettings, HOST_NAME, MOUNT_URL, urlOf } from "./settings.ts";
+
+export interface SetupFlags {
+  readonly backupTo?: string;
+  readonly backupKey?: string;
+  readonly backupSchedule?: string;
+  readonly backupRetention?: string;
+  readonly backupClaim?: string;
+}
+
+export interface SetupFacts {
+  readonly installed: AgentSettings | undefined;
+  readonly hasSecret: boolean;
+  /** The embedded cluster's folder. Undefined for another cluster. */
+  readonly clusterDir: string | undefined;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export interface Setup {
+  readonly settings: AgentSettings;
+  /** Replaces the Secret's content. */
+  readonly credentials?: Readonly<Record<string, string>> | undefined;
+  /** A private key that is still to be written. */
+  readonly newKey?: { readonly file: string; readonly text: string } | undefined;
+}
+
+const PROBE_TIMEOUT_MS = 10_000;
+const LOOPBACK_ENDPOINT = /(?<=[?&]endpoint=https?(?::\/\/|%3A%2F%2F))(?:127\.0\.0\.1|localhost)(?![\w.-])/i;
+
+const refusal = (reason: string): CliError => usageError(`${reason} Nothing was changed.`);
+
+export async function checkSetup(system: System, flags: SetupFlags, facts: SetupFacts): Promise<Setup> {
+  const { backupTo, backupKey, backupSchedule, backupRetention, backupClaim } = flags;
+  if (backupSchedule !== undefined) checkSchedule(backupSchedule);
+  if (backupRetention !== undefined) parseRetention(backupRetention);
+  if (backupClaim !== undefined && !backupTo?.startsWith("file:"))
+    throw refusal("--backup-claim needs --backup-to file:///PATH, the path at which the PVC is to be mounted.");
+  const destination = backupTo === undefined ? undefined : destinationOf(backupTo, backupClaim, facts);
+  const base = destination?.settings ?? facts.installed;
+  if (!base) throw refusal(`${system.name} has no destination for backups yet. Name one with --backup-to URL.`);
+  const key = backupKey === undefined ? undefined : await keyIn(backupKey);
+  const variables: Record<string, string> = {
+    ...facts.installed?.variables,
+    ...base.variables,
+    ...defined({
+      BACKUP_SCHEDULE: backupSchedule,
+      BACKUP_RETENTION: backupRetention,
+      BACKUP_RECIPIENTS: key?.recipients.join("\n"),
+    }),
+  };
+  const settings = { ...base, variables };
+  const recipients = variables.BACKUP_RECIPIENTS?.match(/\S+/g) ?? [];
+  checkEncryption(await backupSystemOf(system), parseDestination(urlOf(settings)), recipients);
+  if (destination?.credentials)
+    await probeBucket(system, urlOf(settings), { ...variables, ...destination.credentials });
+  return { settings, credentials: destination?.credentials, newKey: key?.newKey };
+}
+
+function destinationOf(url: string, claim: string | undefined, facts: SetupFacts): Setup {
+  const destination = parseDestination(url);
+  if (destination.kind === "folder") return { settings: folderSettings(destination, claim, facts) };
+  const { env, clusterDir } = facts;
+  // The agent must write where `restore --from URL` will look in this shell.
+  const endpoint = destination.endpoint === undefined && (env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL);
+  const complete = endpoint ? `${url}${url.includes("?") ? "&" : "?"}endpoint=${endpoint}` : url;
+  if (clusterDir === undefined && LOOPBACK_ENDPOINT.test(complete))
+    throw refusal(`Pods can't reach ${complete}, which is on this machine. Name an endpoint that they can reach.`);
+  const variables = {
+    BACKUP_URL: complete.replace(LOOPBACK_ENDPOINT, HOST_NAME),
+    ...defined({ AWS_REGION: env.AWS_REGION || env.AWS_DEFAULT_REGION || undefined }),
+  };
+  return { settings: { variables }, credentials: credentialsIn(facts) };
+}
+
+function folderSettings(
+  { url, path }: { readonly url: string; readonly path: string },
+  namedClaim: string | undefined,
+  { installed, clusterDir }: SetupFacts,
+): AgentSettings {
+  const claim = namedClaim ?? (installed?.variables.BACKUP_URL === url ? installed.claim : undefined);
+  if (claim !== undefined) return { variables: { BACKUP_URL: url }, claim };
+  if (clusterDir === undefined)
+    throw refusal(`Pods can't reach this machine's folders. Use a bucket, or name a PVC with --backup-claim.`);
+  if (`${path}/`.startsWith(`${clusterDir}/`))
+    throw refusal(`${path} would be deleted with the cluster. Choose a folder outside ${clusterDir}.`);
+  return { variables: { BACKUP_URL: MOUNT_URL }, folder: resolve(path) };
+}
+
+/** Undefined if the agent is to go on with its Secret, or to use workload identity. */
+function credentialsIn({ env, hasSecret, clusterDir }: SetupFacts): Setup["credentials"] {
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN } = env;
+  if (AWS_SESSION_TOKEN)
+    throw refusal(
+      "AWS_SESSION_TOKEN is set: these credentials expire, and backups would stop then. Give the agent an access key of its own, or unset all three variables to use workload identity.",
+    );
+  if (AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY) return { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY };
+  if (AWS_ACCESS_KEY_ID || AWS_SECRET_ACCESS_KEY || (clusterDir !== undefined && !hasSecret))
+    throw refusal("Set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, with which the agent is to write the bucket.");
+  return undefined;
+}
+
+async function keyIn(file: string): Promise<Pick<Setup, "newKey"> & { recipients: readonly string[] }> {
+  const existing = await readKeyFile(file);
+  const text = existing ?? (await generateKeyFile());
+  return { recipients: await parseRecipients(text, file), newKey: existing === undefined ? { file, text } : undefined };
+}
+
+/** Finds a wrong name or wrong credentials before they replace settings that work. */
+async function probeBucket(system: System, url: string, env: NodeJS.ProcessEnv): Promise<void> {
+  try {
+    using bucket = await openDestination(url, { env, timeoutMs: PROBE_TIMEOUT_MS });
+    await bucket.folders(`${system.name}/`);
+  } catch (error) {
+    if (!isBackupError(error)) throw error;
+    const mayBeInCluster = url.includes("endpoint=") && !LOOPBACK_ENDPOINT.test(url);
+    if (error.code !== "unavailable" || !mayBeInCluster) throw refusal(error.message);
+  }
+}

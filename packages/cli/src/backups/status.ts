@@ -1,0 +1,62 @@
+/** What `status` and the dashboard say about a system's backups. */
+import type { AgentStatus } from "@coracle/backup/archive";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { ageText } from "../integrity/status.ts";
+import { ignoring } from "../objects.ts";
+import { askAgent, findAgent } from "./agent.ts";
+import { cronJobs } from "./jobs.ts";
+
+export type BackupStatus =
+  /** No destination is set. `inClusterAgeMs` is the age of the last backup that the system's CronJob took. */
+  | { readonly state: "none"; readonly inClusterAgeMs?: number }
+  | { readonly state: "unknown"; readonly problem: string }
+  | { readonly state: "pending"; readonly url: string; readonly problem?: string }
+  | {
+      readonly state: "restorable";
+      readonly url: string;
+      /** The newest restorable moment, in RFC 3339. Its age is measured in the cluster. */
+      readonly restorableAt: string;
+      readonly ageMs: number;
+      readonly problem?: string;
+    };
+
+/** Undefined for a system that can't have an agent. Never rejects. */
+export async function backupStatusOf(deployment: SystemDeployment): Promise<BackupStatus | undefined> {
+  if (deployment.system.backupAgent === undefined) return undefined;
+  try {
+    const agent = await findAgent(deployment);
+    return agent ? statusFrom(await askAgent(agent)) : await statusWithoutAgent(deployment);
+  } catch (error) {
+    return { state: "unknown", problem: (error as Error).message };
+  }
+}
+
+export function statusFrom({ url, nowMs, restorableAtMs, lastError }: AgentStatus): BackupStatus {
+  const common = { url, ...(lastError && { problem: lastError.message }) };
+  if (restorableAtMs === null) return { state: "pending", ...common };
+  const restorableAt = new Date(restorableAtMs).toISOString();
+  return { state: "restorable", restorableAt, ageMs: Math.max(0, nowMs - restorableAtMs), ...common };
+}
+
+async function statusWithoutAgent(deployment: SystemDeployment): Promise<BackupStatus> {
+  const { kube, system } = deployment;
+  const cronJob =
+    system.restore &&
+    (await kube
+      .get(cronJobs, system.restore.cronJob, { namespace: namespaceOf(deployment) })
+      .catch(ignoring("not-found", "forbidden")));
+  const takenAt = cronJob?.status?.lastSuccessfulTime;
+  return { state: "none", ...(takenAt && { inClusterAgeMs: Math.max(0, Date.now() - Date.parse(takenAt)) }) };
+}
+
+export function backupLines(status: BackupStatus): string[] {
+  if (status.state === "unknown") return [`Backups: unknown: ${status.problem}`];
+  if (status.state === "none") {
+    const { inClusterAgeMs: ageMs } = status;
+    const inside = ageMs === undefined ? "" : `; the CronJob's last is ${ageText(ageMs)} old`;
+    return [`Backups: none scheduled outside the cluster (see --backup-to of coracle up)${inside}`];
+  }
+  // An agent that can't read the destination does not know what an earlier one wrote.
+  const reach = status.state === "pending" ? "none confirmed yet" : `restorable up to ${ageText(status.ageMs)} ago`;
+  return [`Backups: ${reach}, in ${status.url}`, ...(status.problem ? [`  The agent fails: ${status.problem}`] : [])];
+}

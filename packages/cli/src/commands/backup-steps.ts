@@ -1,0 +1,41 @@
+/** What `backup`, `backups` and `restore` share. */
+
+import { isKubeError } from "@coracle/kube";
+import { backupContextOf } from "../backup-context.ts";
+import type { RunStep } from "../backups/restore-plan.ts";
+import { getCurrent, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
+import { timeoutOption } from "../options.ts";
+import { runStep } from "../progress.ts";
+import { findSystem, type System } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
+
+export async function findSystemWithBackups(name: string): Promise<System> {
+  const system = await findSystem(name);
+  if (system.backup || system.restore) return system;
+  throw new CliError(`${name} has no backups (coracle.backup or coracle.restore in its package.json).`);
+}
+
+/** Its pods may be down, but a built-in system's StatefulSets must exist. */
+export async function requireInstalled(clusterRef: ClusterRef, deployment: SystemDeployment): Promise<void> {
+  const { name, bin } = deployment.system;
+  if (bin === undefined) return;
+  for (const item of ofKind(deployment, "StatefulSet")) {
+    const isAbsent = await getCurrent(deployment, item).then(
+      () => false,
+      (error) => isKubeError(error, "not-found"),
+    );
+    if (!isAbsent) return;
+  }
+  const command = `${coracleCommand(clusterRef.home)} up ${name}${targetFlags(clusterRef)}`;
+  throw new CliError(
+    `${name} is not up in namespace ${namespaceOf(deployment)}. Nothing was changed. Bring it up first: ${command}`,
+  );
+}
+
+export function stepsOf(call: CommandContext, deployment: SystemDeployment): RunStep {
+  const timeoutMs = timeoutOption(call.options.timeout, 600);
+  return (title, run) =>
+    runStep(title, async (log) => run(await backupContextOf(call, deployment, { log, timeoutMs })));
+}

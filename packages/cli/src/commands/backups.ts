@@ -1,0 +1,104 @@
+/** `coracle backups`: shows what can be restored, or proves it by a restore into a scratch folder. */
+import { join } from "node:path";
+import {
+  type BackupListing,
+  listBackups,
+  openDestination,
+  type VerifyResult,
+  verifyBackups,
+} from "@coracle/backup/archive";
+import { defined } from "@coracle/base";
+import { columns } from "@coracle/base/cli";
+import { findAgent } from "../backups/agent.ts";
+import { runInAgent } from "../backups/agent-command.ts";
+import {
+  backupSystemOf,
+  readIdentities,
+  type Selection,
+  scratchFolder,
+  transferTimeout,
+  withinTimeout,
+} from "../backups/archive.ts";
+import { backupsDir, backupsIn, type LocalBackup } from "../backups/folders.ts";
+import { urlOf } from "../backups/settings.ts";
+import { connect } from "../connect.ts";
+import { runningDaemon } from "../daemon-record.ts";
+import { namespaceOf } from "../deployment.ts";
+import { CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { targetFlags } from "../hints.ts";
+import { runStep } from "../progress.ts";
+import type { System } from "../systems.ts";
+import { findSystemWithBackups, stepsOf } from "./backup-steps.ts";
+import type { CommandContext } from "./types.ts";
+
+interface Query extends Selection {
+  readonly verb: "list" | "verify";
+  readonly signal: AbortSignal;
+}
+
+type Answer = BackupListing | VerifyResult | { readonly url: null; readonly stores: []; readonly text: string };
+
+const TITLES = { list: "Read", verify: "Verify the backups in" };
+
+export async function backups(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { home, options, output } = call;
+  const { from = "agent", store, backupKey } = options as Record<string, string | undefined>;
+  const verb = options.verify === true ? "verify" : "list";
+  const system = await findSystemWithBackups(name);
+  if (backupKey !== undefined && verb === "list")
+    throw usageError("--backup-key is for --verify. Listing backups needs no key.");
+  if (from !== "agent" && targetFlags(call) !== "")
+    throw usageError(`--from reads the destination without a cluster, so leave out${targetFlags(call)}.`);
+  const selection = defined({ store, identities: await readIdentities(backupKey) });
+  const answer = await withinTimeout(transferTimeout(options.timeout), (signal) => {
+    const query: Query = { ...selection, verb, signal };
+    return from === "agent" ? askInstalled(call, system, query) : readDestination(call, system, from, query);
+  });
+  if ("isOk" in answer && !answer.isOk) process.exitCode = 1;
+  if (verb === "verify" || options.from !== undefined) return output.result(answer, () => answer.text);
+  const [local, kept] = [await backupsIn(backupsDir(home), system), await backupsIn(join(home.dir, "kept"), system)];
+  const sections = [
+    answer.text,
+    ...sectionOf("On this machine", local),
+    ...sectionOf("Kept before a restore or a deletion", kept),
+    ...(system.restore ? [`To check the CronJob's newest: coracle restore ${name}${targetFlags(call)} --dry-run`] : []),
+  ];
+  output.result({ system: name, ...answer, local, kept }, () => sections.join("\n\n"));
+}
+
+function sectionOf(title: string, folders: readonly LocalBackup[]): string[] {
+  const rows = folders.map(({ folder, origin }) => [folder, origin]);
+  return rows.length === 0 ? [] : [`${title}\n${columns(rows, { indent: "  " })}`];
+}
+
+async function readDestination(
+  { home }: CommandContext,
+  system: System,
+  url: string,
+  { verb, ...query }: Query,
+): Promise<Answer> {
+  using destination = await openDestination(url);
+  return await runStep<Answer>(`${TITLES[verb]} ${destination.url}`, async (log) => {
+    if (verb === "list") return listBackups(system.name, { ...query, destination });
+    const scratch = await scratchFolder(home);
+    return verifyBackups(await backupSystemOf(system), { ...query, destination, scratch, log });
+  });
+}
+
+async function askInstalled(call: CommandContext, system: System, { verb, ...query }: Query): Promise<Answer> {
+  const without = (reason: string): Answer => {
+    const text = `${reason} To read a destination, add --from URL.`;
+    if (verb === "verify" || query.store !== undefined) throw new CliError(text);
+    return { url: null, stores: [], text };
+  };
+  if (call.context === undefined && !(await runningDaemon(call.home))) return without("No cluster runs here.");
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, system);
+  const agent = await findAgent(deployment);
+  if (!agent) return without(`${system.name} in namespace ${namespaceOf(deployment)} has no backup agent.`);
+  const step = stepsOf(call, deployment);
+  return await step(`${TITLES[verb]} ${urlOf(agent.settings)}`, (context) =>
+    runInAgent<Answer>({ ...query, agent, context }, verb),
+  );
+}

@@ -1,0 +1,118 @@
+/** `coracle restore`: finds and checks the backup, shows what would be lost, asks, keeps a copy, and restores. */
+import { isPodReady } from "@coracle/kube";
+import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from "../backups/restore-plan.ts";
+import { type RestoreFlags, restoreRequestOf } from "../backups/restore-request.ts";
+import { isConfirmed } from "../confirm.ts";
+import { connect } from "../connect.ts";
+import { namespaceOf, podsOf } from "../deployment.ts";
+import { type CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { lossesText, refuseUnsafe } from "../losses/find.ts";
+import { type Kept, keepCopies } from "../losses/keep.ts";
+import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
+import type { CommandContext, OptionValues } from "./types.ts";
+
+const UNCHANGED = "Nothing was changed.";
+
+export async function restore(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const system = await findSystemWithBackups(name);
+  const request = await restoreRequestOf(call.home, system, call.options as RestoreFlags);
+  const { shard } = request.selection;
+  const scope = request.only ?? (shard === undefined ? name : `shard ${shard} of ${name}`);
+  if (!request.isConfirmed && !request.isDryRun && !process.stdin.isTTY) throw notConfirmed(call, name, scope);
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, system, { isDestructive: true });
+  await requireInstalled(call, deployment);
+  const inputs = { ...request, clusterRef: call, deployment, step: stepsOf(call, deployment) };
+  const plan = await planRestore(inputs);
+  const target = `${scope} in namespace ${namespaceOf(deployment)}`;
+  if (request.isDryRun) return showDryRun(call, inputs, plan, target);
+
+  for (const line of previewOf(plan)) process.stderr.write(`${line}\n`);
+  refuseUnsafe(plan.losses ?? [], request.isForced);
+  const confirm = async (question: string): Promise<void> => {
+    if (!request.isConfirmed && !(await isConfirmed(question))) throw notConfirmed(call, name, scope);
+  };
+  await confirm(`Replace all data of ${target} by the backup ${plan.name}?`);
+  const copies = await keepPresent(call, inputs, plan);
+  if (copies.isMissing) await confirm("Go on without a copy of the present data?");
+  const { result, replaced = copies.data } = await inputs
+    .step(`Restore ${target} from ${plan.name}`, plan.run)
+    .catch((error: Error) => {
+      for (const { folder } of copies.kept) error.message += `\nA copy from before the restore is in ${folder}`;
+      throw error;
+    });
+
+  const undo = replaced && undoCommand(call, inputs, replaced);
+  const lines = [
+    result.text,
+    ...copies.kept.filter(({ kind }) => kind === "keys").map(({ text }) => text),
+    ...(replaced ? [`What was replaced is in ${replaced.location}. To undo: ${undo}`] : []),
+    ...(copies.isMissing ? ["What was replaced could not be saved, so this restore can't be undone."] : []),
+  ];
+  call.output.result({ ...result, losses: plan.losses, kept: copies.kept, undo: undo ?? null }, () => lines.join("\n"));
+}
+
+const previewOf = ({ findings, losses }: RestorePlan): string[] => [
+  ...findings,
+  ...(losses ? [lossesText(losses)] : []),
+];
+
+/** Fails if the restore would be refused. */
+function showDryRun({ output }: CommandContext, inputs: RestoreInputs, plan: RestorePlan, target: string): void {
+  const { name: from, findings, losses } = plan;
+  const preview = previewOf(plan).map((line) => line.replace(UNCHANGED, "").trim());
+  const text = [`Would restore ${target} from ${from}`, ...preview, UNCHANGED].join("\n");
+  output.result({ system: inputs.deployment.system.name, isDryRun: true, from, findings, losses, text }, () => text);
+  refuseUnsafe(losses ?? [], inputs.isForced);
+}
+
+interface Copies {
+  readonly kept: readonly Kept[];
+  readonly data?: Replaced | undefined;
+  /** Data is replaced that could not be saved. */
+  readonly isMissing?: boolean;
+}
+
+/**
+ * If all pods are ready, the data is readable, and a failed copy has another cause, such as a full disk here. Then the
+ * restore stops. A broken system is what a restore is for, so there it goes on.
+ */
+async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: RestorePlan): Promise<Copies> {
+  const { deployment, step } = inputs;
+  const losses = (plan.losses ?? []).filter(({ kind }) => kind === "keys" || !inputs.skipsBackup);
+  if (plan.keepsReplaced || losses.length === 0) return { kept: [] };
+  return step("Keep what is replaced", async (context) => {
+    const pods = await podsOf(deployment);
+    const kept = await keepCopies(call, deployment, context, losses, {
+      deletesKeys: call.options.deleteKeys === true,
+      requiresBackup: pods.length > 0 && pods.every(isPodReady),
+    });
+    const folder = kept.find(({ kind }) => kind === "data")?.folder;
+    if (folder === undefined) return { kept, isMissing: losses.some(({ kind }) => kind !== "keys") };
+    return { kept, data: { location: folder, args: ["--from", folder] } };
+  });
+}
+
+function undoCommand(call: CommandContext, { deployment }: RestoreInputs, { args }: Replaced): string {
+  const { name, folder } = deployment.system;
+  const { only, shard, backupKey } = call.options;
+  const same = wordsOf({ only, shard, ...(args.includes("--to-time") && { backupKey }) });
+  const target = targetFlags(folder === undefined ? { ...call, namespace: namespaceOf(deployment) } : call);
+  return `${coracleCommand(call.home)} restore ${[name, ...args, ...same].map(quoted).join(" ")}${target}`;
+}
+
+function notConfirmed({ home, options }: CommandContext, name: string, scope: string): CliError {
+  const command = `${coracleCommand(home)} restore ${[name, ...wordsOf(options)].map(quoted).join(" ")} --yes`;
+  return usageError(`${UNCHANGED} To replace all data of ${scope} without a question: ${command}`);
+}
+
+/** Options as the user has typed them. */
+function wordsOf({ backup, ...options }: OptionValues): string[] {
+  return Object.entries({ ...options, noBackup: backup === false }).flatMap(([name, value]) => {
+    const flag = `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
+    if (typeof value === "string") return [flag, value];
+    return value ? [flag] : [];
+  });
+}

@@ -1,0 +1,80 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { describe, expect, it } from "vitest";
+import { restoreRequestOf } from "../../src/backups/restore-request.ts";
+import { urlOf } from "../../src/backups/settings.ts";
+import { checkSetup } from "../../src/backups/setup.ts";
+import { findSystem } from "../../src/systems.ts";
+import { tempDir } from "../temp-dir.ts";
+
+describe("restore", () => {
+  const TIME = "2026-01-01T00:00:00Z";
+  const request = async (name, flags) => restoreRequestOf({ dir: tempDir() }, await findSystem(name), flags);
+
+  it.each([
+    ["kvstore", {}, "job"],
+    ["kvstore", { from: "kvstore-20260101T020000Z-e3-i9.kvbackup" }, "job"],
+    ["kvstore", { from: "/backup/replaced-1.kvbackup" }, "job"],
+    ["kvstore", { from: "redis://old:6379" }, "job"],
+    ["kvstore", { from: "./mistyped" }, "local"],
+    ["kvstore", { from: relative(".", import.meta.filename) }, "local"],
+    ["kvstore", { from: "s3://bucket/a", toTime: TIME }, "url"],
+    ["kvstore", { toTime: TIME }, "agent"],
+    ["mezo", {}, "local"],
+  ])("of %s with %o reads from: %s", async (name, flags, source) => {
+    expect((await request(name, flags)).source).toBe(source);
+  });
+
+  it.each([
+    ["kvstore", { from: "latest", toTime: TIME }, /--to-time needs a destination/],
+    ["kvstore", { toTime: "2026-01-01T00:00:00" }, /zone/],
+    ["kvstore", { only: "kvstore-0" }, /pod by pod/],
+    ["kvstore", { backup: false }, /--no-backup does not apply/],
+    ["kvstore", { shard: "" }, /--shard is empty/],
+    ["mezo", { from: "" }, /--from is empty/],
+    ["mezo", { shard: "1" }, /no shards/],
+    ["mezo", { backupKey: "mistyped.key" }, /does not exist/],
+  ])("of %s refuses %o", (name, flags, message) => expect(request(name, flags)).rejects.toThrow(message));
+});
+
+describe("up", () => {
+  const BUCKET = "s3://bucket/a?endpoint=http://127.0.0.1:1";
+  function setup(flags, facts = {}) {
+    const backup = join(tempDir(), "backup.mjs");
+    writeFileSync(backup, 'export const backupSystem = { name: "chain", hasPrivateKeys: true };');
+    return checkSetup({ name: "chain", backup }, flags, {
+      clusterDir: "/home/cluster",
+      hasSecret: true,
+      env: {},
+      ...facts,
+    });
+  }
+
+  it.each([
+    [{ backupTo: BUCKET }, {}, /private keys/],
+    [{ backupTo: BUCKET }, { hasSecret: false }, /Set both/],
+    [{ backupTo: BUCKET }, { env: { AWS_SESSION_TOKEN: "t" } }, /expire/],
+    [{ backupTo: BUCKET }, { clusterDir: undefined }, /can't reach/],
+    [{ backupTo: BUCKET, backupClaim: "nfs" }, {}, /--backup-claim needs/],
+    [{ backupTo: "file:///a" }, { clusterDir: undefined }, /--backup-claim/],
+    [{ backupTo: "file:///home/cluster/a" }, {}, /deleted with the cluster/],
+    [{ backupTo: "file:///a", backupSchedule: "nightly" }, {}, /nightly/],
+    [{ backupTo: "file:///a", backupKey: "AGE-SECRET-KEY-1X" }, {}, /not the key itself/],
+    [{ backupRetention: "7d" }, {}, /no destination/],
+  ])("refuses %o with %o", (flags, facts, message) => expect(setup(flags, facts)).rejects.toThrow(message));
+
+  it("keeps the settings that are not given, and gives the agent only the public key", async () => {
+    const backupKey = join(tempDir(), "key");
+    const first = await setup({ backupTo: "file:///a", backupKey, backupRetention: "30d" });
+    expect(existsSync(backupKey)).toBe(false);
+    const { settings } = await setup({ backupTo: BUCKET }, { installed: first.settings });
+    expect(settings).toEqual({
+      variables: {
+        BACKUP_URL: "s3://bucket/a?endpoint=http://host.coracle.internal:1",
+        BACKUP_RETENTION: "30d",
+        BACKUP_RECIPIENTS: expect.stringMatching(/^age1\w+$/),
+      },
+    });
+    expect([first.settings, settings].map(urlOf)).toEqual(["file:///a", BUCKET]);
+  });
+});

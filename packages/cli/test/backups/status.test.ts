@@ -1,0 +1,21 @@
+import { expect, it } from "vitest";
+import { backupStatusOf, statusFrom } from "../../src/backups/status.ts";
+import { backupHealthOf } from "../../src/dashboard/health.ts";
+
+it.each([
+  [{ restorableAtMs: 598_000 }, "well", "Backups: restorable up to 2 s ago, in s3://b"],
+  [{ restorableAtMs: null }, "waiting", "Backups: none confirmed yet, in s3://b"],
+  [
+    { restorableAtMs: 1, lastError: { message: "Full." } },
+    "ill",
+    "Backups: restorable up to 10 min ago, in s3://b. The agent fails: Full.",
+  ],
+])("an agent that reports %o is shown as %s", (report, state, text) => {
+  expect(backupHealthOf(statusFrom({ url: "s3://b", nowMs: 600_000, ...report }))).toEqual({ state, text });
+});
+
+it("backups are unknown, and not absent, while the agent has no pod", async () => {
+  const kube = { get: async () => ({}), list: async () => ({ items: [] }) };
+  const deployment = { kube, system: { name: "mezo", backupAgent: "a" }, items: [], namespaces: [] };
+  expect(await backupStatusOf(deployment)).toEqual({ state: "unknown", problem: "mezo-backup-agent has no pod" });
+});
