@@ -10,14 +10,21 @@ const EXIT_CODES = { connection: 3, config: 2, "bad-config": 2 };
  */
 export async function main(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
   const [word = "node", ...rest] = argv;
-  const isServer = word === "node" || word === "startnode";
+  const isNode = word === "node" || word === "startnode";
   await runProgram({
     name: "blockchain",
     exitCodes: EXIT_CODES,
-    isServer,
-    run: async () =>
-      isServer ? node(rest, word === "startnode") : (await import("./cli/program.ts")).runProgram(argv),
+    isServer: isNode || (word === "backups" && rest[0] === "agent"),
+    async run() {
+      if (isNode) return node(rest, word === "startnode");
+      return word === "backups" ? backups(rest) : (await import("./cli/program.ts")).runProgram(argv);
+    },
   });
+}
+
+async function backups(argv: readonly string[]): Promise<number> {
+  const { runBackupsCommand } = await import("@coracle/backup/archive");
+  return runBackupsCommand((await import("./backup/system.ts")).backupSystem, argv);
 }
 
 async function node(argv: readonly string[], isPositional: boolean): Promise<undefined> {

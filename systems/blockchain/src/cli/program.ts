@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
 import { jsonText } from "../rpc/json.ts";
+import { addBackupCommands } from "./backup-commands.ts";
 import { type CreateWalletOptions, createWallet } from "./create-wallet.ts";
 import { BLOCK_LINES, printBlocks } from "./print-chain.ts";
 import { callRpc, type RpcTarget, readCookie } from "./rpc-client.ts";
@@ -64,13 +65,14 @@ function program(input: StandardInput): Command {
     .option("--wallet <name>", "the wallet to use")
     .addHelpText("after", EXAMPLES)
     .exitOverride();
-  // These two commands are here only for the help: main runs them, since it knows the node's own flags.
+  // These commands are here only for the help: main runs them, since they have flags of their own.
   command.command("node").description("run a node (node --help shows its settings)");
   command
     .command("startnode <miner> <webserver> [peers...]")
     .description(
       "run a node with positional parameters: yes or no twice, then peers or local, then -- and the mining address",
     );
+  command.command("backups").description("take, list, fetch and verify backups in a folder or a bucket");
   addClientCommands(command, input);
   return command;
 }
@@ -120,6 +122,7 @@ function addClientCommands(command: Command, input: StandardInput): void {
       const { prepareApiKeys } = await import("./api-keys.ts");
       await prepareApiKeys({ secret, env: process.env, log: print });
     });
+  addBackupCommands(command, call);
   // For `coracle drill blockchain --fault heavy`.
   command.command("heavy-request <name>", { hidden: true }).action(async (name: string) => {
     const { sendHeavyCall } = await import("./heavy-client.ts");

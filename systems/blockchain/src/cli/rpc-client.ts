@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { BlockchainError } from "../errors.ts";
+import { COOKIE_NAME } from "../rpc/cookie.ts";
 import { RpcError } from "../rpc/errors.ts";
 import { reviveSmallAmounts } from "../rpc/json.ts";
 
@@ -17,9 +18,6 @@ export interface RpcTarget {
 
 /** A rescan takes minutes, and a full mempool's listing has hundreds of megabytes. */
 const LIMITS = { timeoutMs: 300_000, maxResponseBytes: 500 << 20 };
-
-/** The cookie file's name. It is in the folder of the node's databases. */
-export const COOKIE_NAME = ".cookie";
 
 export async function readCookie(dataDir: string): Promise<string> {
   const path = join(dataDir, COOKIE_NAME);

@@ -14,7 +14,7 @@ import { Pool } from "./pool.ts";
 import type * as api from "./types.ts";
 import type { RawEstimate } from "./types.ts";
 
-const FILE = "mempool.dat";
+export const MEMPOOL_FILE = "mempool.dat";
 
 /** Opens a mempool that follows the chain, and restores the transactions that were last saved. */
 export async function openMempool(options: MempoolOptions): Promise<NodeMempool> {
@@ -91,7 +91,7 @@ export class NodeMempool extends Pool implements api.Mempool {
     const { dir, logger } = this.#options;
     if (dir === undefined) return;
     await mkdir(dir, { recursive: true });
-    const file = await readPool(join(dir, FILE));
+    const file = await readPool(join(dir, MEMPOOL_FILE));
     if (!file) return;
     this.estimator.load(file.estimates);
     for (const [txid, delta] of file.deltas) this.prioritise(txid, delta);
@@ -126,7 +126,7 @@ export class NodeMempool extends Pool implements api.Mempool {
   async #save(): Promise<string | undefined> {
     const { dir } = this.#options;
     if (dir === undefined) return undefined;
-    const path = join(dir, FILE);
+    const path = join(dir, MEMPOOL_FILE);
     const { graph, deltas, estimator } = this;
     await writePool(path, {
       // Write parents before children. After a reorganisation, a parent may have come later.

@@ -7,7 +7,6 @@ import { type Logger, listenHost, privateFolder, requestGuard } from "@coracle/p
 import { scriptOfAddress } from "../address/address.ts";
 import { startPruning } from "../chain/prune/automatic.ts";
 import type { Chain } from "../chain/types.ts";
-import { COOKIE_NAME } from "../cli/rpc-client.ts";
 import type { FilterIndex } from "../indexes/types.ts";
 import type { Mempool } from "../mempool/types.ts";
 import { openMiner } from "../miner/open-miner.ts";
@@ -16,6 +15,7 @@ import { tcpTransports } from "../p2p/net/tcp.ts";
 import { openNetwork, type PeerNetwork } from "../p2p/network.ts";
 import { NETWORK_DEFAULTS } from "../p2p/options.ts";
 import type { RpcContext } from "../rpc/context.ts";
+import { COOKIE_NAME } from "../rpc/cookie.ts";
 import { createInvoke } from "../rpc/invoke.ts";
 import { createRest } from "../rpc/rest/rest.ts";
 import { rpcMethods } from "../rpc/rpc-methods.ts";
@@ -23,7 +23,7 @@ import { openAccess } from "../rpc/server/access.ts";
 import { type RpcServer, startRpcServer } from "../rpc/server/server.ts";
 import { walletMethods } from "../rpc/wallet-methods.ts";
 import type { Wallets } from "../wallet/api.ts";
-import { miningAddress } from "../wallet/mining-address.ts";
+import { MINING_ADDRESS_FILE, miningAddress } from "../wallet/mining-address.ts";
 import { walletBlocks } from "../wallet/node-ports.ts";
 import type { WebServer } from "../web/server.ts";
 import { Notifier } from "../zmq/notifier.ts";
@@ -40,9 +40,6 @@ import { followDiscovery, startDiscovery } from "./peers.ts";
 import { answeringProbesIfSlow, peerAddresses, probedAddresses } from "./repair/probe-server.ts";
 import { followSnapshot } from "./snapshot.ts";
 import { VERSION } from "./version.ts";
-
-/** The file beside the wallet with the address that was created for mining. */
-const MINING_ADDRESS_FILE = "mining_address.txt";
 
 export interface BlockchainNode {
   readonly chain: Chain;
@@ -133,6 +130,14 @@ export async function openReplacement(
   const ownAddress = hostPort(options.settings.nodeAddr);
   const network = await joinNetwork(options, ownAddress, nodeDir(options), { chain, mempool, filters, clock }, cleanup);
   return { chain, network };
+}
+
+/** Opens a chain in `dir` that prunes as the node's own does, and has no peers. */
+export async function openOffline(options: OpenNodeOptions, dir: string, cleanup: CleanupStack): Promise<Chain> {
+  await privateFolder(dir);
+  const { chain, wallets, filters } = await openStores(withoutSideFiles(options), dir, clockOf(options), cleanup);
+  cleanup.add("pruning", pruneWhatNobodyNeeds(chain, wallets, filters, options.logger));
+  return chain;
 }
 
 /** Checks all of a node's databases, however large they are. Rejects with `damaged`. */

@@ -10,6 +10,9 @@ import { WalletError } from "../wallet-error.ts";
 import type { Wallets } from "./api.ts";
 import { replaceFile } from "./file/durable.ts";
 
+/** The file beside the wallet with the address that was created for mining. */
+export const MINING_ADDRESS_FILE = "mining_address.txt";
+
 export interface MiningAddress {
   readonly address: string;
   readonly source: "setting" | "file" | "created";

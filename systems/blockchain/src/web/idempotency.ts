@@ -12,7 +12,7 @@ import { codeOf } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
 import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
 import { readText } from "@coracle/base/text";
-import type { Logger } from "@coracle/pod";
+import { type Logger, silentLogger } from "@coracle/pod";
 import { BlockchainError, messageOf } from "../errors.ts";
 import type { Wallets } from "../wallet/api.ts";
 import { removePartial, replaceFile } from "../wallet/file/durable.ts";
@@ -147,7 +147,7 @@ export async function openIdempotencyStore(
   return createIdempotencyStore({
     ...options,
     known,
-    save: (answers) => enqueue(() => replaceFile(path, `${checkedJson({ format: 1, answers })}\n`)),
+    save: (answers) => enqueue(() => writeAnswers(path, answers)),
   });
 }
 
@@ -166,9 +166,7 @@ const refusingKeys: IdempotencyStore = {
 /** Undefined if the file is unreadable. That must not keep the webserver, and so the wallets, from starting. */
 async function readAnswers(path: string, logger: Logger): Promise<readonly StoredResponse[] | undefined> {
   try {
-    const { format, answers } = parseCheckedJson(await readText(path), path);
-    if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
-    throw new BlockchainError("malformed", "it has another format");
+    return answersIn(await readText(path), path);
   } catch (error) {
     if (codeOf(error) === "ENOENT" || codeOf(error) === "ENOTDIR") return [];
     logger.error(
@@ -177,6 +175,24 @@ async function readAnswers(path: string, logger: Logger): Promise<readonly Store
     );
     return undefined;
   }
+}
+
+/** Throws if the text of the file is damaged. */
+export function answersIn(text: string, path: string): readonly StoredResponse[] {
+  const { format, answers } = parseCheckedJson(text, path);
+  if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
+  throw new BlockchainError("malformed", `${path} has another format`);
+}
+
+const writeAnswers = (path: string, answers: readonly StoredResponse[]): Promise<void> =>
+  replaceFile(path, `${checkedJson({ format: 1, answers })}\n`);
+
+/** Adds a backup's answers to a stopped node's file. A damaged file stays, since it may have had later answers. */
+export async function importAnswers(path: string, saved: string): Promise<void> {
+  const present = await readAnswers(path, silentLogger);
+  if (!present) return;
+  const byKey = new Map([...answersIn(saved, path), ...present].map((answer) => [answer.key, answer]));
+  await writeAnswers(path, [...byKey.values()]);
 }
 
 /** Reads the header. It is a quoted string in the draft, and bare in most clients. */

@@ -6,7 +6,7 @@ import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
 import type { Logger } from "@coracle/pod";
 import type { Chain, ChainEntry } from "../../chain/types.ts";
 
-const FILE = "last-tip.json";
+export const LAST_TIP_FILE = "last-tip.json";
 /** After a crash, the note may be this old. */
 const INTERVAL_MS = 10_000;
 
@@ -15,7 +15,7 @@ export type LastTip = Pick<ChainEntry, "height" | "work">;
 /** Undefined if there is no readable note. */
 export async function readLastTip(dir: string): Promise<LastTip | undefined> {
   try {
-    const { height, work } = parseCheckedJson(await readFile(join(dir, FILE), "utf8"), FILE);
+    const { height, work } = parseCheckedJson(await readFile(join(dir, LAST_TIP_FILE), "utf8"), LAST_TIP_FILE);
     return { height: Number(height), work: BigInt(String(work)) };
   } catch {
     return undefined;
@@ -30,7 +30,9 @@ export function keepLastTip(dir: string, chain: Pick<Chain, "tip">, logger: Logg
     if (noted === chain.tip) return writing;
     noted = chain.tip;
     const text = checkedJson({ height: noted.height, work: String(noted.work) });
-    writing = replaceFile(join(dir, FILE), text).catch((error) => logger.warn("the tip could not be noted", { error }));
+    writing = replaceFile(join(dir, LAST_TIP_FILE), text).catch((error) =>
+      logger.warn("the tip could not be noted", { error }),
+    );
     return writing;
   };
   void write();

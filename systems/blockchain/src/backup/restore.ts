@@ -1,0 +1,160 @@
+/**
+ * Restores a backup. Nodes follow the chain with the most work, so a single volume that kept a longer chain would undo
+ * the restore. All nodes therefore stop, and every volume gets the backup's chain, also those of nodes that are scaled
+ * away. Wallets are only ever added to.
+ */
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { PassThrough, Readable } from "node:stream";
+import { type BackupContext, type BackupResult, type RestoreOptions, waitFor } from "@coracle/backup";
+import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { ChainTip } from "../copies/chain-stream.ts";
+import type { WalletImport } from "../copies/import-wallets.ts";
+import { BlockchainError, messageOf } from "../errors.ts";
+import { encodeWallets } from "../wallet/file/format.ts";
+import { rpcIn } from "./chains.ts";
+import { type Backup, FILES, readBackup, walletsText } from "./folder.ts";
+import {
+  CONTAINER,
+  findMembers,
+  isScaledAway,
+  type Member,
+  REPLICAS_ANNOTATION,
+  replicasOf,
+  requireSuccess,
+  runIn,
+  untilGone,
+  VOLUME_POD_APP,
+  withAllClaims,
+  withVolumePod,
+} from "./members.ts";
+import { keepPassphrases } from "./passphrases.ts";
+
+export interface Restored extends Partial<ChainTip>, BackupResult {
+  readonly nodes: readonly string[];
+}
+
+/** With `only`, or from a folder of saved keys, it restores wallets and leaves the chain alone. */
+export async function restore(context: BackupContext, { folder, only }: RestoreOptions): Promise<Restored> {
+  const backup = await readBackup(folder, only);
+  const { tip } = backup;
+  const before = await findMembers(context);
+  const sets = [...new Set(targetsOf(backup, before).map(({ set }) => set))];
+  if (sets.length === 0) throw new BlockchainError("not-found", "There is no node. First run: coracle up blockchain");
+  const notes = [...(await keepPassphrases(context, backup.passphrases))];
+  // An earlier attempt may have left the volumes with different chains.
+  let mayDiffer = sets.some((set) => set.spec?.replicas === 0 && replicasOf(set) > 0);
+  let targets: readonly Member[];
+  try {
+    const members = await stop(context, sets);
+    targets = targetsOf(backup, members);
+    await onAllVolumes(context, targets, async (member, pod) => {
+      notes.push(...(await addWallets(context, pod, member, importFor(member, backup, members))));
+      if (!tip) return;
+      mayDiffer = true;
+      await loadChain(context, pod, member, join(folder, FILES.chain));
+    });
+  } catch (cause) {
+    if (!mayDiffer) await start(context, sets);
+    const outcome = mayDiffer
+      ? "The nodes may have different chains, so all stay stopped. Restore again to finish."
+      : "No chain was changed, and the nodes start again.";
+    throw new BlockchainError("failed", `${messageOf(cause)}\n${outcome}`, { cause });
+  }
+  await start(context, sets);
+  for (const { name } of targets.filter((member) => !isScaledAway(member))) await untilServing(context, name, tip);
+  const nodes = targets.map(({ name }) => name);
+  const restored = tip ? `block ${tip.height} and ${walletsText(backup)}` : `${walletsText(backup)}, and no blocks`;
+  return { ...tip, nodes, text: [`Restored ${restored} on ${nodes.join(", ")}.`, ...notes.sort()].join("\n") };
+}
+
+const targetsOf = ({ tip, volumes }: Backup, members: readonly Member[]): readonly Member[] =>
+  members.filter((member) => tip || volumes.some(({ pod }) => heirOf(pod, members) === member));
+
+/** The wallets of a node that does not exist here go to the first of its kind, which exists at every scale. */
+const heirOf = (pod: string, members: readonly Member[]): Member | undefined =>
+  members.find(({ name }) => name === pod) ??
+  members.find(({ name }) => name === pod.replace(/\d+$/, "0")) ??
+  members[0];
+
+function importFor(member: Member, { network, tip, volumes }: Backup, members: readonly Member[]): WalletImport {
+  const own = volumes.find(({ pod }) => pod === member.name);
+  const wallets = [...(own?.wallets ?? [])];
+  for (const volume of volumes.filter((other) => other !== own && heirOf(other.pod, members) === member))
+    for (const wallet of volume.wallets) {
+      let name = `${volume.pod}.${wallet.name}`;
+      while (wallets.some((other) => other.name === name)) name += "_";
+      wallets.push({ ...wallet, name, loaded: false });
+    }
+  return { wallets: encodeWallets({ network, wallets }), answers: own?.answers, height: tip?.height };
+}
+
+/** Autoscalers leave a set alone at 0. Resolves with the members, to which they may have added until then. */
+async function stop(context: BackupContext, sets: readonly StatefulSet[]): Promise<readonly Member[]> {
+  const { kube, namespace } = context;
+  context.log(`stopping ${sets.map(nameOf).join(" and ")}`);
+  for (const set of sets) await scale(context, set, 0, String(replicasOf(set)));
+  const { items } = await kube.list(resources.pods, { namespace });
+  for (const pod of items) {
+    const isLeftOver = pod.metadata?.labels?.app === VOLUME_POD_APP;
+    if (isLeftOver) await kube.delete(resources.pods, nameOf(pod), { namespace, gracePeriodSeconds: 1 }).catch(ifFound);
+    if (isLeftOver || sets.some((set) => nameOf(set) === nameOf(pod).replace(/-\d+$/, "")))
+      await untilGone(context, nameOf(pod));
+  }
+  return findMembers(context);
+}
+
+async function start(context: BackupContext, sets: readonly StatefulSet[]): Promise<void> {
+  for (const set of sets) await scale(context, set, replicasOf(set), null);
+}
+
+function scale({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number, before: string | null) {
+  const patch = { metadata: { annotations: { [REPLICAS_ANNOTATION]: before } }, spec: { replicas } };
+  return kube.patch(resources.statefulSets, nameOf(set), patch, { namespace });
+}
+
+/** Works on all at once. Rejects only when all have ended, so that no temporary pod is left. */
+async function onAllVolumes(
+  context: BackupContext,
+  members: readonly Member[],
+  work: (member: Member, pod: string) => Promise<void>,
+): Promise<void> {
+  const results = await Promise.allSettled(
+    members.map(async (member) =>
+      withVolumePod(context, await withAllClaims(context, member), (pod) => work(member, pod)),
+    ),
+  );
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+}
+
+async function addWallets(context: BackupContext, pod: string, { name }: Member, request: WalletImport) {
+  const input = Readable.from([Buffer.from(`${JSON.stringify(request)}\n`)]);
+  const printed = await runIn(context, pod, ["blockchain", "import-wallets"], input);
+  return printed === "" ? [] : printed.split("\n").map((note) => `${name}: ${note}.`);
+}
+
+async function loadChain(context: BackupContext, pod: string, { name }: Member, file: string): Promise<void> {
+  const streams = { input: createReadStream(file), output: new PassThrough() };
+  createInterface({ input: streams.output }).on("line", (line) => context.log(`${name}: ${line}`));
+  try {
+    requireSuccess(name, await context.pipe({ name: pod, container: CONTAINER }, ["blockchain", "restore"], streams));
+  } finally {
+    streams.input.destroy();
+  }
+}
+
+async function untilServing(context: BackupContext, name: string, tip: ChainTip | undefined): Promise<void> {
+  let member: Member | undefined;
+  await waitFor(context, `${name} to be ready after the restore`, async () => {
+    // An autoscaler may remove it meanwhile.
+    member = (await findMembers(context)).find((other) => other.name === name && !isScaledAway(other));
+    return member === undefined || (member.pod !== undefined && isPodReady(member.pod));
+  });
+  if (!member || !tip || (await rpcIn(context, name, "getblockhash", String(tip.height))) === tip.hash) return;
+  throw new BlockchainError(
+    "failed",
+    `The wallets are restored, but ${name} has left the backup's chain for one with more work, from a peer outside this installation. To stay on the backup's, disconnect that peer and restore again.`,
+  );
+}

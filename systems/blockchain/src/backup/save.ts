@@ -1,0 +1,118 @@
+/** Saves the chain and the wallets of a running system, or only its keys. */
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { type BackupContext, type BackupResult, copyOutput, type SaveOptions, saveFolder } from "@coracle/backup";
+import { replaceFile } from "@coracle/base/files";
+import { checkedJson } from "@coracle/base/integrity";
+import { isKubeError, nameOf } from "@coracle/kube";
+import type { ChainTip } from "../copies/chain-stream.ts";
+import { BlockchainError, messageOf } from "../errors.ts";
+import { chainsOf, isBehind } from "./chains.ts";
+import { checkBlocks, FILES, readBackup, walletsText } from "./folder.ts";
+import {
+  CONTAINER,
+  findMembers,
+  isScaledAway,
+  isWalletClaim,
+  type Member,
+  requireSuccess,
+  usedClaims,
+} from "./members.ts";
+import { readPassphrases } from "./passphrases.ts";
+import { ANSWERS, hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
+
+export interface Saved extends ChainTip, BackupResult {
+  readonly folder: string;
+  readonly sizeBytes: number;
+  readonly withKeys: boolean;
+}
+
+export async function save(context: BackupContext, { parent, withKeys }: SaveOptions): Promise<Saved> {
+  const failures: string[] = [];
+  const { wallets, ...saved } = await saveFolder(parent, "blockchain", async (draft) => {
+    const tip = await saveChain(context, draft, failures);
+    // The wallets come last, so that they have the key of every payment in the saved blocks.
+    const skipped = withKeys ? await saveWallets(context, draft) : [];
+    await replaceFile(join(draft, FILES.contents), checkedJson({ format: 1, files: await readdir(draft), skipped }));
+    const { size } = await stat(join(draft, FILES.chain));
+    return { label: `block-${tip.height}`, ...tip, sizeBytes: size, wallets: walletsText(await readBackup(draft)) };
+  });
+  const keys = withKeys ? `It has ${wallets}: keep it secret.` : "It has no wallets.";
+  const text = [`The chain up to block ${saved.height} is in ${saved.folder}. ${keys}`, ...failures].join("\n");
+  return { ...saved, withKeys, text };
+}
+
+/** Adds a line to `failures` for each node that it passes over. */
+async function saveChain(context: BackupContext, draft: string, failures: string[]): Promise<ChainTip> {
+  const chains = await chainsOf(context, await findMembers(context));
+  const sources = chains.filter((chain) => chain.hasAllBlocks && !chains.some((other) => isBehind(chain, other)));
+  for (const { name } of sources) {
+    try {
+      const pod = { name, container: CONTAINER };
+      requireSuccess(name, await copyOutput(context, pod, ["blockchain", "backup"], join(draft, FILES.chain)));
+      return await checkBlocks(draft, draft, context.log);
+    } catch (error) {
+      failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
+    }
+  }
+  const reason = failures.join("\n") || "No unpruned node answers and is up to date. See: coracle status blockchain";
+  throw new BlockchainError("failed", `No backup was made. ${reason}`);
+}
+
+/** Resolves with the nodes that are scaled away, if their volumes can't be read: the agent may not create pods. */
+async function saveWallets(context: BackupContext, draft: string): Promise<readonly string[]> {
+  const skipped: string[] = [];
+  for (const member of (await findMembers(context)).filter(hasWalletVolume)) {
+    try {
+      await copyVolume(context, member, draft, (name) => name === WALLETS || name === ANSWERS);
+    } catch (cause) {
+      if (!isKubeError(cause, "forbidden")) throw cause;
+      if (isScaledAway(member) && member.ordinal > 0) skipped.push(member.name);
+      else
+        throw new BlockchainError(
+          "failed",
+          `No backup was made: the wallets of ${member.name} can't be read. Does it run? See: coracle status blockchain`,
+          { cause },
+        );
+    }
+  }
+  await savePassphrases(context, draft);
+  return skipped;
+}
+
+/** Copies every file of every wallet volume, also those that no node uses. */
+export async function saveKeys(context: BackupContext, { folder }: { readonly folder: string }): Promise<BackupResult> {
+  const members = await findMembers(context);
+  for (const claim of (await usedClaims(context)).map(nameOf).filter(isWalletClaim))
+    await copyVolume(context, holderOf(claim, members), folder, () => true);
+  await savePassphrases(context, folder);
+  if (!(await readdir(folder)).some((name) => /-\d+\.wallets\.dat$/.test(name)))
+    return { text: `No node has a wallet. Any other files of their wallet volumes are in ${folder}.` };
+  const wallets = walletsText(await readBackup(folder));
+  return { text: `${folder} has ${wallets}. To import: coracle restore blockchain --from ${folder}` };
+}
+
+/** A PVC without a member, such as the shared one of an older installation, is mounted in the place of a member's. */
+function holderOf(claim: string, members: readonly Member[]): Member {
+  const owner = members.find(({ claims }) => Object.values(claims).includes(claim));
+  if (owner) return owner;
+  const [model] = members;
+  if (!model)
+    throw new BlockchainError("not-found", `The PVC ${claim} can't be read. First run: coracle up blockchain`);
+  const name = /-wallets-(.+-\d+)$/.exec(claim)?.[1] ?? claim;
+  return { ...model, name, pod: undefined, claims: { [`${nameOf(model.set)}-wallets`]: claim } };
+}
+
+async function copyVolume(
+  context: BackupContext,
+  member: Member,
+  folder: string,
+  isWanted: (name: string) => boolean,
+): Promise<void> {
+  context.log(`copying the wallets of ${member.name}`);
+  for (const [name, content] of await readWalletVolume(context, member))
+    if (isWanted(name)) await replaceFile(join(folder, `${member.name}.${name}`), content);
+}
+
+const savePassphrases = async (context: BackupContext, folder: string): Promise<void> =>
+  replaceFile(join(folder, FILES.secret), checkedJson({ data: await readPassphrases(context) }));

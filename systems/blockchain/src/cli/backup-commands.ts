@@ -1,0 +1,51 @@
+/** `blockchain backup`, `restore` and `import-wallets`, which `coracle` runs in pods. */
+import { createInterface } from "node:readline";
+import { pipeline } from "node:stream/promises";
+import { parseJson } from "@coracle/base/text";
+import type { Command } from "commander";
+import type { WalletImport } from "../copies/import-wallets.ts";
+import { BlockchainError } from "../errors.ts";
+import type { RpcCall } from "./status.ts";
+
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+
+export function addBackupCommands(program: Command, call: RpcCall): void {
+  program
+    .command("backup")
+    .description("write all blocks of the running node to standard output, without wallets")
+    .action(async () => {
+      const { streamChain } = await import("../copies/chain-stream.ts");
+      await pipeline(streamChain(call), process.stdout, { end: false });
+    });
+  program
+    .command("restore")
+    .description("replace the chain of the stopped node in TREE_DIR by a backup from standard input")
+    .action(async () => {
+      if (program.getOptionValueSource("dataDir") === "cli")
+        throw new BlockchainError("config", "Name the node's folder with TREE_DIR, as for the node itself.");
+      await restore().finally(() => process.stdin.destroy());
+    });
+  program.command("import-wallets", { hidden: true }).action(() => addWallets().finally(() => process.stdin.destroy()));
+}
+
+async function nodeSettings() {
+  const [{ loadConfig }, { SETTINGS }] = await Promise.all([import("@coracle/pod"), import("../node/settings.ts")]);
+  return loadConfig(SETTINGS, { argv: [] });
+}
+
+async function restore(): Promise<void> {
+  const [{ readChain }, { replaceChain }] = await Promise.all([
+    import("../copies/chain-stream.ts"),
+    import("../copies/load-chain.ts"),
+  ]);
+  const copy = await readChain(process.stdin);
+  await replaceChain(await nodeSettings(), copy, print);
+  print(`restored ${copy.tip.height} blocks`);
+}
+
+/** Takes one line, because some clusters can't signal the end of the input. */
+async function addWallets(): Promise<void> {
+  const { importWallets } = await import("../copies/import-wallets.ts");
+  const { value = "" } = await createInterface({ input: process.stdin })[Symbol.asyncIterator]().next();
+  for (const note of await importWallets(await nodeSettings(), parseJson(value) as WalletImport)) print(note);
+}
