@@ -1,3 +1,6 @@
-/** The functions behind `coracle backup mezo` and `coracle restore mezo`. */
+/** The functions behind `coracle backup`, `restore` and `down` for mezo, and its scheduled backups. */
+export { saveKeys } from "./backup/keys.ts";
+export { findLosses } from "./backup/losses.ts";
 export { restore } from "./backup/restore.ts";
 export { save } from "./backup/save.ts";
+export { backupSystem } from "./backup/system.ts";

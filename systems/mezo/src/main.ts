@@ -11,7 +11,7 @@ export async function main(argv: readonly string[] = process.argv.slice(2)): Pro
   await runProgram({
     name: "mezod",
     exitCodes: EXIT_CODES,
-    isServer: SERVERS.some((name) => argv.includes(name)),
+    isServer: SERVERS.some((name) => argv.includes(name)) || (argv[0] === "backups" && argv[1] === "agent"),
     run: async () => (await import("./cli/program.ts")).runProgram(argv),
   });
 }

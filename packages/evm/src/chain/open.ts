@@ -23,6 +23,8 @@ export interface ChainOptions extends ExecutorOptions, FilesOptions {
    * `StateStoreOptions.history`.
    */
   readonly history?: number | undefined;
+  /** See `StateStoreOptions.keepsArchive`. */
+  readonly keepsArchive?: boolean | undefined;
   /** How many blocks behind the newest one count as final. If left out, `finalize` sets the final block. */
   readonly finalityDistance?: bigint;
   /**

@@ -22,6 +22,7 @@ import {
   append,
   type BlockId,
   isSameBlock,
+  MAX_UNINDEXED,
   type RowStorage,
   rewind,
   type Version,
@@ -51,6 +52,8 @@ export interface StateStoreOptions {
    * equally fast. Default: an existing archive's setting, and otherwise 128.
    */
   readonly history?: number | undefined;
+  /** Whether an existing archive keeps its own setting if `history` is lower. Default: false. */
+  readonly keepsArchive?: boolean | undefined;
   /** Whether to keep the addresses of accounts and the keys of slots, which `accounts` needs. */
   readonly keepsPreimages?: boolean | undefined;
   /** If given, commits return at once, and reach the file and other threads through this queue. */
@@ -88,9 +91,10 @@ export class StateStore {
 
   #lastReader: { readonly view: RowReader; readonly reader: StateReader } | undefined;
 
-  constructor(backend: RowStorage, { history, keepsPreimages = false }: StateStoreOptions) {
+  constructor(backend: RowStorage, { history, keepsArchive = false, keepsPreimages = false }: StateStoreOptions) {
     this.#backend = backend;
-    this.#history = history;
+    const archived = keepsArchive ? (backend.archive?.history ?? 0) : 0;
+    this.#history = archived > MAX_UNINDEXED ? Math.max(archived, history ?? 0) : history;
     this.#keepsPreimages = keepsPreimages;
   }
 

@@ -71,7 +71,7 @@ export interface RowWriter {
 }
 
 /** A longer history is an archive: without an index, reading its oldest states would take too many look-ups. */
-const MAX_UNINDEXED = 1_024;
+export const MAX_UNINDEXED = 1_024;
 /** How many versions an archive lists in the row that every block writes. */
 const LISTED_VERSIONS = 16;
 const MAX_KNOWN_ABSENT = 4_096;

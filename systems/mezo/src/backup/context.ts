@@ -1,20 +1,28 @@
 /** The names and types shared by the backup and the restore of mezo's validators. */
-import type { BackupContext } from "@coracle/drill";
+import type { BackupContext } from "@coracle/backup";
 import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, Pod, Secret } from "kubernetes-types/core/v1.js";
+import type { EthereumIdentity } from "../bridge/identity.ts";
+import { MezoError } from "../errors.ts";
 
 export const CONTAINER = "mezo-node";
 export const HOME = "/mnt/.mezod";
 /** The chain's two ConfigMaps, each with the name of its file that contains the chain id. */
 export const GENESIS = { map: "mezo-genesis-config", file: "genesis.json" };
 export const SETTINGS = { map: "mezo-node-config", file: "client.toml" };
+export const SIDECAR_SECRET = "ethereum-sidecar-config";
+export const RESTORE_POD_APP = "mezo-restore";
 export const FILES = { chain: "chain", objects: "objects.json" };
 
 /** The ConfigMaps of the chain, and its Secrets if the backup includes keys. */
 export interface SavedObjects {
   readonly configMaps: readonly ConfigMap[];
   readonly secrets: readonly Secret[];
+  /** The sidecar's Secret and replaced keys. A restore keeps them under names that nothing uses. */
+  readonly spareSecrets?: readonly Secret[];
+  /** The Ethereum that the chain has used. */
+  readonly ethereum?: EthereumIdentity | undefined;
 }
 
 export async function validatorSets({ kube, namespace }: BackupContext): Promise<readonly StatefulSet[]> {
@@ -22,4 +30,21 @@ export async function validatorSets({ kube, namespace }: BackupContext): Promise
   return items
     .filter(({ spec }) => spec?.template.spec?.containers.some(({ name }) => name === CONTAINER))
     .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+}
+
+/** All validators, or the one whose pod or StatefulSet `only` names. Rejects with `missing` if that is none. */
+export async function selectedSets(context: BackupContext, only: string | undefined): Promise<readonly StatefulSet[]> {
+  const all = await validatorSets(context);
+  const sets = only === undefined ? all : all.filter((set) => only === nameOf(set) || only === `${nameOf(set)}-0`);
+  if (sets.length > 0) return sets;
+  throw new MezoError("missing", `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`);
+}
+
+export async function runningValidators({ kube, namespace }: BackupContext): Promise<readonly Pod[]> {
+  const { items } = await kube.list(resources.pods, { namespace });
+  return items.filter(
+    ({ metadata, status }) =>
+      metadata?.labels?.app !== RESTORE_POD_APP &&
+      status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running),
+  );
 }

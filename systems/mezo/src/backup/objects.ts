@@ -3,15 +3,20 @@
  * raises the last number of the chain id, as from mezo_31611-1 to mezo_31611-2.
  */
 
-import { type BackupContext, ignoreExisting } from "@coracle/drill";
-import { nameOf, resources } from "@coracle/kube";
+import type { BackupContext } from "@coracle/backup";
+import { ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
-import { type LastBlock, nextRevision, withRevisionAtLeast } from "../genesis/consensus-start.ts";
+import {
+  type LastBlock,
+  nextRevision,
+  withPausedWithdrawals,
+  withRevisionAtLeast,
+} from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
-import { genesisOf } from "../genesis/validate.ts";
 import { withValue } from "../toml/edit.ts";
 import { GENESIS, type SavedObjects, SETTINGS } from "./context.ts";
-import { mergeSettledWithdrawals, preserveSecrets } from "./preserve.ts";
+import { genesisAmong } from "./folder.ts";
+import { mergeSettledWithdrawals, preserveSecrets, putSpareSecrets } from "./preserve.ts";
 
 /**
  * Restores genesis, settings and, if the backup contains them, keys. With the keys of another chain, validators could
@@ -30,12 +35,13 @@ export async function putObjects(context: BackupContext, objects: SavedObjects):
       return map;
     }
     const hasRevision = id !== undefined && nameOf(saved) === GENESIS.map;
-    return hasRevision ? { ...saved, data: dataOf(withRevisionAtLeast(genesisIn(saved), id)) } : saved;
+    return hasRevision ? { ...saved, data: dataOf(withRevisionAtLeast(genesisAmong([saved]), id)) } : saved;
   });
   // Logged at once, because the restore may fail later.
   for (const note of notes) context.log(note);
   const copies = await preserveSecrets(context, objects.secrets);
   await applyObjects(context, { ...objects, configMaps: maps });
+  notes.push(...(await putSpareSecrets(context, objects.spareSecrets ?? [])));
   return copies ? [...notes, copies] : notes;
 }
 
@@ -59,8 +65,6 @@ function chainIdIn(map: ConfigMap | undefined): string | undefined {
   return /"chain_id":\s*"(\w+-\d{1,9})"/.exec(text)?.[1];
 }
 
-const genesisIn = ({ data = {} }: ConfigMap): Genesis =>
-  genesisOf(JSON.parse(data[GENESIS.file] ?? "null"), GENESIS.file);
 const dataOf = (genesis: Genesis) => ({ [GENESIS.file]: JSON.stringify(genesis, undefined, 2) });
 
 async function createOrPatch(create: () => Promise<unknown>, patch: () => Promise<unknown>): Promise<void> {
@@ -71,8 +75,13 @@ async function createOrPatch(create: () => Promise<unknown>, patch: () => Promis
 }
 
 /** Starts a new revision of the chain. Returns its chain id. */
-export async function beginRevision({ kube, namespace }: BackupContext, last: LastBlock): Promise<string> {
-  const genesis = nextRevision(genesisIn(await kube.get(resources.configMaps, GENESIS.map, { namespace })), last);
+export async function beginRevision(
+  { kube, namespace }: BackupContext,
+  last: LastBlock,
+  isPaused = false,
+): Promise<string> {
+  const next = nextRevision(genesisAmong([await kube.get(resources.configMaps, GENESIS.map, { namespace })]), last);
+  const genesis = isPaused ? withPausedWithdrawals(next) : next;
   await kube.patch(resources.configMaps, GENESIS.map, { data: dataOf(genesis) }, { namespace });
   const settings = await kube.get(resources.configMaps, SETTINGS.map, { namespace });
   const client = withValue(settings.data?.[SETTINGS.file] ?? "", "chain-id", genesis.chain_id, SETTINGS.file);

@@ -2,13 +2,16 @@
  * Preserves what a restore would overwrite, and what is recorded nowhere else: keys that differ from the backup's, and
  * the "settled" withdrawals, which the operator has paid on Ethereum by hand and listed in app.toml.
  */
-import type { BackupContext } from "@coracle/drill";
+import { isDeepStrictEqual } from "node:util";
+import type { BackupContext } from "@coracle/backup";
 import { isKubeError, nameOf, resources } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/spec.ts";
+import { SIDECAR_SECRET } from "./context.ts";
+import { spareStemOf } from "./keys.ts";
 
 const APP_TOML = "app.toml";
 const SETTLED_KEY = "bridge.settled-withdrawals";
@@ -27,19 +30,41 @@ export async function preserveSecrets(context: BackupContext, saved: readonly Se
     copies.push(copy);
   }
   if (copies.length === 0) return undefined;
-  return `The backup's keys have replaced others, which are now in these Secrets: ${copies.join(", ")}. Save them: no backup has these Secrets, and if the bridge's contract knows their accounts, it pays nothing without them.`;
+  return `The backup's keys have replaced others, which are now in these Secrets: ${copies.join(", ")}. Keep them if the bridge's contract knows their accounts.`;
+}
+
+/**
+ * Brings back the Secrets that nothing may use without being asked: with the backup's sidecar, a rehearsal beside
+ * production would reach the real bridge. Returns what the operator must know.
+ */
+export async function putSpareSecrets(context: BackupContext, saved: readonly Secret[]): Promise<readonly string[]> {
+  const notes: string[] = [];
+  for (const secret of saved) {
+    const { items } = await context.kube.list(resources.secrets, { namespace: context.namespace });
+    const name = nameOf(secret);
+    const copies = items
+      .filter((other) => spareStemOf(nameOf(other)) === spareStemOf(name) && isDeepStrictEqual(other.data, secret.data))
+      .map(nameOf);
+    if (copies.includes(name)) continue;
+    const copy = copies[0] ?? (await createCopy(context, name, secret.data ?? {}));
+    if (name === SIDECAR_SECRET) notes.push(`The sidecar keeps its settings. The backup's are in the Secret ${copy}.`);
+    else notes.push(`The backup's ${name} is in the Secret ${copy}.`);
+  }
+  return notes;
 }
 
 /** The copy has no labels, annotations or owners, so nothing uses or deletes it. Returns its name. */
 async function createCopy(context: BackupContext, original: string, data: Record<string, string>): Promise<string> {
   for (let number = 1; ; number++) {
-    const name = `${original}-replaced-${number}`;
+    const name = `${spareStemOf(original)}-${number}`;
     try {
       const copy: Secret = { apiVersion: "v1", kind: "Secret", metadata: { name }, data };
       await context.kube.create(resources.secrets, copy, { namespace: context.namespace });
       return name;
     } catch (error) {
       if (!isKubeError(error, "already-exists")) throw error;
+      const existing = await context.kube.get(resources.secrets, name, { namespace: context.namespace });
+      if (isDeepStrictEqual(existing.data, data)) return name;
     }
   }
 }

@@ -5,55 +5,54 @@
  *   until nothing that it signs can contradict an earlier signature.
  * - If all are restored, nobody knows what they signed after the backup. So the chain continues as a new revision (the
  *   last number of its chain id). Votes contain the chain id, so those of different revisions never conflict.
+ *   Withdrawals of the lost blocks were paid, and their BTC is back in the accounts. So the new revision begins with
+ *   withdrawals paused.
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import {
-  type BackupContext,
-  claimOf,
-  ifFound,
-  ignoreExisting,
-  readOutput,
-  until,
-  untilRunning,
-  volumePodOf,
-} from "@coracle/drill";
-import { isPodReady, nameOf, resources } from "@coracle/kube";
+import { type BackupContext, claimOf, readOutput, untilRunning, volumePodOf, waitFor } from "@coracle/backup";
+import { ifFound, ignoreExisting, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { EthereumIdentity } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
-import { readJson } from "../files.ts";
-import type { LastBlock } from "../genesis/consensus-start.ts";
-import { FILES, HOME, type SavedObjects, validatorSets } from "./context.ts";
+import { hasBridge, type LastBlock } from "../genesis/consensus-start.ts";
+import type { RestoredCopy } from "../node/copies.ts";
+import { FILES, HOME, RESTORE_POD_APP, selectedSets } from "./context.ts";
+import { writeRecord } from "./ethereum-record.ts";
+import { genesisAmong, readSavedObjects } from "./folder.ts";
 import { applyObjects, beginRevision, putObjects } from "./objects.ts";
 import { readObjects } from "./save.ts";
 
 export interface Restored extends Pick<LastBlock, "height" | "hash"> {
   readonly validators: readonly string[];
+  readonly hasPausedWithdrawals: boolean;
   readonly text: string;
 }
+
+const PAUSED =
+  "Withdrawals are paused. To audit the bridge and resume them, the pool's owner runs: mezod resume-withdrawals";
+const NOT_PAUSED =
+  "Withdrawals are NOT paused, which takes an image of 0.2.0 or later, and no MEZO_RESTORE_UNPAUSED. BTC that was withdrawn after the backup can be withdrawn again. Check at once: coracle audit mezo";
+const NO_RECORD = "The backup has no record of the chain's Ethereum. Check that the sidecar names the right contract.";
 
 /** `only` names the pod of a single validator to restore, while the others continue. */
 export async function restore(
   context: BackupContext,
   { folder, only }: { readonly folder: string; readonly only: string | undefined },
 ): Promise<Restored> {
-  const objects = (await readJson(join(folder, FILES.objects), "Is this a backup of mezo?")) as SavedObjects;
-  const all = await validatorSets(context);
-  const sets = only === undefined ? all : all.filter((set) => only === nameOf(set) || only === `${nameOf(set)}-0`);
-  if (sets.length === 0)
-    throw new MezoError(
-      "missing",
-      `${only ?? "mezo"} is not here. There are: ${all.map(nameOf).join(", ") || "none"}.`,
-    );
+  const objects = await readSavedObjects(folder);
+  const sets = await selectedSets(context, only);
   // The current objects, to put back if the restore fails. Undefined for one validator, or if the ConfigMaps are lost.
   const before = only === undefined ? await readObjects(context, true).catch(ifFound) : undefined;
-  const blocks: LastBlock[] = [];
+  const blocks: RestoredCopy[] = [];
   const changed = new Set<StatefulSet>();
   const notes: string[] = [];
   try {
     if (only === undefined) notes.push(...(await putObjects(context, objects)));
     await Promise.all(sets.map((set) => stop(context, set)));
-    for (const set of sets) blocks.push(await restoreVolume(context, set, join(folder, FILES.chain), changed));
+    if (only === undefined) await restartSidecars(context);
+    const source = { file: join(folder, FILES.chain), ethereum: objects.ethereum };
+    for (const set of sets) blocks.push(await restoreVolume(context, set, source, changed));
   } catch (error) {
     if (only === undefined && changed.size > 0) throw partialRestoreError(error, changed.size, sets.length);
     // Restart the validators with their old chains. Those that an earlier restore left stopped stay stopped.
@@ -62,14 +61,24 @@ export async function restore(
     throw error;
   }
   const last = blocks[0] as LastBlock;
-  const revision = only === undefined ? await beginRevision(context, last) : undefined;
+  const needsPause = only === undefined && hasBridge(genesisAmong(objects.configMaps));
+  const isPaused =
+    needsPause && blocks.every(({ canPause }) => canPause) && process.env.MEZO_RESTORE_UNPAUSED !== "true";
+  if (needsPause && !objects.ethereum) notes.push(NO_RECORD);
+  for (const [index, { archive }] of blocks.entries())
+    if (archive)
+      notes.push(`The archive of ${nameOf(sets[index] as StatefulSet)} begins anew. The old one is in ${archive}.`);
+  if (needsPause) notes.push(isPaused ? PAUSED : NOT_PAUSED);
+  const revision = only === undefined ? await beginRevision(context, last, isPaused) : undefined;
   await Promise.all(sets.map((set) => scale(context, set, 1)));
   if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
   const outcome = revision
     ? `The chain goes on after it as ${revision}.`
     : "It fetches what came after it from the others. To see when it is ready: coracle status mezo";
   return {
-    ...last,
+    height: last.height,
+    hash: last.hash,
+    hasPausedWithdrawals: isPaused,
     validators: sets.map(nameOf),
     text: [`${sets.map(nameOf).join(", ")}: block ${last.height}. ${outcome}`, ...notes].join("\n"),
   };
@@ -78,7 +87,8 @@ export async function restore(
 async function untilReady(context: BackupContext, name: string): Promise<void> {
   const { kube, namespace } = context;
   context.log(`waiting for ${name}`);
-  await until(
+  await waitFor(
+    context,
     `${name} to be ready with the restored chain`,
     async () => (await podExists(context, name)) && isPodReady(await kube.get(resources.pods, name, { namespace })),
   );
@@ -102,7 +112,22 @@ const scale = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: n
 async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
   await scale(context, set, 0);
   context.log(`stopping ${nameOf(set)}`);
-  await until(`${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
+  await waitFor(context, `${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
+}
+
+/** A sidecar remembers signatures. It could pay a lost withdrawal with them, even after a clean audit. */
+async function restartSidecars(context: BackupContext): Promise<void> {
+  const { kube, namespace } = context;
+  const sidecars = async () =>
+    (await kube.list(resources.pods, { namespace, labelSelector: "app=mezo,type=ethereum-sidecar" })).items;
+  const old = await sidecars();
+  for (const pod of old) await kube.delete(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
+  const uids = old.map(({ metadata }) => metadata?.uid);
+  await waitFor(
+    context,
+    "the sidecar to stop",
+    async () => !(await sidecars()).some(({ metadata }) => uids.includes(metadata?.uid)),
+  );
 }
 
 const podExists = async ({ kube, namespace }: BackupContext, name: string): Promise<boolean> =>
@@ -115,11 +140,11 @@ const podExists = async ({ kube, namespace }: BackupContext, name: string): Prom
 async function restoreVolume(
   context: BackupContext,
   set: StatefulSet,
-  file: string,
+  { file, ethereum }: { readonly file: string; readonly ethereum: EthereumIdentity | undefined },
   changed: Set<StatefulSet>,
-): Promise<LastBlock> {
+): Promise<RestoredCopy> {
   const { kube, namespace } = context;
-  const restorer = volumePodOf(set, "mezo-restore");
+  const restorer = volumePodOf(set, RESTORE_POD_APP);
   const name = nameOf(restorer);
   const container = restorer.spec?.containers[0]?.name ?? "";
   await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);
@@ -134,9 +159,10 @@ async function restoreVolume(
       changed.delete(set);
       throw new MezoError("invalid", `${nameOf(set)} has what it had: ${stderr.trim()}`);
     }
-    return JSON.parse(stdout) as LastBlock;
+    if (ethereum) await writeRecord(context, name, ethereum);
+    return JSON.parse(stdout) as RestoredCopy;
   } finally {
     await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
-    await until(`${name} to end`, async () => !(await podExists(context, name)));
+    await waitFor(context, `${name} to end`, async () => !(await podExists(context, name)));
   }
 }

@@ -1,15 +1,28 @@
 /**
  * Creates a backup: a folder with the chain, as `mezod backup` writes it, and the ConfigMaps and Secrets to run it.
  */
-import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, saveFolder } from "@coracle/drill";
+import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
+import { checkedJson } from "@coracle/base/integrity";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { EthereumIdentity } from "../bridge/identity.ts";
 import { listMistakes, MezoError, messageOf } from "../errors.ts";
 import { jsonText } from "../files.ts";
-import { CONTAINER, FILES, GENESIS, HOME, type SavedObjects, SETTINGS } from "./context.ts";
+import {
+  CONTAINER,
+  FILES,
+  GENESIS,
+  HOME,
+  runningValidators,
+  type SavedObjects,
+  SETTINGS,
+  validatorSets,
+} from "./context.ts";
+import { readRecord } from "./ethereum-record.ts";
+import { checkChain } from "./folder.ts";
+import { isSpare, keystoresOf, readKeySecrets } from "./keys.ts";
 
 export interface Saved {
   readonly folder: string;
@@ -27,10 +40,12 @@ export async function save(
   const pods = await sourcePods(context);
   const failures: string[] = [];
   const saved = await saveFolder(parent, "mezo", async (draft) => {
-    await writeFile(join(draft, FILES.objects), jsonText(await readObjects(context, withKeys)), { mode: 0o600 });
-    const file = join(draft, FILES.chain);
-    const height = await copyFromAny(context, pods, file, failures);
-    return { label: `block-${height}`, height, sizeBytes: (await stat(file)).size };
+    const objects = await readObjects(context, withKeys);
+    if (withKeys) await requireAllKeystores(context, objects);
+    const height = await copyFromAny(pods, (name) => copyChain(context, name, draft, objects), failures);
+    const text = checkedJson({ ...objects, ethereum: await recordOfAny(context, pods) });
+    await writeFile(join(draft, FILES.objects), jsonText(JSON.parse(text)), { mode: 0o600 });
+    return { label: `block-${height}`, height, sizeBytes: (await stat(join(draft, FILES.chain))).size };
   });
   const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
   return {
@@ -41,25 +56,21 @@ export async function save(
 }
 
 /** Prefers ready validators, because the others have fewer blocks. */
-async function sourcePods({ kube, namespace }: BackupContext): Promise<readonly Pod[]> {
-  const { items } = await kube.list(resources.pods, { namespace });
-  const running = items.filter(({ status }) =>
-    status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running),
-  );
+async function sourcePods(context: BackupContext): Promise<readonly Pod[]> {
+  const running = await runningValidators(context);
   if (running.length > 0) return running.some(isPodReady) ? running.filter(isPodReady) : running;
   throw new MezoError("missing", "No validator is running, so there is nothing to copy. See: coracle status mezo");
 }
 
 /** Adds a line to `failures` for each validator that it passes over. */
 async function copyFromAny(
-  context: BackupContext,
   pods: readonly Pod[],
-  file: string,
+  copy: (pod: string) => Promise<number>,
   failures: string[],
 ): Promise<number> {
   for (const name of pods.map(nameOf)) {
     try {
-      return await copyChain(context, name, file);
+      return await copy(name);
     } catch (error) {
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
     }
@@ -67,24 +78,47 @@ async function copyFromAny(
   throw new MezoError("invalid", `No backup was made:${listMistakes(failures)}`);
 }
 
-async function copyChain(context: BackupContext, name: string, file: string): Promise<number> {
+async function copyChain(context: BackupContext, name: string, draft: string, objects: SavedObjects): Promise<number> {
+  const file = join(draft, FILES.chain);
   const command = ["mezod", "backup", "--home", HOME];
   const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
   if (code !== 0) throw new MezoError("invalid", stderr.trim() || `mezod ended with code ${code}.`);
   // Checked here too, because of the way here, and because a validator of an earlier release checks nothing.
-  const { verifyCopy } = await import("@coracle/evm");
-  return Number((await verifyCopy(createReadStream(file))).number);
+  return (await checkChain(draft, objects.configMaps)).height;
 }
 
-export async function readObjects({ kube, namespace }: BackupContext, withKeys: boolean): Promise<SavedObjects> {
-  const withNameOnly = <T extends { readonly metadata?: { readonly name?: string } }>(object: T): T => ({
-    ...object,
-    metadata: { name: nameOf(object) },
-  });
+/** A validator with a new disk may have no record yet. */
+async function recordOfAny(context: BackupContext, pods: readonly Pod[]): Promise<EthereumIdentity | undefined> {
+  const failures: string[] = [];
+  for (const pod of pods) {
+    const record = await readRecord(context, nameOf(pod)).catch((error) => void failures.push(messageOf(error)));
+    if (record) return record;
+  }
+  if (failures.length > 0) throw new MezoError("invalid", `No backup was made:${listMistakes(failures)}`);
+  return undefined;
+}
+
+/** A validator runs on after its Secret was deleted. */
+async function requireAllKeystores(
+  context: BackupContext,
+  { secrets, spareSecrets = [] }: SavedObjects,
+): Promise<void> {
+  const saved = [...secrets, ...spareSecrets].map(nameOf);
+  const missing = (await validatorSets(context)).flatMap(keystoresOf).find((name) => !saved.includes(name));
+  if (missing === undefined) return;
+  throw new MezoError(
+    "missing",
+    `No backup was made: the Secret ${missing} with a validator's keys is gone. Create it again, or use --no-keys.`,
+  );
+}
+
+export async function readObjects(context: BackupContext, withKeys: boolean): Promise<SavedObjects> {
+  const { kube, namespace } = context;
+  const secrets = withKeys ? await readKeySecrets(context) : [];
   const maps = [GENESIS.map, SETTINGS.map].map((name) => kube.get(resources.configMaps, name, { namespace }));
-  const kept = withKeys ? (await kube.list(resources.secrets, { namespace })).items.filter(isKeystore) : [];
-  return { configMaps: (await Promise.all(maps)).map(withNameOnly), secrets: kept.map(withNameOnly) };
+  return {
+    configMaps: (await Promise.all(maps)).map((map) => ({ ...map, metadata: { name: nameOf(map) } })),
+    secrets: secrets.filter((secret) => !isSpare(secret)),
+    spareSecrets: secrets.filter(isSpare),
+  };
 }
-
-const isKeystore = (object: { readonly metadata?: { readonly name?: string } }): boolean =>
-  /^mezo-node-.*-keystore$/.test(nameOf(object));

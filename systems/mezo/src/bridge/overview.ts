@@ -37,6 +37,8 @@ export interface OverviewOptions {
 const NO_REPORTS =
   "The sidecar is of an older version. Until it is upgraded, its Ethereum and its coins are not checked.";
 const NO_PRIVILEGE = "No validator may confirm deposits. Run: mezod poa add-bridge OPERATOR";
+const WITHDRAWALS_PAUSED =
+  "Withdrawals are paused. The pool's owner can audit and resume them: mezod resume-withdrawals";
 const HOW_TO_RESUME = "The pool's owner ends that with setBridgeLockdown.";
 
 export class BridgeOverview {
@@ -81,7 +83,7 @@ export class BridgeOverview {
     const problems = [
       failure ?? (report ? report.problem : NO_REPORTS),
       chainState.areDepositsPaused ? `Deposits are paused. ${HOW_TO_RESUME}` : undefined,
-      chainState.areWithdrawalsPaused ? `Withdrawals are paused. ${HOW_TO_RESUME}` : undefined,
+      chainState.areWithdrawalsPaused ? WITHDRAWALS_PAUSED : undefined,
       next && chainState.privileged === 0 ? NO_PRIVILEGE : undefined,
       ...withdrawals.problems,
     ];

@@ -1,4 +1,4 @@
-/** `mezod backup` and `mezod restore`. */
+/** `mezod backup`, `backups` and `restore`. */
 import type { Command } from "commander";
 import type { CommandContext } from "./shared.ts";
 
@@ -10,7 +10,7 @@ There is no key and no sign state in it.
 
 const ABOUT_RESTORE = `Replaces the chain by what mezod backup wrote, from standard input. The node must be stopped.
 
-What is here stays until the whole copy is checked. Keys and the sign state are left alone.
+What is here stays until the whole copy is checked. Keys and the sign state are left alone. An archive is moved aside, unless ARCHIVE=false.
 
   mezod restore < chain`;
 
@@ -23,6 +23,19 @@ export function addBackupCommand(program: Command, { home, note }: CommandContex
       const { writeCopy } = await import("../node/copies.ts");
       note(JSON.stringify(await writeCopy(home(), process.stdout)));
     });
+}
+
+/** Only for the help: `runBackups` parses its own flags. */
+export function addBackupsCommand(program: Command): void {
+  program
+    .command("backups")
+    .description("take, list, fetch and verify backups in a folder or a bucket")
+    .action(() => program.error("backups must be the first word: mezod backups --help"));
+}
+
+export async function runBackups(args: readonly string[]): Promise<number> {
+  const { runBackupsCommand } = await import("@coracle/backup/archive");
+  return runBackupsCommand((await import("../backup/system.ts")).backupSystem, args);
 }
 
 export function addRestoreCommand(program: Command, { home, print }: CommandContext): void {

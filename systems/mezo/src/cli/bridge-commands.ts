@@ -1,6 +1,7 @@
-/** `mezod audit`, `transfer` and `deploy-bridge`. */
-import { type AuditReport, auditText, type Transfer, transferText } from "@coracle/bridge";
+/** `mezod audit`, `resume-withdrawals`, `transfer` and `deploy-bridge`. */
+import { auditText, type Transfer, transferText } from "@coracle/bridge";
 import { type Command, Option } from "commander";
+import type { AuditOptions } from "../audit/audit.ts";
 import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
 import { MezoError, messageOf } from "../errors.ts";
 import { type CommandContext, withConnection } from "./shared.ts";
@@ -30,13 +31,8 @@ interface AuditFlags {
   readonly json?: boolean;
 }
 
-export function addAuditCommand(program: Command, globals: CommandContext): void {
-  program
-    .command("audit")
-    .summary("compare the bridge's transfers and coins on both chains")
-    .description(
-      "Compares the bridge's transfers and coins on both chains. Exits with 1 on a difference or a shortfall, and with 3 if a chain can't be read completely.",
-    )
+const withAuditOptions = (command: Command): Command =>
+  command
     .addOption(nodeOption())
     .addOption(ethereumOption("an Ethereum node (default: that of the sidecar in app.toml, through it)"))
     .option("--bridge-address <address>", "the BitcoinBridge contract (default: the one that the node has recorded)")
@@ -45,28 +41,54 @@ export function addAuditCommand(program: Command, globals: CommandContext): void
       "compare each credit in this many of the newest blocks, older ones by their sum",
       "20000",
     )
-    .option("--requests-per-minute <number>", "maximum number of requests to the Ethereum node", "600")
+    .option("--requests-per-minute <number>", "maximum number of requests to the Ethereum node", "600");
+
+export function addAuditCommand(program: Command, globals: CommandContext): void {
+  withAuditOptions(program.command("audit"))
+    .summary("compare the bridge's transfers and coins on both chains")
+    .description(
+      "Compares the bridge's transfers and coins on both chains. Exits with 1 on a difference or a shortfall, and with 3 if a chain can't be read completely.",
+    )
     .option("--json", "print JSON")
     .action(async (flags: AuditFlags) => {
-      const report = await auditWith(flags, globals);
+      const { auditBridge } = await import("../audit/audit.ts");
+      const report = await withBothChains(flags, globals, (options) =>
+        auditBridge(options).catch((cause: unknown) => {
+          throw new MezoError("unreachable", `The audit could not be made. ${messageOf(cause)}`, { cause });
+        }),
+      );
       globals.print(flags.json ? JSON.stringify(report) : auditText(report));
       if (!report.isClean) throw new MezoError("invalid", "The audit has found a difference or a shortfall.");
     });
 }
 
-async function auditWith(flags: AuditFlags, { home }: CommandContext): Promise<AuditReport> {
+export function addResumeCommand(program: Command, globals: CommandContext): void {
+  withAuditOptions(program.command("resume-withdrawals"))
+    .description("audit the bridge, and if it is clean, end the pause of withdrawals (owner only)")
+    .option("--from <key>", "a key of the keyring (default: its only one)")
+    .action(async (flags: AuditFlags & { readonly from?: string }) => {
+      const { resumeWithdrawals } = await import("../audit/resume.ts");
+      const { unlockAccount } = await import("./poa-commands.ts");
+      const owner = await unlockAccount(globals, flags.from);
+      const report = await withBothChains(flags, globals, (options) => resumeWithdrawals(options, owner));
+      globals.print(report ? `${auditText(report)}\nWithdrawals are resumed.` : "Withdrawals are not paused.");
+    });
+}
+
+async function withBothChains<T>(
+  flags: AuditFlags,
+  { home }: CommandContext,
+  work: (options: AuditOptions) => Promise<T>,
+): Promise<T> {
   const { node, ethereumNodeAddress: address, bridgeAddress: bridge } = flags;
   const maxBlocks = countOf("--blocks", flags.blocks);
   const requestsPerMinute = countOf("--requests-per-minute", flags.requestsPerMinute);
   if (bridge !== undefined && !/^0x[0-9a-f]{40}$/i.test(bridge))
     throw new MezoError("usage", "--bridge-address is an address, 0x and 40 digits");
-  const { auditBridge } = await import("../audit/audit.ts");
   const { signal } = new AbortController();
   return withConnection(connectMezo(node), (mezo) =>
     withConnection(address ? connectEthereum({ address, requestsPerMinute }) : throughSidecar(home().dir), (ethereum) =>
-      auditBridge({ mezo, ethereum, bridge, maxBlocks, signal }).catch((cause: unknown) => {
-        throw new MezoError("unreachable", `The audit could not be made. ${messageOf(cause)}`, { cause });
-      }),
+      work({ mezo, ethereum, bridge, maxBlocks, signal }),
     ),
   );
 }

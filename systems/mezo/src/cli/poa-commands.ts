@@ -110,10 +110,7 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
   const withClient = <T>({ node: address }: Options, work: (client: ContractClient) => Promise<T>): Promise<T> =>
     withConnection(connectEthereum({ address, requestsPerMinute: 60_000 }), (node) => work(new ContractClient(node)));
   const send = async (options: Options, work: (client: ContractClient, account: Account) => SentTransaction) => {
-    const account = await withPrompter(async (prompter) => {
-      const keyring = await unlockKeyring(home().keyring, prompter);
-      return keyring.get(options.from ?? soleKeyName(await keyring.names()));
-    });
+    const account = await unlockAccount({ home, withPrompter }, options.from);
     const hash = await withClient(options, (client) => work(client, account));
     print(hash === undefined ? "Nothing had to be changed." : `Done in transaction ${hash}`);
   };
@@ -174,6 +171,16 @@ export function addPoaCommands(program: Command, { home, print, withPrompter }: 
       await send(options, (client, account) => work(client, account, operators));
     });
 }
+
+/** Asks for the keyring's password. Without a name, the keyring must have a single key. */
+export const unlockAccount = (
+  { home, withPrompter }: Pick<CommandContext, "home" | "withPrompter">,
+  name: string | undefined,
+): Promise<Account> =>
+  withPrompter(async (prompter) => {
+    const keyring = await unlockKeyring(home().keyring, prompter);
+    return keyring.get(name ?? soleKeyName(await keyring.names()));
+  });
 
 function soleKeyName(names: readonly string[]): string {
   const [name] = names;

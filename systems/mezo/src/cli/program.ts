@@ -35,9 +35,11 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
   toml: async () => (await import("./toml-commands.ts")).addTomlCommands,
   config: async () => (await import("./config-commands.ts")).addConfigCommands,
   backup: async () => (await import("./backup-commands.ts")).addBackupCommand,
+  backups: async () => (await import("./backup-commands.ts")).addBackupsCommand,
   restore: async () => (await import("./backup-commands.ts")).addRestoreCommand,
   export: async () => (await import("./export-command.ts")).addExportCommand,
   audit: async () => (await import("./bridge-commands.ts")).addAuditCommand,
+  "resume-withdrawals": async () => (await import("./bridge-commands.ts")).addResumeCommand,
   transfer: async () => (await import("./bridge-commands.ts")).addTransferCommand,
   "deploy-bridge": async () => (await import("./bridge-commands.ts")).addDeployCommand,
   "ethereum-sidecar": async () => (await import("./sidecar-command.ts")).addSidecarCommand,
@@ -51,6 +53,7 @@ const ownTerminal: Terminal = {
 
 /** Resolves with the exit code. Rejects with the error if the command failed. */
 export async function runProgram(argv: readonly string[], terminal: Terminal = ownTerminal): Promise<number> {
+  if (argv[0] === "backups") return (await import("./backup-commands.ts")).runBackups(argv.slice(1));
   // Load every command whose name occurs, because the value of a flag may look like a command (`--home config toml get
   // ...`).
   const namedCommands = argv.filter((word) => Object.hasOwn(COMMANDS, word));

@@ -83,3 +83,12 @@ export const nextRevision = (genesis: Genesis, { height, hash, validators }: Las
     })),
   },
 });
+
+/** Without a token, no BTC can be withdrawn. */
+export const hasBridge = ({ app_state }: Genesis): boolean => BigInt(app_state.bridge.source_btc_token || 0) !== 0n;
+
+/** For a revision that may lack blocks of the one before, whose withdrawals were paid. */
+export function withPausedWithdrawals(genesis: Genesis): Genesis {
+  const bridge = { ...genesis.app_state.bridge, paused_revision: String(revisionOf(genesis.chain_id)) };
+  return { ...genesis, app_state: { ...genesis.app_state, bridge } };
+}

@@ -64,6 +64,8 @@ export interface BridgeGenesis {
   readonly source_btc_token?: string;
   /** The id of Ethereum's chain, in digits. mezod does not have this. Default: the chain that a node meets first. */
   readonly source_chain_id?: string;
+  /** The revision whose first block pauses withdrawals, in digits. mezod does not have this. */
+  readonly paused_revision?: string;
   /** Sequence number of the last deposit on Ethereum that predates this chain. */
   readonly assets_locked_sequence_tip?: string;
   /** Sequence number of the last withdrawal that predates this chain. */

@@ -38,6 +38,7 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "app_state.bridge": [(value) => typeof value === "object" && value !== null, "an object"],
   "app_state.bridge.source_btc_token": [isOptional(isAddress), "an address, 0x and 40 digits"],
   "app_state.bridge.source_chain_id": [isOptional(isChainId), "at most 15 digits in quotes"],
+  "app_state.bridge.paused_revision": [isOptional(isSequence), "at most 18 digits in quotes"],
   "app_state.bridge.assets_locked_sequence_tip": [isOptional(isDigits), "digits in quotes"],
   "app_state.bridge.assets_unlocked_sequence_tip": [isOptional(isSequence), "at most 18 digits in quotes"],
   "app_state.bridge.token_min_bridge_out_amounts": [isOptional(isList), "a list"],

@@ -55,6 +55,8 @@ export interface ApplicationOptions {
   readonly publicKey: string;
   /** The chain's revision: the last number of its id, which rises with each restore. Default: 1. */
   readonly revision?: number;
+  /** Whether the revision's first block pauses withdrawals. */
+  readonly beginsPaused?: boolean;
   /** Returns this node's vote extension for a block, given the state after that block. Default: no extension. */
   readonly extensionAfter?: ((state: StateReader) => Uint8Array) | undefined;
   readonly logger?: BftLogger | undefined;
@@ -201,7 +203,7 @@ export class EvmApplication implements Application {
   }
 
   #requiredSystemCall(votes: Votes): SystemCall | undefined {
-    return systemCallAfter(this.#chain.state, votes, BigInt(this.#options.revision ?? 1));
+    return systemCallAfter(this.#chain.state, votes, BigInt(this.#options.revision ?? 1), this.#options.beginsPaused);
   }
 
   #execute(payload: Uint8Array): ExecutedCandidate {

@@ -1,23 +1,35 @@
 /** Writes a node's chain to a stream, and restores it. Keys and the validator's last-signed state are not included. */
 
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { renameDurably } from "@coracle/base/files";
 import { Quarantine } from "@coracle/base/integrity";
-import { type Chain, checkChainFiles, openChain, openCopy, toHex } from "@coracle/evm";
+import { type Chain, checkChainFiles, openChain, openCopy, openStateStore, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
 import type { LastBlock } from "../genesis/consensus-start.ts";
 import { readGenesis } from "../genesis/node.ts";
 import type { Home } from "../home.ts";
-import { ignoresDamage } from "../toml/environment.ts";
+import { deletesArchive, ignoresDamage } from "../toml/environment.ts";
+import { readSettings } from "../toml/read.ts";
 import { chainOptions } from "./evm-genesis.ts";
 import { configuredHome } from "./paths.ts";
 import { validatorPoolAt } from "./validators.ts";
 
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
+
+export interface RestoredCopy extends LastBlock {
+  /** Whether the program heeds `paused_revision` in the genesis. Earlier releases do not print this. */
+  readonly canPause?: boolean;
+  /** The folder of the replaced chain, if it was an archive. */
+  readonly archive?: string | undefined;
+}
+
+/** How many states a node keeps by default. */
+const RECENT_STATES = 128n;
 
 /** Writes a copy of the chain. Also works while the node runs. Rejects with a DamageError if a restore would refuse it. */
 export async function writeCopy(home: Home, output: Writable): Promise<NewestBlock> {
@@ -43,7 +55,7 @@ async function restoreChain(chain: Chain, chunks: AsyncIterable<Uint8Array>): Pr
  * Replaces the chain with a copy. Changes nothing until the whole copy was checked. Later blocks, and the decisions of
  * validators, are fetched from peers. Rejects with WalError `locked` if the node is running.
  */
-export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>): Promise<LastBlock> {
+export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>): Promise<RestoredCopy> {
   const { data, genesis, signState } = await configuredHome(home);
   // A running node locks the folder of its sign state.
   const lockDir = dirname(signState);
@@ -56,12 +68,30 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     const newest = await restoreChain(chain, chunks).finally(() => chain.close());
     // Delete the blocks of consensus first: a chain without them asks its peers for them.
     const old = (await readdir(data)).filter((name) => name.startsWith("consensus"));
-    for (const name of [...old, "snapshots", "comet", "evm"])
-      await rm(join(data, name), { recursive: true, force: true });
-    await renameDurably(draft, join(data, "evm"));
+    for (const name of [...old, "snapshots", "comet"]) await rm(join(data, name), { recursive: true, force: true });
+    const dir = join(data, "evm");
+    const archive = !deletesArchive() && (await isArchive(home, dir)) ? `${dir}.archive-${Date.now()}` : undefined;
+    await (archive ? renameDurably(dir, archive) : rm(dir, { recursive: true, force: true }));
+    await renameDurably(draft, dir);
     await (await Quarantine.open(data)).clear();
-    return newest;
+    return { ...newest, canPause: true, archive };
   } finally {
     await unlock();
+  }
+}
+
+/** Whether the chain has old states, which no copy has. If it is too damaged to tell, the settings decide. */
+async function isArchive(home: Home, dir: string): Promise<boolean> {
+  if (!existsSync(dir)) return false;
+  try {
+    await checkChainFiles(dir);
+    const states = openStateStore({ dir: join(dir, "state"), readOnly: true });
+    try {
+      return (states.head?.block.number ?? 0n) - (states.oldest?.block.number ?? 0n) > RECENT_STATES;
+    } finally {
+      await states.close();
+    }
+  } catch {
+    return (await readSettings(home.dir)).settings.pruning === "nothing";
   }
 }

@@ -60,12 +60,17 @@ export function bridgeChainStateAfter(state: StateReader): BridgeChainState {
 /**
  * Returns the system call with which the next block after `state` must begin, or undefined if there is none. It mints
  * the deposits that the votes agree on (`agreedLocks`). After a restore, the first call instead records the chain's new
- * revision, the last number of its id.
+ * revision, the last number of its id, and pauses withdrawals if it `beginsPaused`.
  */
-export function systemCallAfter(state: StateReader, votes: Votes, revision: bigint): SystemCall | undefined {
+export function systemCallAfter(
+  state: StateReader,
+  votes: Votes,
+  revision: bigint,
+  beginsPaused = false,
+): SystemCall | undefined {
   const bridge = bridgeStateAt(state);
   if (revision > 1n && bridge.revision.number < revision)
-    return { to: assetsBridge, data: revisionInput(revision), gasLimit: GAS_LIMIT };
+    return { to: assetsBridge, data: revisionInput(revision, beginsPaused), gasLimit: GAS_LIMIT };
   if (bridge.depositsPaused.number) return undefined;
   const keys = new Set(bridgeValidators(state).map(({ publicKey }) => publicKey));
   const deposits = agreedLocks(votes, bridge.lastDeposit.number, (publicKey) => keys.has(publicKey));

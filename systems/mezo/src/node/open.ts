@@ -20,6 +20,7 @@ import { MezoError } from "../errors.ts";
 import { consensusStartOf } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Ed25519Key } from "../keys/node-keys.ts";
+import { deletesArchive } from "../toml/environment.ts";
 import { admission } from "./admission.ts";
 import { EvmApplication } from "./application.ts";
 import { Bridge, type BridgeOptions } from "./bridge.ts";
@@ -98,6 +99,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     dir: chainDir,
     ...chainOptions(genesis),
     history,
+    keepsArchive: history === keptStates && !deletesArchive(),
     keepFrom,
     ignoresDamage,
     onDamage: options.onDamage,
@@ -105,6 +107,8 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   });
   const { limit, oldest } = chain.stateHistory;
   options.logger?.info({ oldest: Number(oldest), limit: Number.isFinite(limit) ? limit : "all" }, "states are kept");
+  if (history !== undefined && limit > history)
+    options.logger?.warn({}, "this node stays an archive despite `pruning`. To delete old states, set ARCHIVE=false");
   const { height: firstHeight, appHash = chain.genesisHash, revision, validators } = consensusStartOf(genesis);
   const snapshotFiles = new SnapshotFiles({
     ...snapshots,
@@ -138,6 +142,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       submit: (raw, senderOf, context) => gossip.addFromPeer(raw, senderOf, context),
       publicKey,
       revision,
+      beginsPaused: Number(genesis.app_state.bridge.paused_revision) === revision,
       chainDir,
       extensionAfter: (state) => bridge.extensionAfter(state),
       logger: options.logger,

@@ -11,7 +11,7 @@ export const APP_KEYS = {
   "query-gas-limit": unused(text("0", REST)),
   pruning: choice(["default", "nothing", "everything", "custom"])(
     "default",
-    "Heights whose state can still be read: default (128), nothing (all from now on: an archive), everything (2) or custom.",
+    "Heights whose state can still be read: default (128), nothing (all from now on: an archive), everything (2) or custom. An archive shrinks only with ARCHIVE=false.",
   ),
   "pruning-keep-recent": integer("0", "With pruning = custom: number of recent heights whose state is kept."),
   "pruning-interval": unused(text("0", "Each block lets go of one old state.")),

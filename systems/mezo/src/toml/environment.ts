@@ -48,3 +48,6 @@ export function environmentValues(env: Readonly<Record<string, string | undefine
 
 /** Whether the operator wants what is readable of a damaged last copy. */
 export const ignoresDamage = (): boolean => process.env.IGNORE_DAMAGE === "true";
+
+/** Whether `pruning` or a restore may delete an archive's old states, which no backup has. */
+export const deletesArchive = (): boolean => process.env.ARCHIVE === "false";

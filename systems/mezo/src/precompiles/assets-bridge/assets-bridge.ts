@@ -26,6 +26,11 @@ import { BridgeState } from "./state.ts";
 const bridgeAddress = fromHex(addresses.assetsBridge);
 const btcAddress = fromHex(addresses.btc);
 const ETHEREUM = 0n;
+/**
+ * A flag in the argument of `beginRevision`. Anybody could call a new method, and nodes of different releases would then
+ * have to agree on the result.
+ */
+const PAUSES_WITHDRAWALS = 1n << 255n;
 
 /** An indexed event parameter of variable length is logged as its hash. */
 const indexedBytes: AbiType<Bytes> = { ...bytes, encode: keccak256 };
@@ -103,7 +108,8 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
   /** A system call in the first block after a restore; see `BridgeState.beginRevision`. */
   beginRevision: write([uint256], [bool], (call, revision) => {
     if (!areEqual(call.caller, SYSTEM_SENDER)) refuse("only the chain itself begins a revision");
-    stateOf(call).beginRevision(revision, call.block.timestamp);
+    stateOf(call).beginRevision(revision & ~PAUSES_WITHDRAWALS, call.block.timestamp);
+    if (revision & PAUSES_WITHDRAWALS) stateOf(call).withdrawalsPaused.number = 1n;
     return success;
   }),
   getCurrentSequenceTip: view([], [uint256], (call) => [stateOf(call).lastDeposit.number]),
@@ -145,9 +151,10 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
 });
 
 /** Returns the calldata of `beginRevision`. */
-export const revisionInput = (revision: bigint): Bytes => {
+export const revisionInput = (revision: bigint, isPaused = false): Bytes => {
+  const argument = isPaused ? revision | PAUSES_WITHDRAWALS : revision;
   const { inputs } = assetsBridge.methods.beginRevision;
-  return Buffer.concat([selectorOf("beginRevision", inputs), encodeValues(inputs, [revision])]);
+  return Buffer.concat([selectorOf("beginRevision", inputs), encodeValues(inputs, [argument])]);
 };
 
 /** Returns the deposits that a call with this calldata mints. */

@@ -16,7 +16,7 @@ export interface Withdrawal {
 /** The withdrawal limit applies to each window of this many blocks. */
 const WINDOW_BLOCKS = 25_000n;
 /** More withdrawals than any chain can make within a second. */
-const SEQUENCES_PER_SECOND = 1_000_000n;
+export const SEQUENCES_PER_SECOND = 1_000_000n;
 const ADDRESS_BYTES = 20;
 
 export class BridgeState {

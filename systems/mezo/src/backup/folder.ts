@@ -1,0 +1,54 @@
+/** Reads and checks a backup's folder. */
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { parseCheckedJson } from "@coracle/base/integrity";
+import { parseJson } from "@coracle/base/text";
+import { toHex, verifyCopy } from "@coracle/evm";
+import { nameOf } from "@coracle/kube";
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
+import { isIdentity } from "../bridge/identity.ts";
+import { MezoError, messageOf } from "../errors.ts";
+import { readText } from "../files.ts";
+import type { Genesis } from "../genesis/types.ts";
+import { genesisOf } from "../genesis/validate.ts";
+import type { NewestBlock } from "../node/copies.ts";
+import { evmGenesis } from "../node/evm-genesis.ts";
+import { FILES, GENESIS, type SavedObjects, SETTINGS } from "./context.ts";
+
+export async function readSavedObjects(folder: string): Promise<SavedObjects> {
+  const path = join(folder, FILES.objects);
+  const fields = parseCheckedJson(await readText(path, "Is this a backup of mezo?"), path);
+  const { configMaps, secrets, spareSecrets = [], ethereum } = fields;
+  const refused = (why: string) => new MezoError("invalid", `${path} is damaged: ${why}. Nothing was changed.`);
+  if (!areObjects(configMaps) || !areObjects(secrets) || !areObjects(spareSecrets))
+    throw refused("it must have lists of ConfigMaps and Secrets, each with a name and data");
+  if (configMaps.map(nameOf).sort().join() !== [GENESIS.map, SETTINGS.map].join())
+    throw refused(`its ConfigMaps must be ${GENESIS.map} and ${SETTINGS.map}`);
+  if (ethereum !== undefined && !isIdentity(ethereum)) throw refused("its record of Ethereum names none");
+  genesisAmong(configMaps);
+  return { configMaps, secrets, spareSecrets, ethereum };
+}
+
+const areObjects = (list: unknown): list is readonly Pick<ConfigMap, "metadata" | "data">[] =>
+  Array.isArray(list) &&
+  list.every(
+    (item) =>
+      typeof item?.metadata?.name === "string" &&
+      item.data instanceof Object &&
+      Object.values(item.data).every((value) => typeof value === "string"),
+  );
+
+export function genesisAmong(maps: readonly ConfigMap[]): Genesis {
+  const text = maps.find((map) => nameOf(map) === GENESIS.map)?.data?.[GENESIS.file];
+  return genesisOf(parseJson(text ?? "null"), GENESIS.file);
+}
+
+/** Checks all blocks and the state, and that they descend from the genesis in `maps`. */
+export async function checkChain(folder: string, maps: readonly ConfigMap[]): Promise<NewestBlock> {
+  const path = join(folder, FILES.chain);
+  const genesis = evmGenesis(genesisAmong(maps));
+  const { number, hash } = await verifyCopy(createReadStream(path), genesis).catch((cause: unknown) => {
+    throw new MezoError("invalid", `${path} can't be restored: ${messageOf(cause)}`, { cause });
+  });
+  return { height: Number(number), hash: toHex(hash) };
+}

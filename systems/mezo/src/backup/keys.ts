@@ -1,0 +1,98 @@
+/** Finds the Secrets with keys: those of present and former validators, those that a restore replaced, the sidecar's. */
+import { join } from "node:path";
+import type { BackupContext, BackupResult } from "@coracle/backup";
+import { replaceFile } from "@coracle/base/files";
+import { ifFound, isKubeError, nameOf, resources } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { Secret } from "kubernetes-types/core/v1.js";
+import { MezoError } from "../errors.ts";
+import { jsonText } from "../files.ts";
+import { SIDECAR_SECRET, validatorSets } from "./context.ts";
+
+/** A numbered series of Secrets has ended after this many absent names. */
+const GAP_LIMIT = 10;
+
+const hasKeys = (name: string): boolean =>
+  /^(mezo-node-.*-keystore|ethereum-sidecar-config)(-(replaced|restored)-\d+)?$/.test(name);
+
+/** Whether a restore must keep the Secret, but not put it to use. */
+export const isSpare = (secret: Secret): boolean =>
+  nameOf(secret) === SIDECAR_SECRET || /-(replaced|restored)-\d+$/.test(nameOf(secret));
+
+/** The Secrets from which a validator mounts its signing key or its keyring. */
+export function keystoresOf({ spec }: StatefulSet): readonly string[] {
+  const mounted = (spec?.template.spec?.volumes ?? []).flatMap(({ secret, projected }) => [
+    { name: secret?.secretName, items: secret?.items },
+    ...(projected?.sources ?? []).flatMap((source) => source.secret ?? []),
+  ]);
+  return mounted.flatMap(({ name = "", items = [] }) =>
+    hasKeys(name) || items.some(({ path }) => /priv_validator_key|keyring/.test(path)) ? [name] : [],
+  );
+}
+
+/** They have no metadata but their names, so that they fit any namespace. */
+export async function readKeySecrets(context: BackupContext): Promise<readonly Secret[]> {
+  const mounted = (await validatorSets(context)).flatMap(keystoresOf);
+  const secrets = await context.kube.list(resources.secrets, { namespace: context.namespace }).then(
+    ({ items }) => items.filter((secret) => hasKeys(nameOf(secret)) || mounted.includes(nameOf(secret))),
+    (error: unknown) => {
+      if (!isKubeError(error, "forbidden")) throw error;
+      return readByName(context, mounted);
+    },
+  );
+  return secrets.map((secret) => ({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: nameOf(secret) },
+    data: secret.data ?? {},
+  }));
+}
+
+/**
+ * The agent may not list Secrets, which would show it those of others in the namespace. So it tries the names in order,
+ * and fails if its Role ends where a Secret must or may follow.
+ */
+async function readByName({ kube, namespace }: BackupContext, mounted: readonly string[]): Promise<readonly Secret[]> {
+  const found = new Map<string, Secret>();
+  const read = async (name: string, isRequired: boolean): Promise<"found" | "absent" | "forbidden"> => {
+    try {
+      const secret = await kube.get(resources.secrets, name, { namespace }).catch(ifFound);
+      if (secret) found.set(name, secret);
+      return secret ? "found" : "absent";
+    } catch (cause) {
+      if (!isKubeError(cause, "forbidden")) throw cause;
+      if (!isRequired) return "forbidden";
+      const advice = "Grant the ServiceAccount mezo-backup-agent `get` on it";
+      throw new MezoError("config", `No backup was made: the Secret ${name} may have keys. ${advice}.`, { cause });
+    }
+  };
+  const keystores = new Set(mounted);
+  for (const name of [...keystores, SIDECAR_SECRET]) await read(name, true);
+  for (let number = 0, gap = 0; gap < GAP_LIMIT; number++) {
+    const name = `mezo-node-${number}-keystore`;
+    const outcome = await read(name, false);
+    if (outcome !== "forbidden") keystores.add(name);
+    gap = outcome === "found" ? 0 : gap + 1;
+  }
+  for (const name of [...keystores, SIDECAR_SECRET])
+    for (let number = 1, gap = 0; gap < GAP_LIMIT; number++) {
+      const outcome = await read(`${spareStemOf(name)}-${number}`, gap === 0);
+      if (outcome === "forbidden") break;
+      gap = outcome === "found" ? 0 : gap + 1;
+    }
+  return [...found.values()];
+}
+
+/** Copies of a Secret have this name, and a number after it. */
+export function spareStemOf(name: string): string {
+  const original = name.replace(/-(replaced|restored)-\d+$/, "");
+  return `${original}-${original === SIDECAR_SECRET ? "restored" : "replaced"}`;
+}
+
+export async function saveKeys(context: BackupContext, { folder }: { readonly folder: string }): Promise<BackupResult> {
+  const items = await readKeySecrets(context);
+  const file = join(folder, "secrets.json");
+  await replaceFile(file, jsonText({ apiVersion: "v1", kind: "List", items }));
+  const command = `kubectl create -n ${context.namespace} -f ${file}`;
+  return { text: `${file} has ${items.length} Secrets with keys. To import: ${command}` };
+}
