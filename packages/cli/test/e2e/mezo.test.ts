@@ -121,8 +121,12 @@ describe.runIf(kubectl)("coracle up mezo", () => {
     expect(await coracle.ok("kubectl get secret -o name")).toContain("mezo-node-0-keystore");
     await coracle.ok("coracle up mezo", { timeoutMs: TIMEOUT_MS });
     await expect.poll(() => ask("eth_getBalance", PAYEE, "latest"), SOON).toBe(`0x${(3n * ETHER).toString(16)}`);
+    const keys = () => coracle.ok("kubectl get secret mezo-node-4-keystore -o jsonpath='{.data}'");
+    const before = await keys();
     await coracle.ok("coracle down mezo --delete-data", { timeoutMs: TIMEOUT_MS });
     expect(await coracle.ok("kubectl get secret,pvc -o name")).not.toMatch(/keystore|mezo-node-data/);
+    await coracle.ok(`kubectl create -f ${coracle.home}/kept/*/secrets.json`);
+    expect(await keys()).toBe(before);
   });
 
   it(

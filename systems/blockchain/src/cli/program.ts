@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
+import { VERSION } from "../node/version.ts";
 import { jsonText } from "../rpc/json.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { type CreateWalletOptions, createWallet } from "./create-wallet.ts";
@@ -49,6 +50,7 @@ function program(input: StandardInput): Command {
   const { env } = process;
   const command = new Command("blockchain")
     .description("Proof-of-work nodes that speak Bitcoin: miners, webservers, wallets")
+    .version(VERSION)
     .option("--host <host>", "address of the node's JSON-RPC", env.RPC_HOST ?? "127.0.0.1")
     .option("--port <port>", "port of the node's JSON-RPC", port, Number(env.RPC_PORT ?? 18_443))
     .option(

@@ -1,5 +1,6 @@
 /** Faults for `coracle drill` that delete pods and their volumes. */
 import { type PodFault, replacePods, wipePod } from "@coracle/drill";
+import { type DrillNode, isAnswer } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 
 export const onOneNode =
@@ -16,6 +17,16 @@ export const outage: FaultStep = async ({ context, nodes }) => {
 };
 
 /** Deletes only the volume with the chain. The wallet's keys exist nowhere else. */
-export const wipe = onOneNode(
-  async (context, pod) => void (await wipePod(context, pod, (claim) => claim.includes("-data-"))),
-);
+export const wipe: FaultStep = async ({ context, nodes, node }) => {
+  const others = nodes.filter(({ name }) => name !== node.name);
+  // The only unpruned node is spared: a pruned one can fetch the chain from it, but not the other way round.
+  const isNeeded = !(await Promise.all(others.map(isUnpruned))).includes(true);
+  const { pod } = (isNeeded && others[0]) || node;
+  await wipePod(context, pod, (claim) => claim.includes("-data-"));
+  return undefined;
+};
+
+async function isUnpruned(node: DrillNode): Promise<boolean> {
+  const info = await node.call<{ readonly pruneheight?: number }>("getblockchaininfo");
+  return isAnswer(info) && !info.pruneheight;
+}

@@ -75,9 +75,9 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
   return { objects, replicas, isReady, context: { kube, namespace: "default", pipe, log: () => undefined } as never };
 }
 
-async function backup(maps: object[] = [], secrets: object[] = []) {
+async function backup(maps = [mapOf(SETTINGS, "")], secrets: object[] = [], rest = {}) {
   const other = mapOf(GENESIS, JSON.stringify(genesisOf(1)));
-  await writeFile(join(folder, FILES.objects), JSON.stringify({ configMaps: [other, ...maps], secrets }));
+  await writeFile(join(folder, FILES.objects), JSON.stringify({ configMaps: [other, ...maps], secrets, ...rest }));
   await writeFile(join(folder, FILES.chain), "");
 }
 
@@ -124,7 +124,7 @@ const settingsOf = (text) => mapOf({ map: SETTINGS.map, file: "app.toml" }, text
 const PLAIN = "mezo-node-0, mezo-node-1: block 7. The chain goes on after it as mezo_31611-2.";
 
 it("restore saves the keys that it replaces in a new Secret, and says so", async () => {
-  await backup([], [keystoreOf("b2xk")]);
+  await backup(undefined, [keystoreOf("b2xk")]);
   const { objects, context } = clusterThat(() => true);
   objects.set(`secrets/${KEYSTORE}`, keystoreOf("bmV3"));
   objects.set(`secrets/${KEYSTORE}-replaced-1`, keystoreOf("b3RoZXI=", `${KEYSTORE}-replaced-1`));
@@ -132,7 +132,7 @@ it("restore saves the keys that it replaces in a new Secret, and says so", async
   const keys = ["", "-replaced-1", "-replaced-2"].map((end) => objects.get(`secrets/${KEYSTORE}${end}`)?.data.key);
   expect(keys).toEqual(["b2xk", "b3RoZXI=", "bmV3"]);
   expect(objects.get(`secrets/${KEYSTORE}-replaced-2`).metadata).toEqual({ name: `${KEYSTORE}-replaced-2` });
-  expect(text).toContain(`${KEYSTORE}-replaced-2. Save them`);
+  expect(text).toContain(`${KEYSTORE}-replaced-2. Keep them`);
 });
 
 it.each([
@@ -155,3 +155,25 @@ it("restore saves nothing extra if keys and settled withdrawals match the backup
   expect((await restore(context, { folder, only: undefined })).text).toBe(PLAIN);
   expect([...objects.keys()].filter((key) => key.startsWith("secrets/"))).toHaveLength(2);
 });
+
+it("restore brings back replaced keys beside other ones of the same name, and only once", async () => {
+  const name = `${KEYSTORE}-replaced-1`;
+  await backup(undefined, [], { spareSecrets: [keystoreOf("b2xk", name)] });
+  const { objects, context } = clusterThat(() => true);
+  objects.set(`secrets/${name}`, keystoreOf("bmV3", name));
+  await restore(context, { folder, only: undefined });
+  await restore(context, { folder, only: undefined });
+  const keys = [1, 2, 3].map((number) => objects.get(`secrets/${KEYSTORE}-replaced-${number}`)?.data.key);
+  expect(keys).toEqual(["bmV3", "b2xk", undefined]);
+});
+
+it.each([{ secrets: [null] }, { configMaps: [] }, { ethereum: { chainId: 1 } }, { checksum: "0" }])(
+  "restore refuses objects.json with %j, and changes nothing",
+  async (damage) => {
+    await backup(undefined, [], damage);
+    const { objects, context } = clusterThat(() => true);
+    const before = new Map(objects);
+    await expect(restore(context, { folder, only: undefined })).rejects.toThrow("objects.json is damaged");
+    expect(objects).toEqual(before);
+  },
+);

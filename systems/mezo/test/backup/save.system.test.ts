@@ -17,8 +17,10 @@ const status = {
 /** `copies` has what each pod sends. A pod without one reports damage. */
 function saveFrom(copies) {
   const items = Object.keys(copies).map((name) => ({ metadata: { name }, status }));
-  const kube = { list: async () => ({ items }), get: async (_, name) => ({ metadata: { name } }) };
-  const pipe = async ({ name }, _, { output }) => {
+  const data = { "genesis.json": JSON.stringify(genesisOf(1)) };
+  const kube = { list: async () => ({ items }), get: async (_, name) => ({ metadata: { name }, data }) };
+  const pipe = async ({ name }, [program], { output }) => {
+    if (program === "sh") return { code: 0, stderr: "" };
     output.write(copies[name] ?? "");
     return copies[name] ? { code: 0, stderr: "" } : { code: 1, stderr: "data.mdb is damaged." };
   };

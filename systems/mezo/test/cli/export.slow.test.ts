@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { toHex } from "@coracle/evm";
 import { afterEach, expect, it } from "vitest";
+import { TEST_TOKEN } from "../../src/bridge/networks.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { validate } from "../../src/genesis/validate.ts";
 import { operatorBech32 } from "../../src/keys/bech32.ts";
@@ -13,6 +14,7 @@ import { inputOf } from "../precompiles/chain.ts";
 
 const [staying, lost] = members;
 const genesis = genesisOf(2);
+genesis.app_state.bridge.source_btc_token = TEST_TOKEN;
 const before = new Network(genesis);
 let after: Network | undefined;
 afterEach(() => Promise.all([before.close(), after?.close()]));
@@ -40,7 +42,9 @@ it("mezod export creates a genesis with the same accounts, whose chain can run w
   await before.stop(staying);
   const { number, stateRoot } = chain.head;
 
-  const same = await exported();
+  await expect(exported()).rejects.toThrow("is not its halt-height");
+  const same = await exported("--dead-chain");
+  expect(same.app_state.bridge.paused_revision).toBe("2");
   expect(() => validate(same, "exported.json")).not.toThrow();
   expect(same).toMatchObject({ chain_id: "mezo_31611-2", initial_height: Number(number) + 1 });
   expect(same.app_state.evm.state.root).toBe(toHex(stateRoot));
@@ -51,6 +55,7 @@ it("mezod export creates a genesis with the same accounts, whose chain can run w
 
   // With both validators, the remaining one could not decide alone and the chain would stand still.
   after = new Network(await exported("--remove-validator", operatorBech32(lost.operator), "--hardfork", "osaka"));
+  expect(after.genesis.app_state.bridge.paused_revision).toBeUndefined();
   const { node } = await after.start(staying);
   await expect.poll(() => node.chain.head.number, SOON).toBeGreaterThan(number + 1n);
   const { state } = node.chain;

@@ -1,0 +1,67 @@
+import { readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { loadConfig } from "@coracle/pod";
+import { expect, it } from "vitest";
+import { readChain, streamChain } from "../../src/copies/chain-stream.ts";
+import { importWallets } from "../../src/copies/import-wallets.ts";
+import { replaceChain } from "../../src/copies/load-chain.ts";
+import { SETTINGS } from "../../src/node/settings.ts";
+import { openWholeNode } from "../support/whole-node.ts";
+
+/** A node that has mined to its own wallet, and was then stopped. */
+async function stoppedNode(blocks, env = {}) {
+  const { call, dir, stop, wallets } = await openWholeNode([], { env });
+  await call("generatetoaddress", blocks, await (await wallets.defaultWallet()).newAddress());
+  const copy = await buffer(streamChain(call));
+  await stop();
+  const paths = { TREE_DIR: join(dir, "data"), WALLET_FILE: join(dir, "wallets/wallets.dat") };
+  const settings = loadConfig(SETTINGS, { argv: ["--network", "regtest"], env: { ...env, ...paths } });
+  return {
+    copy,
+    dir,
+    settings,
+    wallets: await readFile(paths.WALLET_FILE, "utf8"),
+    restore: async (bytes) => replaceChain(settings, await readChain(Readable.from([bytes])), () => undefined),
+    start: () => openWholeNode([], { dir, env }),
+  };
+}
+
+it("a copy that is cut short or altered anywhere is refused, and the chain stays", async () => {
+  const { copy } = await stoppedNode(2);
+  const node = await stoppedNode(5);
+  await expect(node.restore(copy.subarray(0, -1))).rejects.toThrow("cut short");
+  for (let at = 0; at < copy.length; at += 23) {
+    const altered = Buffer.from(copy);
+    altered[at] ^= 1;
+    await expect(node.restore(altered), `byte ${at}`).rejects.toThrow(/is refused|can't be stored/);
+  }
+  expect((await node.start()).chain.tip.height).toBe(5);
+});
+
+it("a node that prunes and has filters takes a shorter chain, and finds the restored wallet's coins", async () => {
+  const saved = await stoppedNode(3);
+  const node = await stoppedNode(5, { PRUNE: "550", BLOCKFILTERINDEX: "true" });
+  await importWallets(node.settings, { wallets: saved.wallets });
+  await node.restore(saved.copy);
+  const { call } = await node.start();
+  expect(await call("getbalances")).toMatchObject({ mine: { immature: 150 }, lastprocessedblock: { height: 3 } });
+  await expect(importWallets(node.settings, { wallets: saved.wallets })).rejects.toThrow("Another process");
+});
+
+it("a node still starts after it got a default wallet with another passphrase", async () => {
+  const { wallets } = await stoppedNode(1, { WALLET_PASSPHRASE: "old" });
+  const node = await stoppedNode(1, { WALLET_PASSPHRASE: "new" });
+  await importWallets(node.settings, { wallets });
+  await (await (await node.start()).wallets.load("default-restored-1")).unlock("old", 1);
+});
+
+it("a damaged wallet file is kept beside the restored one, and the answers to repeated requests come back", async () => {
+  const { wallets, settings, dir, start } = await stoppedNode(1);
+  await writeFile(settings.walletFile, wallets.slice(0, -5));
+  await importWallets(settings, { wallets, answers: JSON.stringify({ format: 1, answers: [{ key: "order-7" }] }) });
+  expect(await readdir(join(dir, "wallets"))).toContainEqual(expect.stringContaining("wallets.dat.damaged-"));
+  expect(await readFile(join(dir, "wallets/idempotency-keys.json"), "utf8")).toContain("order-7");
+  expect(await (await start()).call("getbalances")).toMatchObject({ mine: { immature: 50 } });
+});
