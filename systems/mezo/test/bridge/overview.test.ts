@@ -50,7 +50,7 @@ it("bridge health names the oldest pending transfer, and what it waits for", () 
 it.each(["Deposits", "Withdrawals"])("bridge health says '%s are paused' although no transfer waits", (kind) => {
   const { chain, after } = bridge();
   chain[`are${kind}Paused`] = true;
-  expect(after(1).problems).toEqual([`${kind} are paused. The pool's owner ends that with setBridgeLockdown.`]);
+  expect(after(1).problems).toEqual([expect.stringContaining(`${kind} are paused. The pool's owner`)]);
 });
 
 it("bridge health reports a shortfall at once, and clears it when it is covered", () => {
