@@ -23,7 +23,7 @@ export type {
   MemberLog,
   MemberOptions,
 } from "./guard-types.ts";
-export { dataIdIn, inSyncOf } from "./inspect.ts";
+export { annotationsToStartEmpty, dataIdIn, inSyncOf } from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";
 export type {

@@ -1,6 +1,6 @@
 /** Reads a data folder's cluster id, or a Lease's in-sync set, without opening a replicated log. */
 import { join } from "node:path";
-import { readRecord } from "./core/in-sync-record.ts";
+import { readRecord, writeOffKey } from "./core/in-sync-record.ts";
 import { readMeta } from "./driver/meta-file.ts";
 import { DEFAULT_ANNOTATION } from "./driver/settings.ts";
 
@@ -14,3 +14,12 @@ export const inSyncOf = (
   annotation = DEFAULT_ANNOTATION,
 ): { readonly dataId: string; readonly members: readonly string[] } | undefined =>
   readRecord({ holder: undefined, epoch: 0, annotations }, annotation);
+
+/**
+ * A merge patch for a Lease's annotations that gives up the group's data. Members with empty disks found a new group once
+ * they are restarted, without waiting for the `absent` ones.
+ */
+export const annotationsToStartEmpty = (absent: readonly string[], annotation = DEFAULT_ANNOTATION): Record<string, string | null> => ({
+  [annotation]: null,
+  [writeOffKey(annotation)]: absent.join() || null,
+});

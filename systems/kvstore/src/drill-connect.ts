@@ -3,19 +3,12 @@ import type { Access, Member } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
 import { Client, formatReply, type Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
-import { SECRET_FILES } from "./tls/policy.ts";
+import { credentialsFrom } from "./client/secrets.ts";
 
 const TIMEOUT_MS = 1000;
-const AUTH_SECRET = { name: "kvstore-auth", key: "password" } as const;
-const TLS_SECRET = "kvstore-tls";
 
 export async function targetOf(access: Access, { host, port }: Member): Promise<Target> {
-  // There may be several passwords, one per line.
-  const password = (await access.secret(AUTH_SECRET.name, AUTH_SECRET.key))?.split(/\r?\n/)[0];
-  const read = (file: keyof typeof SECRET_FILES) => access.secret(TLS_SECRET, SECRET_FILES[file]);
-  const cert = await read("cert");
-  const tls = cert === undefined ? undefined : { members: { cert, key: await read("key"), ca: await read("ca") } };
-  return { host, port, timeoutMs: TIMEOUT_MS, password, tls };
+  return { host, port, timeoutMs: TIMEOUT_MS, ...(await credentialsFrom((name, key) => access.secret(name, key))) };
 }
 
 export async function statusOf(access: Access, member: Member): Promise<LogStatus & { readonly pid: number }> {

@@ -1,7 +1,7 @@
 /** Moves the data of a Redis into kvstore: from a dump, and from a running server. */
 import { readFile, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import { received, send } from "./support/conversation.ts";
@@ -39,6 +39,19 @@ describe.skipIf(!redis74())("Redis keys of all types", () => {
       expect(received(READ_COMMANDS, ours)).toEqual(received(READ_COMMANDS, theirs));
       expect(Number((await send(solo.server.port, ["pttl", "later"]))[0]?.slice(1))).toBeGreaterThan(90_000_000);
     }
+  });
+
+  it("are not called copied if the Redis took a write after its dump; reads don't matter", async () => {
+    const options = { target: solo.target, path: dir, replace: true, from: `redis://127.0.0.1:${redis.port}` };
+    const takeBackup = solo.store.backup.bind(solo.store);
+    const restoreWhile = async (...commands: string[][]) => {
+      await send(solo.server.port, ["set", "before", "1"]);
+      vi.spyOn(solo.store, "backup").mockImplementationOnce(() => send(redis.port, ...commands).then(takeBackup));
+      return restore(options);
+    };
+    expect((await restoreWhile(["get", "late"])).notes).toEqual(["The source took no writes meanwhile."]);
+    const script = ["eval", "redis.call('set', 'late', 1)", "0"];
+    await expect(restoreWhile(script, ["del", "late"])).rejects.toThrow("The source took 2 writes meanwhile");
   });
 
   it("are exported as an RDB file that Redis loads", async () => {

@@ -1,10 +1,12 @@
 /** Backup files: their names, and checks that a file is complete and unaltered. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { readText } from "@coracle/base/text";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
-import { countSlots, SLOTS } from "../shards/slot.ts";
+import { elementsInFile } from "../rdb/files.ts";
+import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
 import { livePartsFilter } from "../store/collections/live-parts.ts";
 import type { Row } from "../store/keyspace.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
@@ -56,8 +58,7 @@ export async function findBackup(path: string, from: string): Promise<string> {
   throw new KvStoreError("bad-config", `${path} has no backup ${from}. ${known}. Nothing was changed.`);
 }
 
-export interface CheckedBackup {
-  readonly file: string;
+export interface CheckedContent {
   readonly keys: number;
   /** How many of them are in other databases than 0. */
   readonly keysElsewhere: number;
@@ -71,58 +72,92 @@ export interface CheckedBackup {
   readonly hasShardsFormat: boolean;
   /** When the newest entry in it was written, milliseconds since 1970. */
   readonly timeMs: number;
+  /** All slots, unless it is the snapshot of one shard. */
+  readonly slots: SlotRanges;
+}
+
+export interface CheckedBackup extends CheckedContent {
+  readonly file: string;
 }
 
 /**
  * Reads the whole file and checks the checksum of every part, the number of keys, and the SHA-256 in the file beside
  * it, if there is one. Rejects with `bad-snapshot` and the reason if the file is cut short, altered or of another kind.
  */
-export async function checkBackup(file: string): Promise<CheckedBackup> {
+export async function checkBackup(file: string, { allowsOneShard = false } = {}): Promise<CheckedBackup> {
+  const content = await checkContent(createReadStream(file), { allowsOneShard }).catch((error: unknown) => {
+    throw refused(file, messageOf(error), error);
+  });
+  const recorded = await recordedSha256(file);
+  if (recorded !== undefined && recorded !== content.sha256)
+    throw refused(
+      file,
+      `its SHA-256 is ${content.sha256}, but was ${recorded} when it was written: the file has changed since`,
+    );
+  return { file, ...content };
+}
+
+/** The checks that both a backup and a restore make. */
+export async function checkContent(
+  chunks: AsyncIterable<Buffer>,
+  { allowsOneShard = false } = {},
+): Promise<CheckedContent> {
   const hash = createHash("sha256");
   let [keys, keysElsewhere, sizeBytes, timeMs] = [0, 0, 0, 0];
   let [hasCollections, hasDatabases, hasShardsFormat] = [false, false, false];
+  let slots: SlotRanges = [[0, SLOTS - 1]];
   const tee = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of createReadStream(file)) {
+    for await (const chunk of chunks) {
       hash.update(chunk);
       sizeBytes += chunk.length;
       yield chunk;
     }
   };
-  try {
-    for await (const part of keysIn(tee()))
-      if ("rows" in part) {
-        keys += part.rows.length;
-        if (part.database !== 0) keysElsewhere += part.rows.length;
-        hasCollections ||= part.rows.some(({ stored }) => isCollection(stored));
-      } else if ("parts" in part) hasCollections ||= part.parts.length > 0;
-      else {
-        if (part.header.slots && countSlots(part.header.slots.claims.map(({ first, last }) => [first, last])) < SLOTS)
-          throw new KvStoreError("bad-snapshot", `It has only shard ${part.header.slots.shard} of a store.`);
-        ({ timeMs, hasShardsFormat = false } = part.header);
-        hasDatabases = part.header.areas !== undefined;
-      }
-  } catch (error) {
-    throw refused(file, messageOf(error), error);
-  }
+  for await (const part of keysIn(tee()))
+    if ("rows" in part) {
+      keys += part.rows.length;
+      if (part.database !== 0) keysElsewhere += part.rows.length;
+      hasCollections ||= part.rows.some(({ stored }) => isCollection(stored));
+    } else if ("parts" in part) hasCollections ||= part.parts.length > 0;
+    else {
+      slots = part.header.slots?.claims.map(({ first, last }) => [first, last]) ?? slots;
+      if (countSlots(slots) < SLOTS && !allowsOneShard)
+        throw new KvStoreError("bad-snapshot", `It has only shard ${part.header.slots?.shard} of a store.`);
+      ({ timeMs, hasShardsFormat = false } = part.header);
+      hasDatabases = part.header.areas !== undefined;
+    }
   const sha256 = hash.digest("hex");
-  const recorded = await recordedSha256(file);
-  if (recorded !== undefined && recorded !== sha256)
-    throw refused(
-      file,
-      `its SHA-256 is ${sha256}, but was ${recorded} when it was written: the file has changed since`,
-    );
-  return { file, keys, keysElsewhere, sizeBytes, sha256, timeMs, hasCollections, hasDatabases, hasShardsFormat };
+  return { keys, keysElsewhere, sizeBytes, sha256, timeMs, slots, hasCollections, hasDatabases, hasShardsFormat };
+}
+
+/** Reads a backup or a dump up to its first key. False also if it is unreadable before that. */
+export async function hasKeys(file: string): Promise<boolean> {
+  try {
+    if (file.endsWith(SUFFIX)) {
+      for await (const part of keysIn(createReadStream(file))) if ("rows" in part && part.rows.length > 0) return true;
+    } else
+      for await (const elements of elementsInFile(file)) if (elements.some(({ kind }) => kind === "key")) return true;
+  } catch (error) {
+    if (!(error instanceof KvStoreError) && systemCode(error) !== "ENOENT") throw error;
+  }
+  return false;
+}
+
+/** The name of the folder's newest ordinary backup that is not empty. */
+export async function newestWithKeys(dir: string): Promise<string | undefined> {
+  for (const name of (await listBackups(dir, "kvstore")).reverse()) if (await hasKeys(join(dir, name))) return name;
+  return undefined;
 }
 
 const refused = (file: string, why: string, cause?: unknown): KvStoreError =>
   new KvStoreError("bad-snapshot", `${basename(file)} is refused, and nothing was changed. ${why}`, { cause });
 
 async function recordedSha256(file: string): Promise<string | undefined> {
-  const text = await readFile(`${file}.sha256`, "utf8").catch((error: unknown) => {
+  const text = await readText(`${file}.sha256`).catch((error: unknown) => {
     if (systemCode(error) === "ENOENT") return undefined;
     throw error;
   });
-  return text?.split(" ")[0];
+  return text?.split(/\s/)[0]?.toLowerCase();
 }
 
 /** A batch of rows: of keys (`rows`), or of the elements of large collections and of metadata (`parts`). */

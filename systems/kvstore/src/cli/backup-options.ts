@@ -21,6 +21,8 @@ export interface BackupOptions {
   /** Default `kvstore`. */
   readonly kind?: BackupKind;
   readonly now?: Date;
+  /** Called with the size of each chunk that a member sends. */
+  readonly onBytes?: (count: number) => void;
 }
 
 /** All data, in the format of store/snapshot.ts. */

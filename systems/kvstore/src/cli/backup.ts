@@ -7,7 +7,15 @@ import { KvStoreError } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import type { SlotRanges } from "../shards/slot.ts";
-import { type BackupFormat, type BackupKind, backupName, listBackups, PARTIAL } from "./backup-file.ts";
+import {
+  type BackupFormat,
+  type BackupKind,
+  backupName,
+  checkContent,
+  hasKeys,
+  listBackups,
+  PARTIAL,
+} from "./backup-file.ts";
 import type { BackupOptions } from "./backup-options.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
@@ -30,6 +38,16 @@ export interface BackupResult {
   readonly failures?: readonly string[];
 }
 
+export function describeBackup({ file, from, keys, sizeBytes, removed, missing }: BackupResult): string {
+  const gone = removed.length > 0 ? `; removed ${removed.join(", ")}` : "";
+  const lines = [
+    `${file}: ${keys} keys, ${sizeBytes} bytes, from ${from}${gone}`,
+    keys === 0 && "This backup is empty. It displaces no backup that has keys.",
+    missing.length > 0 && `It lacks the keys of the slots ${missing.map((range) => range.join("-")).join(", ")}.`,
+  ];
+  return lines.filter(Boolean).join("\n");
+}
+
 /** A partial file that is older than this is left over from an interrupted backup. */
 const ABANDONED_MS = 24 * 3600_000;
 
@@ -38,7 +56,7 @@ const ABANDONED_MS = 24 * 3600_000;
  * `fromReplica`, a member whose copy fails is left out, and the backup begins again.
  */
 export async function backup(options: BackupOptions): Promise<BackupResult> {
-  const sources = new SnapshotSources();
+  const sources = new SnapshotSources(options.onBytes);
   for (;;) {
     const { failures } = sources;
     try {
@@ -79,24 +97,19 @@ async function writeChecked(
   chunks: AsyncIterable<Buffer>,
 ): Promise<Omit<BackupResult, "file" | "from" | "removed" | "missing">> {
   const file = await open(path, "wx");
-  const hash = createHash("sha256");
-  let sizeBytes = 0;
-  let keys = 0;
   const tee = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
       await file.writeFile(chunk);
-      hash.update(chunk);
-      sizeBytes += chunk.length;
       yield chunk;
     }
   };
   try {
-    for await (const part of keysIn(tee())) if ("rows" in part) keys += part.rows.length;
+    const { keys, sizeBytes, sha256 } = await checkContent(tee());
     await file.sync();
+    return { keys, sizeBytes, sha256 };
   } finally {
     await file.close();
   }
-  return { keys, sizeBytes, sha256: hash.digest("hex") };
 }
 
 /** Converts the snapshot to an RDB dump for Redis, then reads the file back to check it. */
@@ -122,7 +135,10 @@ async function writeDump(
   return { keys, sizeBytes, sha256: hash.digest("hex") };
 }
 
-/** Removes the oldest backups beyond `keep`, except the `spared` files, and what interrupted backups have left. */
+/**
+ * Removes the oldest backups beyond `keep`, except the `spared` files, and what interrupted backups have left. Empty
+ * backups are counted apart, so that those after a FLUSHALL never displace the ones from before.
+ */
 export async function prune(
   dir: string,
   keep: number,
@@ -130,7 +146,10 @@ export async function prune(
   format: BackupFormat,
   spared: readonly string[],
 ): Promise<readonly string[]> {
-  const oldest = (await listBackups(dir, kind, format)).slice(0, -keep);
+  const [filled, empty]: [string[], string[]] = [[], []];
+  for (const name of await listBackups(dir, kind, format))
+    ((await hasKeys(join(dir, name))) ? filled : empty).push(name);
+  const oldest = [...filled.slice(0, -keep), ...empty.slice(0, -keep)];
   const surplus = oldest.filter((name) => !spared.some((file) => basename(file) === name));
   for (const name of surplus) {
     await rm(join(dir, name), { force: true });

@@ -20,7 +20,7 @@ interface RedisNode {
   readonly port: number;
 }
 
-interface RedisConnectionOptions extends RedisNode {
+export interface RedisConnectionOptions extends RedisNode {
   readonly tls: TlsTarget | undefined;
   /** The command that logs in, if there is a password. */
   readonly login: readonly (readonly string[])[];
@@ -36,21 +36,33 @@ export async function fetchDumps(
   tls: TlsTarget = {},
   now = new Date(),
 ): Promise<readonly string[]> {
-  const redis = parseUrl(url, tls);
-  const primaries = await withConnection(redis, (socket) => primariesOf(redis, socket));
+  const primaries = await findPrimaries(url, tls);
   await mkdir(dir, { recursive: true });
   const name = `redis-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const files: string[] = [];
   for (const [index, node] of primaries.entries()) {
     const file = join(dir, `${name}${primaries.length > 1 ? `-${index}` : ""}.rdb`);
-    await withConnection(atNode(redis, node), (socket) => {
+    await withConnection(node, (socket) => {
       socket.write(encodeRequest(["SYNC"]));
-      return save(dumpIn(socket, redis.login.length), file);
+      return save(dumpIn(socket, node.login.length), file);
     });
     files.push(file);
   }
   return files;
 }
+
+export async function findPrimaries(url: string, tls: TlsTarget = {}): Promise<readonly RedisConnectionOptions[]> {
+  const redis = parseUrl(url, tls);
+  const primaries = await withConnection(redis, (socket) => primariesOf(redis, socket));
+  return primaries.map((node) => atNode(redis, node));
+}
+
+/** Resolves with the reply to one command, which may be an error. */
+export const askRedis = (redis: RedisConnectionOptions, words: readonly string[]): Promise<Reply> =>
+  withConnection(redis, async (socket) => {
+    socket.write(encodeRequest(words));
+    return (await repliesFrom(socket, redis.login.length + 1)).at(-1) ?? null;
+  });
 
 function parseUrl(text: string, tls: TlsTarget): RedisConnectionOptions {
   const url = URL.canParse(text) ? new URL(text) : undefined;

@@ -30,6 +30,8 @@ export interface DumpSource {
   readonly fromTls?: TlsTarget | undefined;
 }
 
+export const isRedisUrl = (from: string): boolean => /^rediss?:/.test(from);
+
 /** The dumps that the source stands for; undefined if it is a backup of kvstore. */
 export async function findDumps({
   path,
@@ -37,7 +39,7 @@ export async function findDumps({
   from,
   fromTls,
 }: DumpSource): Promise<readonly string[] | undefined> {
-  const isUrl = /^rediss?:/.test(from);
+  const isUrl = isRedisUrl(from);
   if (isUrl && more.length > 0) throw badConfig("With the address of a Redis, name only the folder for its dumps");
   if (isUrl) return fetchDumps(from, path, fromTls);
   const first = (await dumpInFolder(path, from)) ?? (await findBackup(path, from));

@@ -40,6 +40,7 @@ export async function replicaAmong(targets: readonly Target[], where: string): P
 const staleness = ({ status }: FoundMember): number => status.staleMs ?? Number.POSITIVE_INFINITY;
 
 async function targetsBehind(target: Target): Promise<Target[]> {
+  if (target.tunnel) return (await target.tunnel.members()).slice(0, MAX_MEMBERS).map((host) => ({ ...target, host }));
   const addresses = await lookup(target.host, { all: true }).catch((cause: unknown) => {
     throw new KvStoreError("connection", `The name ${target.host} can't be resolved.`, { cause });
   });

@@ -5,6 +5,7 @@ import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "..
 import { VERSION } from "../server/version.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { withProgress } from "./restore-progress.ts";
+import { describeRestore } from "./restore-report.ts";
 import { readLayout } from "./shards/layout.ts";
 
 interface GlobalOptions extends TlsFlags {
@@ -52,8 +53,9 @@ function program(): Command {
     .option("--no-tls", "connect without TLS")
     .addHelpText("after", EXAMPLES)
     .exitOverride();
-  // Only listed for the help. `main` runs the server itself, since the server has its own flags.
+  // Only listed for the help. `main` runs these two itself, since they have their own flags.
   command.command("server").description("run a server: in Kubernetes a member of a group, elsewhere a single one");
+  command.command("backups").description("scheduled backups to a folder or a bucket, and point-in-time recovery");
   addDataCommands(command);
   addStatus(command);
   addSwitchover(command);
@@ -69,7 +71,7 @@ function parsePositive(text: string): number {
   return value;
 }
 
-function shardNumber(text: string): number {
+function parseWhole(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError("expected a whole number from 0 on");
   return Number(text);
 }
@@ -135,17 +137,10 @@ function addBackup(command: Command): void {
     )
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
-      const { backup } = await import("./backup.ts");
-      const { file, from, keys, sizeBytes, removed, missing, failures } = await backup({
-        target: targetOf(command),
-        dir,
-        ...options,
-      });
-      for (const failure of failures ?? []) process.stderr.write(`${failure}\n`);
-      const gone = removed.length > 0 ? `; removed ${removed.join(", ")}` : "";
-      print(`${file}: ${keys} keys, ${sizeBytes} bytes, from ${from}${gone}`);
-      if (missing.length > 0)
-        print(`It lacks the keys of the slots ${missing.map((range) => range.join("-")).join(", ")}.`);
+      const { backup, describeBackup } = await import("./backup.ts");
+      const result = await backup({ target: targetOf(command), dir, ...options });
+      for (const failure of result.failures ?? []) process.stderr.write(`${failure}\n`);
+      print(describeBackup(result));
     });
 }
 
@@ -153,6 +148,11 @@ interface RestoreFlags extends SourceTlsFlags {
   readonly replace?: boolean;
   readonly skipUnsupported?: boolean;
   readonly dataDir?: string;
+  readonly shard?: number;
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+  readonly wait?: number;
+  readonly json?: boolean;
 }
 
 function addRestore(command: Command): void {
@@ -172,30 +172,39 @@ function addRestore(command: Command): void {
       "--replace",
       "replace all present keys at the end, in one step per shard; a copy of them is saved beside the backup",
     )
+    .option("--shard <n>", "restore only this shard, with the slots that it owns or has lost", parseWhole)
+    .option("--dry-run", "make all checks and say what would be replaced, but change nothing in the store")
+    .option("--force", "go on although keys will be evicted or may be missing")
+    .option(
+      "--wait <seconds>",
+      "how long to wait for members that start or elect (default: 300 in a pod, else 0)",
+      parseWhole,
+    )
+    .option("--json", "print JSON")
     .option("--skip-unsupported", "go on without the keys of a dump that can't be kept, and name them")
     .option("--data-dir <folder>", "load into this empty data folder while no server uses it; not in Kubernetes")
     .addHelpText("after", "\nExample:\n  kvstore restore /backup --replace --host kvstore-master")
     .action(async (path: string, more: string[], flags: RestoreFlags) => {
       const { from, replace = false, skipUnsupported, dataDir } = flags;
-      const source = { path, more, from, fromTls: sourceTlsOf(flags), skipsUnsupported: skipUnsupported };
-      const {
-        keys,
-        verified,
-        file,
-        sha256,
-        replaced,
-        skipped = [],
-      } = await withProgress(
+      const scope = { shard: flags.shard, isDryRun: flags.dryRun, isForced: flags.force };
+      const waitMs = flags.wait && flags.wait * 1000;
+      const source = {
+        path,
+        more,
+        from,
+        fromTls: sourceTlsOf(flags),
+        skipsUnsupported: skipUnsupported,
+        waitMs,
+        ...scope,
+      };
+      const result = await withProgress(
         (line) => void process.stderr.write(`${line}\n`),
         async (progress) =>
           dataDir === undefined
             ? (await import("./restore.ts")).restore({ ...source, progress, target: targetOf(command), replace })
             : (await import("./restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
       );
-      const proof = sha256 === undefined ? "are there" : `read back and equal (SHA-256 of the file ${sha256})`;
-      print(`${file}: ${keys} keys in it, ${verified} ${proof}`);
-      if (skipped.length > 0) print(`Left out:\n  ${skipped.join("\n  ")}`);
-      if (replaced !== undefined) print(`What was there before: ${replaced}`);
+      print(flags.json ? JSON.stringify(result) : describeRestore(result));
     });
 }
 
@@ -204,7 +213,7 @@ function addSwitchover(command: Command): void {
     .command("switchover")
     .description("make another member the primary without losing a write")
     .option("--to <id>", "the next primary (default: an in-sync replica)")
-    .option("--shard <n>", "the shard (default: that of --to, or of the server that is asked)", shardNumber)
+    .option("--shard <n>", "the shard (default: that of --to, or of the server that is asked)", parseWhole)
     .option("--json", "print JSON")
     .addHelpText("after", "\nExample:\n  kvstore switchover --to kvstore-1")
     .action(async ({ to, shard, json }: { to?: string; shard?: number; json?: boolean }) => {

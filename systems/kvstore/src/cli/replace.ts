@@ -12,6 +12,7 @@ import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup, prune } from "./backup.ts";
 import { type BackupRows, backupContent } from "./backup-file.ts";
+import { UnchangedError } from "./restore-wait.ts";
 
 /** A part may have more words than a function can take as arguments. */
 export type SendPart = (word: string, words: readonly (string | Uint8Array)[]) => Promise<unknown>;
@@ -20,14 +21,16 @@ export interface ReplaceOptions {
   readonly target: Target;
   /** Sends all of the data. `maxBytes` is the longest argument that the server accepts. */
   readonly send: (sendPart: SendPart, maxBytes: number) => Promise<void>;
-  /** The folder for the safety copy, a backup of the data that is replaced. */
-  readonly dir: string;
+  /** The folder for the safety copy, a backup of the data that is replaced. False for none. */
+  readonly dir: string | false;
   /** How long to wait for the members while the outcome is unknown. Default: one minute. */
   readonly timeoutMs?: number;
 }
 
 const SAFETY_COPIES_TO_KEEP = 2;
 const RETRY_MS = 200;
+const MAX_PARTS_AHEAD = 8;
+const LARGE_WORD_BYTES = 1 << 20;
 /** Errors that do not tell whether the log accepted the command. */
 const UNCERTAIN_ERRORS = /^(UNCERTAIN|CLUSTERDOWN this server|ERR internal|MISCONF the log)/;
 
@@ -61,8 +64,14 @@ export async function stageRestore(client: Client, send: ReplaceOptions["send"])
   return ["REPLACEMENT", "FINISH", id, String(parts)];
 }
 
-export const saveSafetyCopy = async (target: Target, dir: string): Promise<string> =>
-  (await backup({ target, dir, keep: Number.POSITIVE_INFINITY, kind: "replaced" })).file;
+export const saveSafetyCopy = async (
+  target: Target,
+  dir: ReplaceOptions["dir"],
+  allowMissingSlots = false,
+): Promise<string | undefined> =>
+  dir === false
+    ? undefined
+    : (await backup({ target, dir, keep: Number.POSITIVE_INFINITY, kind: "replaced", allowMissingSlots })).file;
 
 /** Call this only after a restore has succeeded. Until then, an older copy may be the only one with the right data. */
 export const pruneSafetyCopies = (newest: string, restoredFile: string): Promise<unknown> =>
@@ -86,9 +95,8 @@ export const sendBackup =
   };
 
 /** Uploads rows with the subcommands of REPLACEMENT (server/commands/staged-restore.ts). */
-export const sendContent =
-  (content: () => AsyncIterable<BackupRows>, now: () => number): ReplaceOptions["send"] =>
-  async (sendPart, maxBytes) => {
+export const sendContent = (content: () => AsyncIterable<BackupRows>, now: () => number): ReplaceOptions["send"] =>
+  pipelined(async (sendPart, maxBytes) => {
     for await (const part of content()) {
       if ("parts" in part) {
         if (part.parts.length > 0)
@@ -115,6 +123,22 @@ export const sendContent =
           collections.flatMap(({ key, stored }) => [key, stored]),
         );
     }
+  });
+
+/** Sends ahead of the replies, which take long to reach a machine outside the cluster. */
+const pipelined =
+  (send: ReplaceOptions["send"]): ReplaceOptions["send"] =>
+  async (sendPart, maxBytes) => {
+    const replies: Promise<unknown>[] = [];
+    await send(async (word, words) => {
+      const reply = sendPart(word, words);
+      // It is awaited later, unless an earlier part fails.
+      reply.catch(() => {});
+      replies.push(reply);
+      const isLarge = words.some(({ length }) => length > LARGE_WORD_BYTES);
+      while (replies.length > (isLarge ? 0 : MAX_PARTS_AHEAD)) await replies.shift();
+    }, maxBytes);
+    for (const reply of replies) await reply;
   };
 
 const isOfCollection = ({ stored }: Row): boolean => isCollection(stored);
@@ -163,7 +187,7 @@ export function unchangedError(cause: unknown): KvStoreError {
   const why = missingFeature
     ? `This kvstore is of an older version, which ${missingFeature}: upgrade it first.`
     : `The restore did not take place: ${asSentence(cause)}`;
-  return new KvStoreError("refused", `${why} Nothing was changed.`, { cause });
+  return new UnchangedError("refused", `${why} Nothing was changed.`, { cause });
 }
 
 function uncertainError(cause: unknown, safetyCopy: string | undefined): KvStoreError {

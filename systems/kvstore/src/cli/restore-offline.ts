@@ -10,7 +10,8 @@ import { createLocalElection } from "../node/local-election.ts";
 import { startReplica } from "../node/replica.ts";
 import { SETTINGS } from "../node/settings.ts";
 import { STANDALONE_ID } from "../node/standalone.ts";
-import { type RestoreOptions, type RestoreResult, restore } from "./restore.ts";
+import { type RestoreOptions, restore } from "./restore.ts";
+import type { RestoreResult } from "./restore-report.ts";
 
 const HOST = "127.0.0.1";
 const TIMEOUT_MS = 60_000;
@@ -22,7 +23,7 @@ export interface OfflineOptions extends Omit<RestoreOptions, "target" | "replace
   readonly dataDir: string;
 }
 
-/** For a server without Kubernetes. Leaves the folder empty when it rejects. */
+/** For a server without Kubernetes. Leaves the folder empty when it rejects, and after a dry run. */
 export async function restoreOffline(options: OfflineOptions): Promise<RestoreResult> {
   const { dataDir } = options;
   const names = await readdir(dataDir).catch((cause: unknown) => {
@@ -32,16 +33,16 @@ export async function restoreOffline(options: OfflineOptions): Promise<RestoreRe
   });
   if (names?.some((name) => name !== LOST_AND_FOUND))
     throw new KvStoreError("bad-config", `${dataDir} is not empty. Nothing was changed; choose another folder.`);
-  try {
-    return await restoreInto(options);
-  } catch (error) {
+  const undo = async (): Promise<void> => {
     // A folder that was there may be a mount point.
     const createdPaths = names
       ? (await readdir(dataDir)).filter((name) => name !== LOST_AND_FOUND).map((name) => join(dataDir, name))
       : [dataDir];
     for (const path of createdPaths) await rm(path, { recursive: true, force: true });
-    throw error;
-  }
+  };
+  const result = await restoreInto(options).catch((error: unknown) => undo().then(() => Promise.reject(error)));
+  if (options.isDryRun) await undo();
+  return result;
 }
 
 async function restoreInto({ dataDir, ...source }: OfflineOptions): Promise<RestoreResult> {

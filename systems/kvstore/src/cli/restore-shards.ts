@@ -3,15 +3,12 @@
  * (replace.ts). Only when all have everything are they told to switch. That is atomic in each shard, but not across
  * them.
  */
-import { createReadStream } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
 import { Client, callOnce, type Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
-import type { SnapshotRows } from "../rdb/content.ts";
-import type { ShardLayout } from "../server/cluster/layout.ts";
+import type { Layout, ShardLayout } from "../server/cluster/layout.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
-import { collectionIdIn } from "../store/collections/head.ts";
-import { collectionIdOf, isSystemRow } from "../store/collections/parts.ts";
-import type { BackupRows, CheckedBackup } from "./backup-file.ts";
+import type { ReshardProgress } from "../shards/types.ts";
 import {
   asSentence,
   type CommitCommand,
@@ -22,43 +19,62 @@ import {
   stageRestore,
   unchangedError,
 } from "./replace.ts";
-import { allSettledOrThrow, coverAllSlots, jsonIn, primaryTarget, readLayout, withAllSlots } from "./shards/layout.ts";
-import { systemRows } from "./shards/merge.ts";
-import { keysIn } from "./snapshot-keys.ts";
+import { allSettledOrThrow, jsonIn, primaryTarget, readLayout } from "./shards/layout.ts";
+import { planRestore, type RestoreScope, type ShardPlan, shardsToAsk } from "./shards/restore-plan.ts";
 
 export type OwnsKey = (key: Uint8Array) => boolean;
 
-export interface PausedShard {
-  readonly shard: number;
+export interface PausedShard extends ShardPlan {
+  readonly primary: Target;
   /** A connection to its primary. The shard keeps its slots for as long as this is open. */
   readonly client: Client;
   readonly owns: OwnsKey;
 }
 
-/** Runs `work` while no slot moves. A move that is still copying is given up, and begins again afterwards. */
+const MAX_ATTEMPTS = 20;
+const RETRY_MS = 250;
+/** Slots that the known owners lack for so many attempts may be lost, and not only in a handover. */
+const ATTEMPTS_BEFORE_LOST = 3;
+/** Bounds the pause of a shard's writers, in case this program ends during it. */
+const MAX_WRITE_PAUSE_MS = 5000;
+
+/**
+ * Runs `work` on the shards to restore, while no slot moves. A move that is still copying is given up, and begins again
+ * afterwards. A dry run pauses nothing.
+ */
 export async function withMovesPaused<T>(
   target: Target,
   work: (shards: readonly PausedShard[]) => Promise<T>,
+  scope: RestoreScope = {},
 ): Promise<T> {
   const clients: Client[] = [];
-  const release = () => Promise.all(clients.splice(0).map((client) => client[Symbol.asyncDispose]()));
   const pauseShard = async (layout: ShardLayout) => {
-    const client = await Client.open(primaryTarget(target, layout));
+    const primary = primaryTarget(target, layout);
+    const client = await Client.open(primary);
     clients.push(client);
-    return { shard: layout.shard, client, slots: jsonIn<SlotRanges>(await client.call("REPLACEMENT", "HOLD")) };
+    const view = jsonIn<Layout>(await client.call("CLUSTER", "LAYOUT"));
+    const slots = scope.isDryRun ? view.served : jsonIn<SlotRanges>(await client.call("REPLACEMENT", "HOLD"));
+    return { shard: layout.shard, primary, client, view, slots };
   };
-  try {
-    const paused = await withAllSlots(target, async (owners) => {
-      await release();
-      const shards = await allSettledOrThrow(owners.map(pauseShard)).catch((error: unknown) =>
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    try {
+      const known = (await readLayout(target))?.shards ?? [];
+      const wanted = jsonIn<ReshardProgress>(await callOnce(target, "CLUSTER", "PROGRESS")).wanted ?? 0;
+      const isCensus = attempt >= ATTEMPTS_BEFORE_LOST;
+      const answers = await allSettledOrThrow(shardsToAsk(known, isCensus).map(pauseShard)).catch((error: unknown) =>
         Promise.reject(unchangedError(error)),
       );
-      return coverAllSlots(shards.map(({ slots }) => slots)) ? shards : undefined;
-    });
-    return await work(paused.map(({ slots, ...shard }) => ({ ...shard, owns: keyFilterOf(slots) })));
-  } finally {
-    await release();
+      const plan = planRestore(answers, { ...scope, wanted, isCensus });
+      if (plan) return await work(plan.map((shard) => ({ ...shard, owns: keyFilterOf(shard.slots) })));
+    } finally {
+      for (const client of clients.splice(0)) await client[Symbol.asyncDispose]();
+    }
+    await delay(RETRY_MS);
   }
+  throw new KvStoreError(
+    "connection",
+    "The shards don't agree yet on who owns the slots; `kvstore status` says why. Nothing was changed.",
+  );
 }
 
 function keyFilterOf(slots: SlotRanges): OwnsKey {
@@ -71,17 +87,27 @@ export async function countKeysOf(shards: readonly PausedShard[]): Promise<numbe
   return counts.reduce((sum: number, count) => sum + Number(count), 0);
 }
 
-/** Like `replaceAll`. If it rejects with `uncertain`, the message names the shards that have the new keys. */
+/**
+ * Like `replaceAll`. If it rejects with `uncertain`, the message names the shards that have the new keys. A single shard
+ * is restored while clients go on, so its writers are paused until `resumeWriters`: they would spoil the comparison.
+ */
 export async function replaceInShards(
   shards: readonly PausedShard[],
   sendOf: (owns: OwnsKey) => ReplaceOptions["send"],
-  { target, dir }: Pick<ReplaceOptions, "target" | "dir">,
+  { target, dir, shard: only }: Pick<ReplaceOptions, "target" | "dir"> & RestoreScope,
 ): Promise<string | undefined> {
   let safetyCopy: string | undefined;
   let commitCommands: readonly CommitCommand[];
   try {
-    commitCommands = await allSettledOrThrow(shards.map(({ client, owns }) => stageRestore(client, sendOf(owns))));
-    safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir) : undefined;
+    commitCommands = await allSettledOrThrow(
+      shards.map(async ({ client, owns, adopts }) => [
+        ...(await stageRestore(client, sendOf(owns))),
+        ...(adopts ? [adopts.epoch, ...adopts.slots.flat()].map(String) : []),
+      ]),
+    );
+    const mayLackSlots = only !== undefined || shards.some(({ adopts }) => adopts);
+    safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir, mayLackSlots) : undefined;
+    if (only !== undefined) await shards[0]?.client.call("CLIENT", "PAUSE", String(MAX_WRITE_PAUSE_MS), "WRITE");
   } catch (error) {
     throw unchangedError(error);
   }
@@ -100,6 +126,8 @@ export async function replaceInShards(
   await removeSafetyCopy(safetyCopy);
   throw unchangedError(failure.reason);
 }
+
+export const resumeWriters = ({ primary }: PausedShard): Promise<unknown> => callOnce(primary, "CLIENT", "UNPAUSE");
 
 async function currentPrimary(target: Target, shard: number): Promise<Target> {
   const found = (await readLayout(target))?.shards.find((layout) => layout.shard === shard);
@@ -122,30 +150,4 @@ function incompleteError(
   const where = safetyCopy === undefined ? "" : ` A copy of what was there before is ${safetyCopy}.`;
   const text = `The restore did not end in all shards (${list}): ${asSentence(cause)} Run it again with --replace.${where}`;
   return new KvStoreError("uncertain", text, { cause });
-}
-
-/** One shard's keys of a backup, with their parts, and all users, function libraries and scripts. */
-export async function* keysOfShard(file: string, owns: OwnsKey): AsyncGenerator<SnapshotRows> {
-  const ids = new Set<number | undefined>();
-  for await (const part of keysIn(createReadStream(file)))
-    if ("parts" in part)
-      yield { parts: part.parts.filter(({ key }) => isSystemRow(key) || ids.has(collectionIdOf(key))) };
-    else if ("rows" in part) {
-      const rows = part.rows.filter(({ key }) => owns(key));
-      for (const { stored } of rows) ids.add(collectionIdIn(stored));
-      yield { database: part.database, rows };
-    }
-}
-
-/** Like `keysOfShard`, as rows to restore. All keys of the backup must be in database 0. */
-export async function* contentOfShard(
-  { file, hasShardsFormat }: CheckedBackup,
-  owns: OwnsKey,
-): AsyncGenerator<BackupRows> {
-  let lastId = 0;
-  for await (const part of keysOfShard(file, owns)) {
-    if ("rows" in part) for (const { stored } of part.rows) lastId = Math.max(lastId, collectionIdIn(stored) ?? 0);
-    if (!("header" in part)) yield part;
-  }
-  yield { parts: systemRows(lastId, hasShardsFormat) };
 }

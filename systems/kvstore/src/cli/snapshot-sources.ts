@@ -9,6 +9,11 @@ const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 
 export class SnapshotSources {
   readonly #failures = new Map<string, string>();
+  readonly #onBytes: (count: number) => void;
+
+  constructor(onBytes: (count: number) => void = () => {}) {
+    this.#onBytes = onBytes;
+  }
 
   /** One message for each member that has failed. */
   get failures(): readonly string[] {
@@ -34,7 +39,13 @@ export class SnapshotSources {
     };
     try {
       const at = positionIn(await client.call("SNAPSHOT"));
-      return { ...at, from: member.host, missing: [], chunks: chunksOf(client, blame), [Symbol.asyncDispose]: close };
+      return {
+        ...at,
+        from: member.host,
+        missing: [],
+        chunks: chunksOf(client, this.#onBytes, blame),
+        [Symbol.asyncDispose]: close,
+      };
     } catch (error) {
       await close();
       throw blame(error);
@@ -42,9 +53,16 @@ export class SnapshotSources {
   }
 }
 
-async function* chunksOf(client: Client, blame: (cause: unknown) => unknown): AsyncGenerator<Buffer> {
+async function* chunksOf(
+  client: Client,
+  onBytes: (count: number) => void,
+  blame: (cause: unknown) => unknown,
+): AsyncGenerator<Buffer> {
   try {
-    yield* chunksFrom(client);
+    for await (const chunk of chunksFrom(client)) {
+      onBytes(chunk.length);
+      yield chunk;
+    }
   } catch (error) {
     throw blame(error);
   }

@@ -16,6 +16,16 @@ export interface Target {
   readonly database?: number | undefined;
   /** Default: a plain connection. */
   readonly tls?: TlsTarget | undefined;
+  readonly tunnel?: Tunnel | undefined;
+  /** Whether the address came from a member, and not from the user. */
+  readonly isAnnounced?: boolean;
+}
+
+/** Reaches members from outside their network. Hosts are then the members' ids, or DNS names that begin with them. */
+export interface Tunnel {
+  members(): Promise<readonly string[]>;
+  /** A local address that leads to the host. Rejects with `connection`. */
+  open(host: string): Promise<{ readonly host: string; readonly port: number }>;
 }
 
 type Word = string | Uint8Array;
@@ -145,7 +155,7 @@ export async function followRedirects<T>(target: Target, work: (client: Client, 
     } catch (error) {
       const moved = /^MOVED \d+ (.+):(\d+)$/.exec(messageOf(error));
       if (!moved?.[1] || left === 0) throw error;
-      current = { ...target, host: moved[1], port: Number(moved[2]) };
+      current = { ...target, host: moved[1], port: Number(moved[2]), isAnnounced: true };
     }
   }
 }
@@ -163,7 +173,8 @@ export async function countKeys(client: Client): Promise<number> {
 }
 
 async function dial(target: Target): Promise<Socket> {
-  const { host, port, tls } = target;
+  const { tls, tunnel } = target;
+  const { host, port } = tunnel ? await tunnel.open(target.host) : target;
   const socket = tls
     ? (await import("./tls-connect.ts")).connectTls(host, port, tls)
     : connect({ host, port, noDelay: true });
@@ -196,10 +207,15 @@ const noTls = (target: Target, why: string): KvStoreError =>
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 
+const ADVICE = "Name it with --host and --port, or run this command in a pod: kubectl exec POD -- kvstore ...";
+const ANNOUNCED_ADVICE =
+  "Another member gave that address, and a port-forward does not lead there. From outside Kubernetes, use kubectl exec, " +
+  "coracle backup kvstore --out FOLDER, or coracle restore kvstore --from FILE.";
+
 const unreachable = (target: Target, why: string): KvStoreError =>
   new KvStoreError(
     "connection",
-    `Can't reach a kvstore at ${addressOf(target)}: ${why}. Is it running? Inside Kubernetes use kubectl port-forward, or --host and --port.`,
+    `Can't reach a kvstore at ${addressOf(target)}: ${why}. Is it running? ${target.isAnnounced ? ANNOUNCED_ADVICE : ADVICE}`,
   );
 
 export function encodeRequest(words: readonly Word[]): Buffer {

@@ -2,10 +2,12 @@
  * Decides a shard's next step in a slot migration from the other shard's state (its "record", see record.ts). Each step
  * rests on a fact that stays true once it is committed, so it does not matter how old that state is.
  */
+import { joinedTo } from "./plan.ts";
 import {
   hasAccepted,
   hasReleased,
   type IncomingMove,
+  isSuperseded,
   type OutgoingMove,
   type RecordChange,
   type ShardRecord,
@@ -30,6 +32,24 @@ export function targetStep(
   if (source?.incarnation !== move.source || source.version < move.begunIn) return undefined;
   if (isSealed && hasReleased(source, move)) return { type: "accept", id: move.id };
   return source.outgoing?.move.id === move.id ? undefined : { type: "discard", id: move.id };
+}
+
+/** Ends a handover whose other side has lost its data, once a restored shard has adopted the slots. */
+export function supersededStep(
+  { storeId, outgoing, incoming }: ShardRecord,
+  statuses: StatusTable,
+): RecordChange | undefined {
+  const move = outgoing?.stage === "released" ? outgoing.move : incoming?.isSealed && incoming.move;
+  if (!move || !joinedTo(storeId, statuses).some(({ record }) => isSuperseded(record, move))) return undefined;
+  return { type: outgoing ? "finish" : "discard", id: move.id };
+}
+
+/** Whether the shard's slots stay as they are while no new move begins. A source that has lost its data releases none. */
+export function areSlotsSettled(record: ShardRecord | undefined, statuses: StatusTable): boolean {
+  const { outgoing, incoming } = record ?? {};
+  if (!incoming) return (outgoing?.stage ?? "released") === "released";
+  const source = statuses.of(incoming.move.from);
+  return source !== undefined && source.record?.incarnation !== incoming.move.source;
 }
 
 /**

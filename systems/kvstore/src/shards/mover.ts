@@ -4,7 +4,7 @@
  * the other shards broadcast, and commits at most one change. The fields here are lost in a failover, so a primary
  * aborts any copy that it has not begun. All I/O is injected (`MoverPorts`), so the simulator runs the same code.
  */
-import { mayClaimAllSlots, sourceStep, targetStep } from "./decide.ts";
+import { mayClaimAllSlots, sourceStep, supersededStep, targetStep } from "./decide.ts";
 import { planMoves } from "./plan.ts";
 import {
   applyChange,
@@ -35,6 +35,8 @@ export interface MoverPorts {
   /** A unique id of this member's time as the primary. */
   readonly term: string;
   readonly statuses: StatusTable;
+  /** The id of the shard's log, under which an unsharded store is backed up. */
+  dataId?(): string | undefined;
   /** Monotonic, in milliseconds. */
   now(): number;
   /** Whether `record` has all that any primary of this shard has committed. */
@@ -150,8 +152,9 @@ export class SlotMover {
     const canReceive = (obstacle ?? noRoom) === undefined;
     const batch = this.#nextBatch(record, canReceive);
     if (batch) return batch;
-    if (record.outgoing) return commitOf(this.#stepAsSource(record.outgoing, obstacle));
-    if (record.incoming) return commitOf(this.#stepAsTarget(record.incoming, canReceive));
+    const superseded = supersededStep(record, this.#ports.statuses);
+    if (record.outgoing) return commitOf(this.#stepAsSource(record.outgoing, obstacle) ?? superseded);
+    if (record.incoming) return commitOf(this.#stepAsTarget(record.incoming, canReceive) ?? superseded);
     if (record.hasLeftovers) return this.#continueSweep(record.version);
     return order && obstacle === undefined ? commitOf(this.#begin(record, order)) : undefined;
   }
@@ -170,13 +173,15 @@ export class SlotMover {
     return undefined;
   }
 
-  /** Creates the record. Shard 0 founds the store, with its term as the id; other shards take the id from shard 0. */
+  /** Creates the record. Shard 0 founds the store, with its log's id; other shards take the id from shard 0. */
   #join(): RecordChange | undefined {
     const { shard, term, statuses } = this.#ports;
     const join = (storeId: string): RecordChange => ({ type: "join", storeId, shard, incarnation: term });
     if (shard === 0) {
       const shardsToConsult = this.#ports.shardsToConsult();
-      return shardsToConsult && mayClaimAllSlots(statuses, shardsToConsult, term) ? join(term) : undefined;
+      return shardsToConsult && mayClaimAllSlots(statuses, shardsToConsult, term)
+        ? join(this.#ports.dataId?.() ?? term)
+        : undefined;
     }
     const shardZero = statuses.isReachable(0) ? statuses.of(0)?.record : undefined;
     return shardZero && this.#ports.blockers().obstacle === undefined ? join(shardZero.storeId) : undefined;

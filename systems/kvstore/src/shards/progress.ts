@@ -38,7 +38,9 @@ export function progressOf(
   const waitsFor = [
     ...shards.flatMap(({ shard }) => problemsOf(shard, storeId, statuses)),
     ...(joinedShards.length > 0 && unclaimedSlots > 0 && moves.length === 0
-      ? [`no shard has said that it owns ${unclaimedSlots} slots`]
+      ? [
+          `no shard has said that it owns ${unclaimedSlots} slots; a lost shard needs: coracle restore kvstore --shard N`,
+        ]
       : []),
   ];
   return {

@@ -5,13 +5,14 @@
  * change that no longer fits, because it was delayed or is repeated, must do nothing.
  *
  * Invariants, which `applyChange` keeps:
- * 1. A shard's claims are only of moves that it took part in, and a slot's epoch never falls.
+ * 1. A shard's claims are only of moves that it took part in, or adopted, and a slot's epoch never falls.
  * 2. A shard is in at most one move, and begins none while it has leftovers (undeleted keys of others' slots). So the
  *    keys that it hides from clients are either all incoming or all left over.
- * 3. A released move is never given up, and a sealed one only after its source has aborted it.
+ * 3. A released move is never given up, and a sealed one only after its source has aborted it, unless the slots
+ *    have a later owner (`isSuperseded`).
  */
 import { countSlots, highestSlots, intersection, SLOTS, type SlotRanges, without } from "./slot.ts";
-import type { SlotClaim } from "./types.ts";
+import type { Adoption, SlotClaim } from "./types.ts";
 
 export interface Move {
   /** Unique across all moves. */
@@ -95,7 +96,14 @@ export const hasReleased = ({ claims }: ShardRecord, { to, slots, epoch }: Move)
     slots,
   ) === epoch;
 
-const latestEpoch = (claims: readonly SlotClaim[], slots: SlotRanges): number =>
+/** Whether the record shows that the slots have changed hands otherwise since. That ends a move with a lost shard. */
+export const isSuperseded = ({ claims }: ShardRecord, { to, slots, epoch }: Move): boolean =>
+  latestEpoch(
+    claims.filter((claim) => claim.shard !== to || claim.epoch !== epoch),
+    slots,
+  ) >= epoch;
+
+export const latestEpoch = (claims: readonly SlotClaim[], slots: SlotRanges): number =>
   claims
     .filter(({ first, last }) => intersection([[first, last]], slots).length > 0)
     .reduce((latest, { epoch }) => Math.max(latest, epoch), 0);
@@ -160,7 +168,10 @@ const mayTake = (record: ShardRecord, move: Move): boolean =>
   !hasAccepted(record, move) &&
   intersection(ownSlots(record), move.slots).length === 0;
 
-function claimsAfter(claims: readonly SlotClaim[], { slots, to, epoch }: Move): readonly SlotClaim[] {
+function claimsAfter(
+  claims: readonly SlotClaim[],
+  { slots, to, epoch }: Pick<Move, "slots" | "to" | "epoch">,
+): readonly SlotClaim[] {
   const kept = claims.flatMap((claim) =>
     without([[claim.first, claim.last]], slots).map(([first, last]) => ({ ...claim, first, last })),
   );
@@ -180,4 +191,15 @@ export function afterFlush(record: ShardRecord, hasLeftovers: boolean): ShardRec
   if (record.incoming?.isSealed) return undefined;
   const outgoing = record.outgoing?.stage === "released" ? record.outgoing : undefined;
   return { ...record, version: record.version + 1, outgoing, incoming: undefined, hasLeftovers, ...NONE_HIDDEN };
+}
+
+/** The record of a shard that takes over the slots of a lost one. Undefined if it has done so before. */
+export function afterAdoption(
+  record: ShardRecord | undefined,
+  { slots, epoch, ...identity }: Adoption,
+): ShardRecord | undefined {
+  const before = record ?? { ...initialRecord({ type: "join", ...identity }), claims: [] };
+  if (latestEpoch(before.claims, slots) >= epoch) return undefined;
+  const claims = claimsAfter(before.claims, { slots, epoch, to: before.shard });
+  return { ...before, version: before.version + 1, claims };
 }

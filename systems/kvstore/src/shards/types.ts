@@ -10,6 +10,19 @@ export interface SlotClaim {
   readonly epoch: number;
 }
 
+/** Slots whose owner has lost its data, and the epoch at which a restored shard claims them. */
+export interface LostSlots {
+  readonly slots: SlotRanges;
+  readonly epoch: number;
+}
+
+/** Also says who the shard is, since it may not have joined the store yet. */
+export interface Adoption extends LostSlots {
+  readonly storeId: string;
+  readonly shard: number;
+  readonly incarnation: string;
+}
+
 /** What to do with a command for a slot. Whether this member is its shard's primary is another question. */
 export type Route =
   | { readonly kind: "serve" }
@@ -85,6 +98,8 @@ export interface Shards {
   readonly topology: Topology;
   /** Whether the member speaks the cluster protocol. While it is false, nothing else here needs to be asked. */
   readonly isOn: boolean;
+  /** Undefined until this member has heard of a shard that has joined the store. */
+  readonly storeId: string | undefined;
   /** Takes constant time and allocates nothing. A frozen slot is still read. */
   route(slot: number, isWrite: boolean): Route;
   /** Whether a handover is under way here. FLUSHALL and the end of a restore are refused meanwhile, so let them wait. */

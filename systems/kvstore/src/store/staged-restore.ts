@@ -8,6 +8,8 @@
  * this), when another staged restore begins, and at the first entry of the next primary.
  */
 import { OK, type Reply, ReplyError } from "../reply.ts";
+import { afterAdoption } from "../shards/record.ts";
+import type { Adoption } from "../shards/types.ts";
 import type { Args } from "./collections/arguments.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
@@ -48,6 +50,8 @@ export const RESTORE_OPERATIONS = {
   extendPart: { code: 38, run: (restore, id, [batch, ...row]) => restore.extendPart(id, Number(batch), row) },
   /** Runs operations (operations.ts) on the staged content. Arguments: the batch's number, then encoded operations. */
   perform: { code: 39, run: (restore, id, [batch, ...rest]) => restore.perform(id, Number(batch), rest) },
+  /** Follows `finish` in the same entry, so that lost slots return with their keys. Argument: an `Adoption` as JSON. */
+  adopt: { code: 40, run: (restore, id, [json]) => restore.adopt(id, JSON.parse(String(json))) },
 } as const satisfies Record<string, { readonly code: number; readonly run: Run }>;
 
 const BY_CODE = new Map<number, Run>(Object.values(RESTORE_OPERATIONS).map(({ code, run }) => [code, run]));
@@ -172,6 +176,14 @@ export class StagedRestore {
     this.#state = { live: otherTableSet(this.#state.live), replaced };
     this.#discardStaged();
     return staged.keys;
+  }
+
+  adopt(id: string, adoption: Adoption): Reply {
+    if (!this.#state.replaced.some((replaced) => replaced.id === id)) return GONE;
+    const { ownership } = this.#live;
+    const record = afterAdoption(ownership.record, adoption);
+    if (record) ownership.write(record);
+    return OK;
   }
 
   drop(id: string): Reply {

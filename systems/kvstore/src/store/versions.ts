@@ -14,4 +14,6 @@ export const DATABASES_VERSION = 5;
 export const SHARDS_VERSION = 6;
 /** Setting the store's time back (clock.ts). */
 export const INTEGRITY_VERSION = 7;
-export const COMMANDS_VERSION = INTEGRITY_VERSION;
+/** A restored shard adopts the slots of a lost one (staged-restore.ts). */
+export const ADOPTION_VERSION = 8;
+export const COMMANDS_VERSION = ADOPTION_VERSION;

@@ -18,10 +18,11 @@ export const readLayout = (target: Target): Promise<Layout | undefined> =>
     NO_SHARDS.test(messageOf(error)) ? undefined : Promise.reject(error),
   );
 
-export const targetAt = (target: Target, { client: { host, port } }: ShardMember): Target => ({
+export const targetAt = (target: Target, { id, client: { host, port } }: ShardMember): Target => ({
   ...target,
-  host,
+  host: target.tunnel ? id : host,
   port,
+  isAnnounced: true,
 });
 
 /** Throws `connection` while the shard has no primary. */
@@ -61,7 +62,7 @@ export async function withAllSlots<T>(
   throw new KvStoreError(
     "refused",
     "Some slots have no owner, or their handover does not end; `kvstore status` says why. Nothing was changed. " +
-      "If a shard has lost all its disks, only a new store can take a restore.",
+      "If a shard has lost all its disks, restore it: coracle restore kvstore --shard N",
   );
 }
 

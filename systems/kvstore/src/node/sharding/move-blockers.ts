@@ -1,11 +1,11 @@
 /** The reasons why a shard can't send or receive hash slots now, such as async mode, a backup or a full disk. */
-import type { ReplicatedLog } from "@coracle/lease-log";
+import type { MemberLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { MoveBlockers } from "../../shards/status.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
 
 export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
-  readonly log: Pick<ReplicatedLog, "status" | "canRead" | "subscribe">;
+  readonly log: Pick<MemberLog, "dataId" | "status" | "canRead" | "subscribe">;
 }
 
 export function moveBlockersOf(

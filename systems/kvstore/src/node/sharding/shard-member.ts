@@ -10,6 +10,7 @@ import { messageOf } from "../../errors.ts";
 import type { KvServer } from "../../server/server.ts";
 import { THROTTLE_FILL } from "../../server/write-throttle.ts";
 import type { WireBus } from "../../shards/bus.ts";
+import { areSlotsSettled } from "../../shards/decide.ts";
 import { type MoverPorts, SlotMover, TICK_MS } from "../../shards/mover.ts";
 import { joinedTo } from "../../shards/plan.ts";
 import { progressOf } from "../../shards/progress.ts";
@@ -134,7 +135,7 @@ export class MemberShards implements Shards {
 
   progress(): ReshardProgress {
     const present = this.topology.groups().map(({ shard }) => shard);
-    return progressOf(this.#storeId, this.#statuses, this.topology.wanted(), present);
+    return progressOf(this.storeId, this.#statuses, this.topology.wanted(), present);
   }
 
   subscribe(listener: () => void): () => void {
@@ -151,8 +152,8 @@ export class MemberShards implements Shards {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       const check = (): void => {
-        const { outgoing, incoming } = this.#record ?? {};
-        if (!incoming && (outgoing?.stage ?? "released") === "released") resolve();
+        // A new or replaced primary may not know its shard's last move.
+        if (this.#options.log.canRead() && areSlotsSettled(this.#record, this.#statuses)) resolve();
       };
       const end = (): void => {
         this.#pauseWaiters.delete(check);
@@ -168,7 +169,7 @@ export class MemberShards implements Shards {
     return this.#options.store.ownership.record;
   }
 
-  get #storeId(): string | undefined {
+  get storeId(): string | undefined {
     const heard = this.#statuses.of(0)?.record ?? this.#statuses.all().find(({ record }) => record)?.record;
     return (this.#record ?? heard)?.storeId;
   }
@@ -229,7 +230,7 @@ export class MemberShards implements Shards {
     for (const check of this.#pauseWaiters) check();
     this.isOn = record !== undefined || this.#isOnWithoutRecord();
     this.#router = this.isOn ? (this.#router ?? new SlotRouter(this.topology.shard)) : undefined;
-    const heard = joinedTo(this.#storeId, this.#statuses).map((status) => status.record);
+    const heard = joinedTo(this.storeId, this.#statuses).map((status) => status.record);
     if (!this.#router?.update(record, heard, this.#mover?.throttled)) return;
     const owned = record ? ownSlots(record) : [];
     const lostSlots = without(this.#owned, owned);
@@ -240,7 +241,7 @@ export class MemberShards implements Shards {
   /** Whether to use cluster mode before joining. Shard 0 does not while it serves as an unsharded store. */
   #isOnWithoutRecord(): boolean {
     const { topology } = this;
-    if (topology.shard !== 0 || this.#storeId !== undefined) return true;
+    if (topology.shard !== 0 || this.storeId !== undefined) return true;
     if (topology.wanted() !== undefined) return !this.#hasServedUnsharded;
     this.#wasOnlyShard ||= topology.groups().every(({ shard }) => shard === 0);
     return false;
@@ -268,6 +269,7 @@ export class MemberShards implements Shards {
     return {
       ...{ shard: topology.shard, member: id, term: randomBytes(8).toString("hex"), statuses: this.#statuses },
       now: () => performance.now(),
+      dataId: () => log.dataId,
       isCurrent: () => log.canRead() && !store.isRestoring,
       record: () => this.#record,
       commit: (change, rows, done) => {

@@ -15,6 +15,8 @@ export interface Layout {
   /** The member that was asked, and its shard. */
   readonly id: string;
   readonly shard: number;
+  /** Absent while the store is being founded, and before 0.2.0. */
+  readonly storeId?: string | undefined;
   /** The slots whose keys that member has now. Unlike the rest, this is never out of date. */
   readonly served: SlotRanges;
   /** The shards that have slots or members, in order. */
@@ -45,7 +47,13 @@ export function layoutOf(shards: Shards, session: ClientSession): Layout {
     }),
   );
   const { id } = session.server.backend.log.status();
-  return { id, shard: topology.shard, served: servedRanges(shards), shards: all.sort((a, b) => a.shard - b.shard) };
+  return {
+    id,
+    shard: topology.shard,
+    storeId: shards.storeId,
+    served: servedRanges(shards),
+    shards: all.sort((a, b) => a.shard - b.shard),
+  };
 }
 
 export const groupOf = ({ topology }: Shards, shard: number): ShardGroup | undefined =>

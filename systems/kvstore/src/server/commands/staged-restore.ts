@@ -25,6 +25,7 @@ import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/value.ts";
 import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
 import { checkDatabasesFormat, checkVersions, checkWritable } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
+import { planAdoption } from "../cluster/adoption.ts";
 import { servedRanges } from "../cluster/layout.ts";
 import { type Args, at, hasArity, KEY_TOO_LONG, keyword } from "../command.ts";
 import { selectedBy } from "../databases.ts";
@@ -161,6 +162,7 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
 
 /** Commits the kept metadata and the last step in one log entry. If only one were logged, a retry would fail. */
 async function finish(session: Session, args: Args): Promise<Reply> {
+  await session.server.router?.afterHandover();
   const refusal = checkWritable(session.server.backend, undefined);
   if (refusal) return refusal;
   const [id, parts] = [String(args[1]), Number(args[2])];
@@ -168,7 +170,10 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   const outdatedRefusal = metadata.length > 0 ? session.server.metadata.refusal() : undefined;
   if (outdatedRefusal) return outdatedRefusal;
   const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
-  const reply = (await session.commitAll([...metadata, last])).at(-1) ?? null;
+  const adoption = args.length > 3 ? planAdoption(session.server.backend, id, args.slice(3)) : [];
+  if (adoption instanceof ReplyError) return adoption;
+  const replies = await session.commitAll([...metadata, last, ...adoption]);
+  const reply = replies[metadata.length] ?? replies.at(-1) ?? null;
   if (!(reply instanceof ReplyError) && session.restoreId === String(args[1])) session.restoreId = undefined;
   return reply;
 }
@@ -203,8 +208,8 @@ const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise
    * command. They run in database 0, until one of them is a SELECT.
    */
   DO: { arity: -6, run: runCommands },
-  /** `id parts`. A client that lost the answer may repeat this on any connection. */
-  FINISH: { arity: 4, run: finish },
+  /** `id parts [epoch (first last)+]`, with slots to adopt. A client may repeat this on any connection. */
+  FINISH: { arity: -4, run: finish },
 };
 
 const { run, subcommands } = container("replacement", SUBCOMMANDS);

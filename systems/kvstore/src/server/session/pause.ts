@@ -52,6 +52,8 @@ export class ClientPause {
   /** Like `holds`, for the commands of a transaction. */
   holdsAny(session: Session, commands: readonly QueuedCommand[]): boolean {
     if (this.#paused !== "writes") return this.#paused === "all";
+    // A shard's restore pauses the other writers for its last step.
+    if (session.movePause && session.restoreId !== undefined) return false;
     return commands.some(({ command, args }) => mayWrite(session, command, args));
   }
 

@@ -65,6 +65,11 @@ export class Router {
     });
   }
 
+  /** Resolves once no handover is under way here, or with false if it takes too long. */
+  afterHandover(): Promise<boolean> {
+    return this.#handovers.until(() => !this.#shards.isHandingOver);
+  }
+
   /** The redirection for a slot that this shard does not own. */
   #redirectFor(session: Session, slot: number | undefined): ReplyError | undefined {
     if (slot === undefined) return undefined;

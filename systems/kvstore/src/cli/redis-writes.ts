@@ -1,0 +1,51 @@
+/**
+ * Notices writes that a Redis takes while it is copied, by its counts of commands. Its replication offset would not do:
+ * pings and expiries raise that too.
+ */
+import { formatReply } from "../client/client.ts";
+import type { TlsTarget } from "../client/tls-target.ts";
+import { itemsOf, ReplyError } from "../reply.ts";
+import { askRedis, findPrimaries, type RedisConnectionOptions } from "./fetch-dumps.ts";
+
+export interface WritesVerdict {
+  readonly hasWrites: boolean;
+  readonly text: string;
+}
+
+const UNKNOWN =
+  "Later writes at the source could not be ruled out: it does not answer INFO and COMMAND, or has reset its counts.";
+
+/** Call this before the copy begins, and the returned function after it is loaded. */
+export async function watchWrites(url: string, tls: TlsTarget | undefined): Promise<() => Promise<WritesVerdict>> {
+  const primaries = await findPrimaries(url, tls);
+  const countAll = () => Promise.all(primaries.map((redis) => countWrites(redis).catch(() => Number.NaN)));
+  const before = await countAll();
+  return async () => {
+    const added = (await countAll()).map((count, i) => count - (before[i] as number));
+    const writes = added.filter((count) => count > 0).reduce((sum, count) => sum + count, 0);
+    if (writes === 0)
+      return {
+        hasWrites: false,
+        text: added.every((count) => count === 0) ? "The source took no writes meanwhile." : UNKNOWN,
+      };
+    const text =
+      `The source took ${writes} writes meanwhile, which the copy may lack. ` +
+      "Stop its writers, and run this again with --replace. --force accepts such a copy.";
+    return { hasWrites: true, text };
+  };
+}
+
+/** Includes the writes of scripts and transactions. NaN if the server does not tell. */
+async function countWrites(redis: RedisConnectionOptions): Promise<number> {
+  const info = formatReply(await askRedis(redis, ["INFO", "commandstats"]));
+  const stats = [...info.matchAll(/^cmdstat_(.+?):calls=(\d+)/gm)];
+  if (stats.length === 0) return Number.NaN;
+  const commands = await askRedis(redis, ["COMMAND", "INFO", ...stats.map(([, name]) => name as string)]);
+  if (commands instanceof ReplyError) return Number.NaN;
+  const isWrite = itemsOf(commands).map((command) =>
+    itemsOf(itemsOf(command)[2] ?? null)
+      .map(formatReply)
+      .includes("write"),
+  );
+  return stats.reduce((sum, [, , calls], i) => sum + (isWrite[i] ? Number(calls) : 0), 0);
+}

@@ -1,0 +1,47 @@
+/** What a restore did, or would do, and its text for people. */
+import type { SourceFacts } from "./restore-source.ts";
+
+export interface RestoreOutcome {
+  /** How many keys were replaced. */
+  readonly keysBefore: number;
+  /** How many keys were read back and found equal, without expired ones. */
+  readonly verified: number;
+  /** Whether the keys of a backup were only counted, as those of dumps always are. */
+  readonly isCounted?: boolean;
+  /** The copy of the replaced data; undefined if there was none. */
+  readonly replaced: string | undefined;
+  /** What `isForced` has accepted. */
+  readonly risks: readonly string[];
+  /** Set if only this shard was restored. */
+  readonly shard?: number | undefined;
+  /** How many slots had no owner before. */
+  readonly lostSlots?: number;
+}
+
+export interface RestoreResult extends SourceFacts, RestoreOutcome {
+  readonly isDryRun: boolean;
+  readonly notes: readonly string[];
+}
+
+export function describeRestore(result: RestoreResult): string {
+  const { skipped = [], risks, notes } = result;
+  const leftOut = skipped.length > 0 && `Left out:\n  ${skipped.join("\n  ")}`;
+  const lines = result.isDryRun ? plannedLines(result) : doneLines(result);
+  return [...lines, leftOut, ...risks, ...notes].filter(Boolean).join("\n");
+}
+
+const plannedLines = ({ file, keys, keysBefore, shard, lostSlots = 0 }: RestoreResult) => [
+  `${file}: ${keys} keys in it, and it passes its checks`,
+  `It would replace the ${keysBefore} keys of ${shard === undefined ? "the store" : `shard ${shard}`}. Nothing was changed.`,
+  lostSlots > 0 && `${lostSlots} lost slots would be served again.`,
+];
+
+function doneLines({ file, keys, verified, sha256, isCounted, shard, lostSlots = 0, replaced }: RestoreResult) {
+  const proof = sha256 === undefined || isCounted ? "are there" : `read back and equal (SHA-256 of the file ${sha256})`;
+  return [
+    `${file}: ${keys} keys in it, ${verified} ${proof}`,
+    shard !== undefined && `Only shard ${shard} was restored. The others keep their keys.`,
+    lostSlots > 0 && `${lostSlots} lost slots are served again.`,
+    replaced !== undefined && `What was there before: ${replaced}`,
+  ];
+}

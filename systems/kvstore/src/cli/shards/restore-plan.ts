@@ -1,0 +1,83 @@
+/**
+ * Decides which shards a restore loads, and with which slots. Pure.
+ *
+ * A shard gets the slots that it owns now, whoever had them in the backup. What a lost shard owned is written down
+ * nowhere else, so its slots are found by a census: they are those that no shard owns while all are paused.
+ */
+import { KvStoreError } from "../../errors.ts";
+import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
+import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
+import type { LostSlots } from "../../shards/types.ts";
+import { coverAllSlots } from "./layout.ts";
+
+export interface RestoreScope {
+  /** Restore only this shard. The others keep their keys. */
+  readonly shard?: number | undefined;
+  /** Make all checks, and change nothing. */
+  readonly isDryRun?: boolean | undefined;
+  /** Go on although keys will be evicted, may be missing from the source, or may be in a shard that has no pods. */
+  readonly isForced?: boolean | undefined;
+}
+
+export interface ShardPlan {
+  readonly shard: number;
+  /** Its slots after the restore. */
+  readonly slots: SlotRanges;
+  readonly adopts?: LostSlots;
+}
+
+/** What a shard's primary says of itself, and of the others. */
+export interface ShardAnswer extends Omit<ShardPlan, "adopts"> {
+  readonly view: Layout;
+}
+
+interface PlanOptions extends RestoreScope {
+  /** The setting SHARDS. */
+  readonly wanted: number;
+  /** Whether all shards that have members were asked. */
+  readonly isCensus: boolean;
+}
+
+/** Moves between lost or removed shards have raised epochs that no survivor knows, by one each. */
+const EPOCH_GAP = 1000;
+
+export const shardsToAsk = (known: readonly ShardLayout[], isCensus: boolean): readonly ShardLayout[] =>
+  known.filter(({ members, slots }) => members.length > 0 && (isCensus || slots.length > 0));
+
+/** Undefined if the answers don't settle it, so that the shards must be asked again. */
+export function planRestore<T extends ShardAnswer>(
+  answers: readonly T[],
+  options: PlanOptions,
+): readonly (T & ShardPlan)[] | undefined {
+  const owned = answers.map(({ slots }) => slots);
+  const lost = owned.reduce((left, slots) => without(left, slots), [[0, SLOTS - 1]]);
+  if (!coverAllSlots([...owned, lost])) return undefined;
+  const chosen = answers.filter(({ shard }) => shard === (options.shard ?? shard));
+  const owners = chosen.filter(({ slots }) => slots.length > 0);
+  if (owners.length > 0 && (lost.length === 0 || options.shard !== undefined)) return owners;
+  if (lost.length === 0) throw refused(`Shard ${options.shard} has no slots, and none are lost.`);
+  const [storeId, ...otherIds] = new Set(answers.map(({ view }) => view.storeId));
+  if (!options.isCensus || storeId === undefined || otherIds.length > 0) return undefined;
+  checkNoneAbsent(answers, lost, options);
+  const heir = chosen.find(({ slots }) => slots.length === 0) ?? chosen[0];
+  if (!heir) throw refused(`There is no shard ${options.shard}.`);
+  const epoch = EPOCH_GAP + Math.max(...answers.flatMap(({ view }) => view.shards.map((shard) => shard.epoch)));
+  const slots = [...heir.slots, ...lost].sort(([a], [b]) => a - b);
+  return [...owners.filter((owner) => owner !== heir), { ...heir, slots, adopts: { slots: lost, epoch } }];
+}
+
+/** A shard that only lacks its pods still has its keys, and newer ones than any backup. */
+function checkNoneAbsent(answers: readonly ShardAnswer[], lost: SlotRanges, { wanted, isForced }: PlanOptions): void {
+  const isAbsent = (shard: number): boolean => !answers.some((answer) => answer.shard === shard);
+  const problem = (shard: number): string =>
+    `${countSlots(lost)} slots have no owner, but shard ${shard} has no pods, and may own them. Start its pods.`;
+  const needed = [...Array(wanted).keys()].find(isAbsent);
+  if (needed !== undefined) throw new KvStoreError("connection", `${problem(needed)} Nothing was changed.`);
+  const lastOwner = answers
+    .flatMap(({ view }) => view.shards)
+    .find(({ shard, slots }) => isAbsent(shard) && slots.length > 0);
+  if (lastOwner && !isForced)
+    throw refused(`${problem(lastOwner.shard)} If it gave all slots away before it was removed, add --force.`);
+}
+
+const refused = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);

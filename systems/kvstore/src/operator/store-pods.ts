@@ -1,0 +1,59 @@
+/** A kvstore as Kubernetes shows it: its shards, and their pods, PVCs and Leases. */
+import type { BackupContext } from "@coracle/backup";
+import { ifFound, isPodReady, type KubeObject, nameOf, resources } from "@coracle/kube";
+import { inSyncOf } from "@coracle/lease-log";
+import { layoutIn, leaseOf, minReplicasIn, ordinalOf, podNames, shardOf } from "../node/sharding/layout.ts";
+
+export const SET = "kvstore";
+const LEASE = "kvstore-leader";
+const SELECTOR = "app=kvstore";
+const CLAIM_PREFIX = "data-";
+
+type Cluster = Pick<BackupContext, "kube" | "namespace">;
+
+export interface ShardPods {
+  readonly shard: number;
+  readonly lease: string;
+  /** The pods that should run, and those that are in sync. */
+  readonly members: readonly string[];
+  /** Undefined if there is no Lease that says so. */
+  readonly inSync: readonly string[] | undefined;
+  /** The pods that have a PVC, also those that were scaled away. */
+  readonly claimOwners: readonly string[];
+  /** Those of them whose PVC is deleted already, and goes when the pod ends. */
+  readonly doomed: readonly string[];
+}
+
+export const claimNameOf = (pod: string): string => CLAIM_PREFIX + pod;
+const ownerOf = (claim: KubeObject): string => nameOf(claim).slice(CLAIM_PREFIX.length);
+
+/** The shards that should run, or may own slots. A store without shards is shard 0. */
+export async function findShards({ kube, namespace }: Cluster): Promise<readonly ShardPods[]> {
+  const annotationsOf = async (lease: string) =>
+    (await kube.get(resources.leases, lease, { namespace }).catch(ifFound))?.metadata?.annotations;
+  const [first, set, claims] = await Promise.all([
+    annotationsOf(LEASE),
+    kube.get(resources.statefulSets, SET, { namespace }).catch(ifFound),
+    kube.list(resources.persistentVolumeClaims, { namespace, labelSelector: SELECTOR }),
+  ]);
+  const layout = layoutIn(first);
+  const shardOfPod = (pod: string): number => (layout ? shardOf(ordinalOf(SET, pod) ?? 0, layout) : 0);
+  const pods = podNames(SET, 0, Math.max(set?.spec?.replicas ?? 0, minReplicasIn(first) ?? 0));
+  const owners = claims.items.map(ownerOf);
+  const doomed = claims.items.filter(({ metadata }) => metadata?.deletionTimestamp).map(ownerOf);
+  const describe = async (shard: number): Promise<ShardPods> => {
+    const isOwn = (pod: string): boolean => shardOfPod(pod) === shard;
+    const lease = leaseOf(LEASE, shard);
+    const inSync = inSyncOf(await annotationsOf(lease))?.members;
+    const members = [...new Set([...pods.filter(isOwn), ...(inSync ?? [])])];
+    return { shard, lease, inSync, members, claimOwners: owners.filter(isOwn), doomed: doomed.filter(isOwn) };
+  };
+  return Promise.all([...new Set([0, ...pods.map(shardOfPod)])].map(describe));
+}
+
+/** Primaries come first. A member with damaged data is not ready. */
+export async function readyPods({ kube, namespace }: Cluster): Promise<readonly string[]> {
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: SELECTOR });
+  const ready = items.filter((pod) => isPodReady(pod) && !pod.metadata?.deletionTimestamp);
+  return [...new Set([...ready.filter((pod) => pod.metadata?.labels?.role === "master"), ...ready].map(nameOf))];
+}

@@ -1,0 +1,72 @@
+/** What keeps a backup or a restore from losing keys. */
+import { readdir } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { until } from "@coracle/testing";
+import { expect, it } from "vitest";
+import { backup } from "../src/cli/backup.ts";
+import { listBackups } from "../src/cli/backup-file.ts";
+import { restore } from "../src/cli/restore.ts";
+import { restoreOffline } from "../src/cli/restore-offline.ts";
+import { RestoreProgress } from "../src/cli/restore-progress.ts";
+import { describeRestore } from "../src/cli/restore-report.ts";
+import { callOnce } from "../src/client/client.ts";
+import { soloPerTest, tempDir } from "./support/fixtures.ts";
+import { Group } from "./support/group.ts";
+
+const solo = soloPerTest();
+const call = (...words: string[]) => callOnce(solo.target, ...words);
+
+/** The backup has ten keys of 1,000 bytes, and the store none. */
+async function backUpAndFlush(format: "kvstore" | "rdb" = "kvstore") {
+  const dir = tempDir();
+  await call("MSET", ...Array.from({ length: 10 }, (_, n) => [`k${n}`, "v".repeat(1000)]).flat());
+  const { file } = await backup({ target: solo.target, dir, keep: 1, format, now: new Date("2001") });
+  await call("FLUSHALL");
+  return { target: solo.target, dir, path: file, from: "latest", replace: true };
+}
+
+it.each(["kvstore", "rdb"] as const)("empty backups (%s) displace only each other", async (format) => {
+  const { target, dir, path } = await backUpAndFlush(format);
+  for (const year of ["2002", "2003"]) await backup({ target, dir, keep: 1, format, now: new Date(year) });
+  expect(await listBackups(dir, "kvstore", format)).toEqual([basename(path), expect.stringContaining("-2003")]);
+});
+
+it("the restore of an empty latest backup says so, and names the newest with keys", async () => {
+  const options = await backUpAndFlush();
+  await backup({ ...options, keep: 1 });
+  expect(describeRestore(await restore({ ...options, path: options.dir }))).toContain(
+    `This backup is empty. The newest one with keys: --from ${basename(options.path)}`,
+  );
+});
+
+it("a dry run changes neither the store nor the folder", async () => {
+  const options = { ...(await backUpAndFlush()), isDryRun: true };
+  await call("MSET", "a", "1", "b", "2");
+  expect(describeRestore(await restore(options))).toContain("would replace the 2 keys of the store");
+  await restoreOffline({ ...options, dataDir: join(options.dir, "data") });
+  expect([await call("DBSIZE"), (await readdir(options.dir)).length]).toEqual([2, 2]);
+});
+
+it.each(["kvstore", "rdb"] as const)(
+  "a backup (%s) that would be evicted is refused, unless forced",
+  async (format) => {
+    const options = await backUpAndFlush(format);
+    await call("CONFIG", "SET", "maxmemory", "5kb", "maxmemory-policy", "allkeys-lru");
+    await expect(restore(options)).rejects.toThrow(/need about 9\.9\dK, and maxmemory is 5\.00K.*Nothing was changed/);
+    expect(await call("DBSIZE")).toBe(0);
+    expect(describeRestore(await restore({ ...options, isForced: true }))).toContain("are there");
+    await call("CONFIG", "SET", "maxmemory", "11kb");
+    expect((await restore(options)).verified).toBe(10);
+  },
+);
+
+it("a restore waits until the store takes writes", async () => {
+  const options = await backUpAndFlush();
+  await using group = await Group.create("--min-in-sync", "2");
+  const target = { ...solo.target, port: (await group.start("kvstore-0")).replica.server.port };
+  const progress = new RestoreProgress();
+  const restored = restore({ ...options, target, progress, waitMs: 60_000 });
+  await until(() => progress.step.startsWith("waiting for kvstore"), "the restore to wait");
+  await group.start("kvstore-1");
+  expect((await restored).verified).toBe(10);
+});
