@@ -14,6 +14,7 @@
 export { type BeginLogOptions, beginLog } from "./bootstrap.ts";
 export type { Arbiter, ArbiterRecord, EarlyRules } from "./deprecated.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
+export { type FirstStartOptions, guardFirstStart, isFirstStart } from "./first-start.ts";
 export { guardData } from "./guard.ts";
 export type {
   CommittedEntries,
@@ -23,7 +24,7 @@ export type {
   MemberLog,
   MemberOptions,
 } from "./guard-types.ts";
-export { annotationsToStartEmpty, dataIdIn, inSyncOf } from "./inspect.ts";
+export { annotationsToStartEmpty, dataIdIn, inSyncOf, MIN_IN_SYNC_ANNOTATION } from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";
 export type {

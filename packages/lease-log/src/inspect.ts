@@ -1,6 +1,7 @@
 /** Reads a data folder's cluster id, or a Lease's in-sync set, without opening a replicated log. */
 import { join } from "node:path";
 import { readRecord, writeOffKey } from "./core/in-sync-record.ts";
+import { minInSyncKey } from "./core/min-in-sync.ts";
 import { readMeta } from "./driver/meta-file.ts";
 import { DEFAULT_ANNOTATION } from "./driver/settings.ts";
 
@@ -19,7 +20,13 @@ export const inSyncOf = (
  * A merge patch for a Lease's annotations that gives up the group's data. Members with empty disks found a new group once
  * they are restarted, without waiting for the `absent` ones.
  */
-export const annotationsToStartEmpty = (absent: readonly string[], annotation = DEFAULT_ANNOTATION): Record<string, string | null> => ({
+export const annotationsToStartEmpty = (
+  absent: readonly string[],
+  annotation = DEFAULT_ANNOTATION,
+): Record<string, string | null> => ({
   [annotation]: null,
   [writeOffKey(annotation)]: absent.join() || null,
 });
+
+/** An annotation of the Lease that raises `minInSync` while the members run. */
+export const MIN_IN_SYNC_ANNOTATION = minInSyncKey(DEFAULT_ANNOTATION);

@@ -96,13 +96,17 @@ describe("with an in-sync set in the Lease", () => {
 });
 
 describe("without an in-sync set in the Lease", () => {
-  it("a new cluster starts once peers report empty disks or bootstrapWaitMs passes, not if one has data", () => {
+  it("a new cluster starts once peers report empty disks or are written off, not if one has data", () => {
     const blank = report({ dataId: undefined, inSync: undefined, isComplete: false, epochSeen: 0 });
     expect(ask(undefined, { meta: BLANK })).toMatchObject(abstains(/waiting for b/));
     const started = { epochAbove: 0, annotations: { "in-sync": expect.stringContaining('"members":["a"]') } };
     expect(ask(undefined, { meta: BLANK, reports: { b: blank } })).toEqual(started);
     expect(ask(undefined, { meta: BLANK, peers: ["a"] })).toEqual(started);
-    expect(ask(undefined, { meta: BLANK, now: DEFAULT_TIMING.bootstrapWaitMs + 1 })).toEqual(started);
+    expect(ask(undefined, { meta: BLANK, now: 1e9 })).toMatchObject(abstains(/waiting for b.*in-sync-without/));
+    const withoutB = { holder: undefined, epoch: 0, annotations: { "in-sync-without": "b" } };
+    expect(ask(withoutB, { meta: BLANK })).toMatchObject({
+      annotations: { ...started.annotations, "in-sync-without": null },
+    });
     expect(ask(undefined, { meta: BLANK, reports: { b: report({}) } })).toMatchObject(abstains(/b holds data/));
   });
 

@@ -8,6 +8,7 @@ import { describe, expect, it } from "vitest";
 
 import {
   BAD_DISKS,
+  CUT_OFF_NEWCOMER,
   DISPUTED,
   FAST,
   KINDS,
@@ -106,6 +107,14 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
       (seed) => broken.run({ seed, pace: SHORT }).problems.length > 0,
     );
     expect(found, "a seed that breaks a promise").toBeDefined();
+  });
+
+  it("takes silent peers for empty ones after a while", async () => {
+    const broken = await load([
+      change("candidacy.ts", "if (silent.length > 0) {", "if (silent.length > 0 && now - node.startedAt < 3000) {"),
+    ]);
+    const problems = [1, 2, 3].flatMap((seed) => broken.run({ seed, ...CUT_OFF_NEWCOMER }).problems);
+    expect(problems).toContain("a second group was founded");
   });
 
   it("fast failover: adapting the timeout to a stalling primary more than halves the failovers", {

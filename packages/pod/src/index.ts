@@ -47,6 +47,7 @@ export { handToAnnotation, incarnationAnnotation, type KeptSecretOptions, keptSe
 export { type DiscoverOptions, discover } from "./discovery/discover.ts";
 export type { SrvResolver } from "./discovery/dns.ts";
 export type { Discovery, DiscoverySource, Peer } from "./discovery/types.ts";
+export { volumeOwners } from "./discovery/volumes.ts";
 export { type KubeLeaseOptions, kubeLease } from "./election/access.ts";
 export { createElection } from "./election/election.ts";
 export { HAND_TO_ANNOTATION, INCARNATION_ANNOTATION } from "./election/lease.ts";

@@ -13,9 +13,9 @@ data:
   REPLICATION_MODE: "sync"
   # If false, only the pod MASTER_ORDINAL serves, without replicas. Read at start.
   REPLICATION_ENABLED: "true"
-  # In sync mode, how many members must be in sync, including the primary. With fewer, writes are refused. With 2, there
-  # is always a second copy, but a lone primary takes no writes.
-  MIN_IN_SYNC: "1"
+  # In sync mode, how many members must be in sync, including the primary. With fewer, writes are refused. If it is not
+  # set, a new store of three or more members needs 2, so that no write is on one disk only. Read at start.
+  # MIN_IN_SYNC: "1"
   # In sync mode, replaces a silent primary after one or two seconds. If false, only when its Lease expires. Read at
   # start.
   FAST_FAILOVER: "true"

@@ -37,6 +37,15 @@ rules:
   - apiGroups: [""]
     resources: ["pods"]
     verbs: ["get", "list", "watch", "patch"]
+  # A member with an empty disk founds no new store while another's volume may hold the data.
+  - apiGroups: [""]
+    resources: ["persistentvolumeclaims"]
+    verbs: ["list"]
+  # The default of MIN_IN_SYNC follows the number of replicas.
+  - apiGroups: ["apps"]
+    resources: ["statefulsets"]
+    resourceNames: ["kvstore"]
+    verbs: ["get"]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -2,8 +2,8 @@
 import type { Access, Member } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
 import { Client, formatReply, type Target } from "./client/client.ts";
-import { KvStoreError } from "./errors.ts";
 import { credentialsFrom } from "./client/secrets.ts";
+import { KvStoreError } from "./errors.ts";
 
 const TIMEOUT_MS = 1000;
 

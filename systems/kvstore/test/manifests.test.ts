@@ -103,7 +103,7 @@ describe("the Kubernetes manifests", () => {
     );
     const leases = Array.from({ length: MAX_SHARDS }, (_, shard) => leaseOf(named[0], shard));
     const permitted = find("Role", "kvstore").rules.flatMap((rule: Manifest) => rule.resourceNames ?? []);
-    expect(permitted).toEqual([...leases, named[1]]);
+    expect(permitted).toEqual([...leases, named[1], "kvstore"]);
     find("Secret", named[1]);
   });
 

@@ -7,7 +7,15 @@
  */
 import type { Candidacy, ObservedLease } from "../types.ts";
 import { isHeldByBusyPrimary } from "./busy.ts";
-import { formatRecord, type InSyncRecord, isNewer, readRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
+import {
+  firstBootWait,
+  formatRecord,
+  type InSyncRecord,
+  isNewer,
+  readRecord,
+  writeOffKey,
+  writtenOffIn,
+} from "./in-sync-record.ts";
 import { isRolledBack, observeLease } from "./lease-rollback.ts";
 import { comparePositions } from "./log-index.ts";
 import { candidacyAfterLoss, candidacyAfterStart, type Evidence, writeOffCommand } from "./lost-entries.ts";
@@ -158,7 +166,7 @@ function candidacyWithoutRecord(node: NodeState, missingRecord: MissingRecord, n
   const leading = [...reports].find(([, report]) => report.isLeading);
   if (leading) return { abstain: `${missingRecord.why}, but ${leading[0]} is the primary` };
   return node.meta.dataId === undefined
-    ? firstBootCandidacy(node, reports, now)
+    ? firstBootCandidacy(node, missingRecord, reports, now)
     : recoveryCandidacy(node, missingRecord, recentReports(node, now, node.recordLost?.since));
 }
 
@@ -173,19 +181,30 @@ function inSyncSetSinceRecordLost(node: NodeState): InSyncSet | undefined {
   return following.epoch >= lease.epoch && following.inSyncAt >= recordLost.since ? following.inSync : undefined;
 }
 
-function firstBootCandidacy(node: NodeState, reports: ReadonlyMap<string, StatusReport>, now: number): Candidacy {
+/** No wait is long enough to take a silent peer for an empty one: it may be leading, behind a partition. */
+function firstBootCandidacy(
+  node: NodeState,
+  { observed }: MissingRecord,
+  reports: ReadonlyMap<string, StatusReport>,
+  now: number,
+): Candidacy {
   const { config } = node;
   if (node.hasSeenData)
     return { abstain: "the Lease was deleted, and this disk is empty: to start anew, restart all members" };
   const holder = [...reports].find(([, report]) => report.dataId !== undefined);
   if (holder) return { abstain: `this disk is empty, but ${holder[0]} holds data` };
-  const silent = node.peers.filter((peer) => peer !== config.id && !reports.has(peer));
-  if (silent.length > 0 && now - node.startedAt < config.timing.bootstrapWaitMs) {
-    return { abstain: `waiting for ${silent.join(", ")} to say whether they hold data`, retryMs: REPORT_RETRY_MS };
+  const writtenOff = writtenOffIn(observed, config.annotation);
+  const silent = node.peers.filter((peer) => peer !== config.id && !reports.has(peer) && !writtenOff.includes(peer));
+  if (silent.length > 0) {
+    const isLate = now - node.startedAt >= config.timing.bootstrapWaitMs;
+    return { abstain: firstBootWait(silent, isLate ? config.annotation : undefined), retryMs: REPORT_RETRY_MS };
   }
   return {
     epochAbove: epochAbove(node, reports),
-    annotations: rebuiltAnnotations(node, node.meta.freshDataId, { epoch: 0, version: 0, members: [config.id] }),
+    annotations: {
+      ...rebuiltAnnotations(node, node.meta.freshDataId, { epoch: 0, version: 0, members: [config.id] }),
+      ...(writtenOff.length > 0 && { [writeOffKey(config.annotation)]: null }),
+    },
   };
 }
 

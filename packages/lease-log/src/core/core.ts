@@ -63,6 +63,7 @@ export class Core {
       progressAt: now,
       isForeign: false,
       hasSeenData: false,
+      minInSync: config.minInSync,
       promise: { epoch: 0, until: -Infinity },
       tickedAt: now,
       awakeSince: now,

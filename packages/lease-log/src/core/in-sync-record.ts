@@ -38,6 +38,13 @@ export const writeOffKey = (annotation: string): string => `${annotation}-withou
 export const writtenOffIn = (observed: ObservedLease | undefined, annotation: string): readonly string[] =>
   observed?.annotations[writeOffKey(annotation)]?.split(",") ?? [];
 
+/** Why an empty member founds no group yet. With the record's `annotation`, it also says how to end the wait. */
+export function firstBootWait(silent: readonly string[], annotation?: string): string {
+  const reason = `waiting for ${silent.join(", ")} to say whether they hold data`;
+  if (annotation === undefined) return reason;
+  return `${reason}. To start empty without them, name them in the annotation ${writeOffKey(annotation)} of the Lease; create it if there is none`;
+}
+
 export function annotateCommand(lease: LeaseRef | undefined, key: string, value: string): string {
   const namespace = lease?.namespace ? ` -n ${lease.namespace}` : "";
   return `kubectl annotate --overwrite${namespace} lease ${lease?.name ?? "NAME"} ${key}=${value}`;

@@ -171,7 +171,7 @@ function isLagKnown(replica: ReplicaProgress, now: number, timeoutMs: number): b
  */
 function keepMinimum({ node }: Step, leading: LeaderState, healthy: readonly string[]): readonly string[] {
   const missing =
-    node.config.mode === "sync" ? Math.min(node.config.minInSync, leading.recorded.members.length) - healthy.length : 0;
+    node.config.mode === "sync" ? Math.min(node.minInSync, leading.recorded.members.length) - healthy.length : 0;
   if (missing <= 0) return healthy;
   const matchOf = (id: string) => leading.replicas.get(id)?.match ?? -1;
   const dropped = leading.recorded.members
@@ -234,8 +234,9 @@ function readyToJoin({ node }: Step, leading: LeaderState): readonly string[] | 
   return node.config.mode === "async" || match >= Math.max(node.commit, leading.openIndex) ? [joining.id] : undefined;
 }
 
-function blockedReason({ node, at }: Step, leading: LeaderState): string | undefined {
-  const { mode, minInSync, id, timing } = node.config;
+export function blockedReason({ node, at }: Step, leading: LeaderState): string | undefined {
+  const { mode, id, timing } = node.config;
+  const { minInSync } = node;
   if (mode === "async") return undefined;
   const responding = leading.recorded.members.filter((member) => {
     const replica = leading.replicas.get(member);

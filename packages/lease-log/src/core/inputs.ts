@@ -3,6 +3,7 @@
  * each peer message (messages.ts). The functions below them handle inputs that involve several modules. The "record" is
  * the in-sync set as stored in the Lease's annotation, and a "promise" a leader lease that a replica grants.
  */
+
 import type { ObservedLease, Position } from "../types.ts";
 import { yieldToBetterCopy } from "./better-copy.ts";
 import { onBusy } from "./busy.ts";
@@ -26,6 +27,7 @@ import {
 import { learnFromReport, observeLeaseIfChanged, persistLeaseVersion } from "./lease-rollback.ts";
 import { LogIndex } from "./log-index.ts";
 import type { Ack, Message, Refusal, StateMessage } from "./messages.ts";
+import { updateMinInSync } from "./min-in-sync.ts";
 import type { LeaderState, ReplicaProgress, Step } from "./node.ts";
 import { isBoundByPromise } from "./promises.ts";
 import { feed, onAck, onEntriesSent, onPeerDown, onPeerUp, onSnapshotSent, onState } from "./replicas.ts";
@@ -193,6 +195,7 @@ function onElection(step: Step, observed: ObservedLease | undefined, termEpoch: 
   node.termEpoch = termEpoch;
   checkAuthority(step);
   ifLeading(step, (leading) => detectOverwrittenRecord(step, leading));
+  if (updateMinInSync(node)) ifLeading(step, (leading) => advanceCommit(step, leading));
   beginTerm(step);
 }
 

@@ -4,7 +4,7 @@
  * time-limited pledge not to take the Lease (`promises.ts`). `replicas.ts` sends the entries.
  */
 import { isOwnBootstrap } from "./candidacy.ts";
-import { recomputeAwaited, reviewInSync } from "./in-sync.ts";
+import { blockedReason, recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import { type CommitProof, readRecord } from "./in-sync-record.ts";
 import type { InSyncSet } from "./messages.ts";
 import { applyCommitted, type LeaderState, type NodeState, positionAt, type Step, setMeta } from "./node.ts";
@@ -62,6 +62,7 @@ export function becomeLeader(step: Step, epoch: number): void {
   recomputeAwaited(step, leading);
   reconcileReplicas(step, leading);
   markFormerPrimaryDown(step, leading, former);
+  leading.blocked = blockedReason(step, leading);
 }
 
 /** A first boot stores the data id only after the opening entry: a complete disk without a log would never lead. */
@@ -165,7 +166,7 @@ export function advanceCommit(step: Step, leading: LeaderState): void {
   const { node } = step;
   let lowest = node.durable;
   if (node.config.mode === "sync") {
-    if (leading.recorded.members.length < node.config.minInSync) return;
+    if (leading.recorded.members.length < node.minInSync) return;
     for (const id of leading.awaited) lowest = Math.min(lowest, leading.replicas.get(id)?.match ?? 0);
   }
   if (lowest < leading.openIndex || lowest <= node.commit || leading.isSealed) return;

@@ -173,6 +173,8 @@ export interface NodeState {
   isForeign: boolean;
   /** Whether this process has seen a record that names data. If so, it starts no new cluster on an empty disk. */
   hasSeenData: boolean;
+  /** In force now; see min-in-sync.ts. */
+  minInSync: number;
   /** The promise not to take the Lease, given to the primary of that epoch. */
   promise: { readonly epoch: number; readonly until: number };
   tickedAt: number;

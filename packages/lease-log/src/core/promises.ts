@@ -153,14 +153,14 @@ function isHeardByOthers({ reports, config }: NodeState, epoch: number, now: num
  * leaves the record as it is. Two members must remain, so that writes are never on one disk only while both run.
  */
 export function recordWithoutHolder(
-  { config }: NodeState,
+  { config, minInSync }: NodeState,
   observed: ObservedLease,
   record: InSyncRecord,
 ): string | undefined {
   const { holder } = observed;
   if (!config.fastFailover || holder === undefined || holder === config.id) return undefined;
   const members = record.members.filter((id) => id !== holder);
-  if (members.length === record.members.length || members.length < Math.max(2, config.minInSync)) return undefined;
+  if (members.length === record.members.length || members.length < Math.max(2, minInSync)) return undefined;
   return formatRecord(record.dataId, config.mode, { ...record, members, isPromised: false });
 }
 

@@ -25,12 +25,14 @@ function isUnderWay({ at }: Step, { replicas }: LeaderState, repair: NonNullable
 }
 
 function mayRepair({ node, at }: Step, leading: LeaderState, { id, halt, isAhead }: ReplicaProgress): boolean {
-  const { minInSync, timing } = node.config;
+  const { timing } = node.config;
   if (!halt || at.now - halt.heardAt > timing.replicaTimeoutMs || isAhead || at.termLeftMs <= 0) return false;
   // An earlier primary may have granted that copy.
   if ([...leading.replicas.values()].some(({ state }) => state === "snapshot")) return false;
   // At its minimum, the in-sync set keeps a damaged member, and nothing is committed until that one is repaired.
-  return leading.recorded.members.length <= minInSync || (leading.isEpochCommitted && !leading.awaited.includes(id));
+  return (
+    leading.recorded.members.length <= node.minInSync || (leading.isEpochCommitted && !leading.awaited.includes(id))
+  );
 }
 
 export const needsScrub = ({ leading, scrubbedAt }: NodeState): boolean =>

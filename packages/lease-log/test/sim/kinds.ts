@@ -3,6 +3,7 @@
 import { ApiOutage } from "./api-outage.ts";
 import { BadDisks, OldMajority } from "./bad-disks.ts";
 import { CpuStarvation } from "./cpu-starvation.ts";
+import { CutOffNewcomer } from "./cut-off-newcomer.ts";
 import { Failovers } from "./failovers.ts";
 import { BusyMembers, FullDisks } from "./faults.ts";
 import { LeaseDisputes } from "./lease-disputes.ts";
@@ -58,6 +59,11 @@ export const LOST_MEMBER: RunKind["options"] = {
   fastFailover: "some",
   faults: LostMembers,
   pace: { ...SHORT, faultyMs: 20_000, pauseMs: 500 },
+};
+export const CUT_OFF_NEWCOMER: RunKind["options"] = {
+  fastFailover: "some",
+  faults: CutOffNewcomer,
+  pace: { ...SHORT, faultyMs: 12_000, pauseMs: 400 },
 };
 export const BAD_DISKS: RunKind["options"] = {
   fastFailover: "some",
@@ -147,6 +153,12 @@ export const KINDS: readonly RunKind[] = [
     oneIn: 40,
     options: LOST_MEMBER,
     does: { acknowledged: 20, reads: 10, epochs: 2, crashes: 3 },
+  },
+  {
+    name: "a deleted Lease and a cut-off empty member",
+    oneIn: 50,
+    options: CUT_OFF_NEWCOMER,
+    does: { acknowledged: 5, reads: 3, epochs: 1, crashes: 1 },
   },
   { name: "bad disks", oneIn: 20, options: BAD_DISKS, does: { acknowledged: 15, reads: 10, epochs: 2, crashes: 3 } },
   {

@@ -48,8 +48,7 @@ export class LostMembers extends FaultsOnGoodNetwork {
       this.note(`give up ${lost}`);
       lease.overwrite({ holder: undefined, epoch: 0, renewal: 0, handTo: undefined, annotations });
       for (const id of ids) if (id !== lost) this.later(0, 3000, () => this.group.boot(id));
-      // An empty member that reaches nobody would start a new group.
-      this.later(3000, 6000, () => this.group.boot(lost));
+      this.later(0, 6000, () => this.group.boot(lost));
     });
   }
 

@@ -3,7 +3,8 @@
  * from that.
  */
 
-import { connectKube, type KubeClient } from "@coracle/kube";
+import { connectKube, type KubeClient, resources } from "@coracle/kube";
+import { guardFirstStart } from "@coracle/lease-log";
 import {
   createElection,
   discover,
@@ -17,6 +18,7 @@ import {
   runPod,
   type SharedSecret,
   serveHealth,
+  volumeOwners,
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
@@ -29,8 +31,9 @@ import { startReplica } from "./replica.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 import { announceRoles } from "./roles.ts";
 import type { Replica } from "./running-replica.ts";
+import { SecondCopy } from "./second-copy.ts";
 import type { ServerSettings } from "./settings.ts";
-import { Sharding } from "./sharding/sharding.ts";
+import { Sharding, type ShardingOptions } from "./sharding/sharding.ts";
 
 /** How soon a member that abstains from the election tries again. At a start, its reasons pass in seconds. */
 const START_RETRY_MS = 100;
@@ -56,6 +59,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     peers: () => peers?.peers() ?? [],
     logger,
   });
+  const { secondCopy, firstStart } = safeguardsOf({ kube, identity, settings, logger }, sharding);
   let replica: Replica | undefined;
   const election = createElection({
     access: kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace }),
@@ -67,7 +71,8 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };
       const reason = abstention(settings, preferred) ?? peerAuth.abstention(record) ?? sharding.abstention(record);
       if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
-      return sharding.annotate(record, peerAuth.annotate(record, replica.log.candidacy(record)));
+      const candidacy = secondCopy.annotate(record !== undefined, firstStart(record, replica.log.candidacy(record)));
+      return sharding.annotate(record, peerAuth.annotate(record, candidacy));
     },
     logger,
   });
@@ -129,10 +134,32 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       { name: "election", start: () => election.start(), stop: () => election.stop() },
       replicaPhase(started),
       sharding.phase(election, started),
+      secondCopy.phase(election),
       { name: "admission", start: () => peerAuth.start(), stop: () => peerAuth.stop() },
       { name: "preferred-primary", start: () => preferred.start(), stop: () => preferred.stop() },
     ],
   });
+}
+
+function safeguardsOf(
+  { kube, identity, settings, logger }: Omit<ShardingOptions, "pods" | "health">,
+  { topology }: Sharding,
+) {
+  const { name: id, set = id, namespace } = identity;
+  const selector = settings.replicationEnabled ? process.env.LABEL_SELECTOR : undefined;
+  const readSize = async (): Promise<number> =>
+    topology.layout?.membersPerShard ??
+    (await kube.get(resources.statefulSets, set, { namespace })).spec?.replicas ??
+    0;
+  const ownersInShard = async () => (await volumeOwners(kube, identity, selector)).filter((pod) => topology.isOwn(pod));
+  return {
+    secondCopy: new SecondCopy({
+      isAutomatic: settings.minInSync === 0 && settings.replicationEnabled,
+      readSize,
+      logger,
+    }),
+    firstStart: guardFirstStart({ id, peers: topology.peers, volumeOwners: ownersInShard }),
+  };
 }
 
 function sharedSecret(

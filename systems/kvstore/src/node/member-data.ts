@@ -114,7 +114,7 @@ async function openStoreAndLog(
       stateMachine: store,
       longEntries: longWrites,
       mode: settings.replicationMode,
-      minInSync: settings.minInSync,
+      minInSync: Math.max(1, settings.minInSync),
       failsafe: settings.failsafe,
       fastFailover: settings.fastFailover,
       commandsVersion: COMMANDS_VERSION,

@@ -23,9 +23,9 @@ export const SETTINGS = {
     default: true,
   }),
   minInSync: setting.integer({
-    help: "in sync mode, refuse writes while fewer members are in sync, including the primary",
-    default: 1,
-    min: 1,
+    help: "in sync mode, refuse writes while fewer members are in sync, including the primary; 0 means 2 with three or more members, unless the store is older than 0.2.0, and else 1",
+    default: 0,
+    min: 0,
     max: 100,
   }),
   failsafe: setting.boolean({
