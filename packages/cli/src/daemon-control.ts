@@ -1,7 +1,7 @@
 /** Starts and stops the daemon, the background process that runs the embedded Kubernetes cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync } from "node:fs";
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type DaemonRecord, runningDaemon } from "./daemon-record.ts";
@@ -137,13 +137,6 @@ export async function stopDaemon(home: Home): Promise<boolean> {
       );
     await delay(POLL_MS);
   }
-}
-
-/** Stops the cluster, and deletes its objects and volumes. The user's settings stay. */
-export async function deleteCluster(home: Home): Promise<void> {
-  await stopDaemon(home);
-  for (const path of [home.clusterDir, home.kubeconfig, home.contextsFile, home.daemonLog, home.daemonFile])
-    await rm(path, { recursive: true, force: true });
 }
 
 /** Only loaded when needed, since most commands don't use it. */

@@ -2,11 +2,13 @@
 
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { backupContextOf } from "./backup-context.ts";
 import { officialConfig } from "./connect.ts";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
-import { type ClusterRef, contextFlag, quoted } from "./hints.ts";
+import { type ClusterRef, quoted, targetFlags } from "./hints.ts";
+import { findLosses } from "./losses/find.ts";
 import { ignoring, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
@@ -42,6 +44,12 @@ export async function openDrillContext(
     statefulSet: name,
     labels: selectedLabels(spec),
     exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }, end.signal),
+    findLosses: async (pod) =>
+      findLosses(
+        deployment,
+        { ...(await backupContextOf(clusterRef, deployment)), namespace },
+        { kind: "delete", pods: [pod] },
+      ),
     // Another cluster's addresses mean nothing here, so a port that is not forwarded is closed.
     reach: (pod, port) =>
       clusterRef.context === undefined
@@ -57,7 +65,7 @@ export async function openDrillContext(
 /** The StatefulSet or Deployment whose pods the drill tests. For a built-in system, its first StatefulSet. */
 async function membersWorkload(
   deployment: SystemDeployment,
-  { context }: ClusterRef,
+  clusterRef: ClusterRef,
   port: number | undefined,
 ): Promise<StatefulSet> {
   const { system, items } = deployment;
@@ -66,7 +74,9 @@ async function membersWorkload(
   const item = first ?? (items[objects.indexOf(workloadOf(system, objects, port))] as DeployedObject);
   const found = await getCurrent<StatefulSet>(deployment, item).catch(ignoring("not-found"));
   if (found) return found;
-  throw new CliError(`${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${contextFlag(context)}`);
+  throw new CliError(
+    `${system.name} is not up. Bring it up: coracle up ${quoted(system.name)}${targetFlags(clusterRef)}`,
+  );
 }
 
 const roleOf = (leads: boolean | undefined): string =>

@@ -4,7 +4,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { podsOf } from "./deployment.ts";
 import { CliError } from "./errors.ts";
 import { findDeployment } from "./find-deployment.ts";
-import { type ClusterRef, contextFlag } from "./hints.ts";
+import { type ClusterRef, targetFlags } from "./hints.ts";
 import type { PodCommand } from "./pod-streams.ts";
 import { isLeader, rolesOf } from "./roles.ts";
 import type { System } from "./systems.ts";
@@ -31,7 +31,7 @@ export async function leaderPod(
   const pod = leaders.find(isPodReady) ?? (role && leaders[0]);
   if (!pod)
     throw new CliError(
-      `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${contextFlag(clusterRef.context)}`,
+      `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${targetFlags(clusterRef)}`,
     );
   return { namespace: pod.metadata?.namespace ?? "", pod: pod.metadata?.name ?? "", container: containerOf(pod) ?? "" };
 }

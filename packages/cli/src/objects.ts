@@ -2,10 +2,11 @@
 import { text } from "node:stream/consumers";
 import { isKubeError, type KubeClient, type KubeErrorCode, type LogOptions, resource } from "@coracle/kube";
 import type { StatefulSetSpec } from "kubernetes-types/apps/v1.js";
-import type { Node, Pod } from "kubernetes-types/core/v1.js";
+import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector, LabelSelectorRequirement } from "kubernetes-types/meta/v1.js";
 
 export const nodes = resource<Node>("v1", "nodes", { namespaced: false });
+export const persistentVolumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 
 /** For `catch`: turns the API's errors with these codes into undefined, and throws any other error again. */
 export const ignoring =

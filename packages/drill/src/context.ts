@@ -1,4 +1,5 @@
 /** The cluster and namespace that a drill (a fault-injection run) acts on, reduced to the operations it uses. */
+import type { Loss } from "@coracle/backup";
 import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access } from "./plugin.ts";
@@ -27,6 +28,8 @@ export interface DrillContext {
     pod: { readonly name: string; readonly address: string },
     port: number,
   ): { readonly host: string; readonly port: number };
+  /** Asks the system what only this pod's disks have. Faults that would destroy it are skipped. */
+  findLosses?(pod: string): Promise<readonly Loss[]>;
 }
 
 /** A context with the members' addresses and Secrets. */
@@ -34,7 +37,7 @@ export interface FaultContext extends DrillContext {
   readonly access: Access;
 }
 
-export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach"> {
+export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach" | "findLosses"> {
   /**
    * Local folder with the files that `coracle up` generated for the system, such as keys. Absent if the system was
    * installed in another way.

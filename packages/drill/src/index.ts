@@ -11,8 +11,8 @@
  * ```
  *
  * `serviceDrill` makes the plug-in from the name of a protocol, or from `read` and `write`. A system without such a
- * model provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`). Backups have their contract here too
- * (`BackupModule`).
+ * model provides whole scenarios instead (`ScenarioPlugin`, `runScenarios`). The helpers for backups are
+ * re-exported from `@coracle/backup`.
  */
 
 export {
@@ -92,10 +92,11 @@ export type { Increment } from "./shards/owners.ts";
 export type { ShardsReport, ShardsRule } from "./shards/report.ts";
 export { scaleShards } from "./shards/scale.ts";
 export type { Comparison } from "./storage/comparison.ts";
+export { copiesOf } from "./storage/copies.ts";
 export type { DataChecks } from "./storage/data-watch.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export type { MemberResult, Verification } from "./verify/assess.ts";
 export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify/verify.ts";
 export { unreachable, until, waitUntilNone } from "./wait.ts";
-export { findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";
+export { claimsOfPod, deleteClaims, findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

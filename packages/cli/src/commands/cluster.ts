@@ -2,11 +2,10 @@
 
 import { readFile } from "node:fs/promises";
 import { resources } from "@coracle/kube";
-import { isConfirmed } from "../confirm.ts";
 import { connectEmbedded } from "../connect.ts";
-import { deleteCluster, ensureDaemon, stopDaemon } from "../daemon-control.ts";
+import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
 import { type DaemonRecord, runningDaemon } from "../daemon-record.ts";
-import { CliError, usageError } from "../errors.ts";
+import { CliError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
 import { numberOption } from "../options.ts";
 import type { CommandContext } from "./types.ts";
@@ -89,13 +88,4 @@ async function memoryOf(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
-}
-
-export async function remove({ home, output, options }: CommandContext): Promise<void> {
-  if (options.yes !== true && !(await isConfirmed(`Delete the cluster in ${home.dir} with all objects and volumes?`)))
-    throw usageError(
-      `Nothing was deleted. To delete the cluster with all its volumes without a question: ${coracleCommand(home)} cluster delete --yes`,
-    );
-  await deleteCluster(home);
-  output.result({ deleted: true }, () => "The cluster, its objects and its volumes are gone.");
 }

@@ -1,14 +1,16 @@
 /** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
 import { backupCommands, upCommand } from "./backup-commands.ts";
-import { context, namespace, variant } from "./common-options.ts";
+import { context, keepOptions, namespace, variant } from "./common-options.ts";
 import type { CommandDefinition } from "./types.ts";
+
+const dryRun = { flags: "--dry-run", description: "show what would be deleted and lost, and change nothing" };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
 bit-flip, lost-tail, old-volume, power-loss, power-loss-one`;
 const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, wipe; mezo: kill, halves, outage, wipe; \
-mojave: kill, delete, outage, wipe. A wipe deletes one member's data`;
+mojave: kill, delete, outage, wipe. A wipe deletes one member's data, and is no default with --context`;
 
 export const commands: readonly CommandDefinition[] = [
   upCommand,
@@ -35,11 +37,18 @@ export const commands: readonly CommandDefinition[] = [
       context,
       namespace,
       variant,
-      { flags: "--delete-data", description: "delete its claims, volumes and namespace too" },
-      { flags: "--yes", description: "do not ask before deleting keys that no backup has" },
+      { flags: "--delete-data", description: "delete its PVCs, Secrets and own namespace too, after keeping a copy" },
+      ...keepOptions,
+      dryRun,
+      { flags: "--force", description: "accept harm that no copy undoes" },
+      { flags: "--yes", description: "do not ask before deleting data" },
       { flags: "--timeout <seconds>", description: "how long to wait (default 120)" },
     ],
-    examples: ["coracle down kvstore", "coracle down kvstore --delete-data"],
+    examples: [
+      "coracle down kvstore",
+      "coracle down kvstore --delete-data",
+      "coracle down kvstore -n rehearsal --delete-data --dry-run",
+    ],
     json: true,
     run: async (...call) => (await import("./down.ts")).down(...call),
   },
@@ -160,6 +169,23 @@ export const commands: readonly CommandDefinition[] = [
     run: async (...call) => (await import("./switchover.ts")).switchover(...call),
   },
   {
+    usage: "replace-disk <system> <pod>",
+    summary: "give a member an empty disk, after checking that the others have all its data",
+    options: [
+      context,
+      namespace,
+      { flags: "--claim <name>", description: "replace only this PVC of the pod" },
+      dryRun,
+      { flags: "--force", description: "go on although something is lost; the old volume is then retained" },
+      ...keepOptions,
+      { flags: "--yes", description: "do not ask" },
+      { flags: "--timeout <seconds>", description: "how long to wait for the member to catch up (default 600)" },
+    ],
+    examples: ["coracle replace-disk kvstore kvstore-1", "coracle replace-disk whitewater whitewater-2 --dry-run"],
+    json: true,
+    run: async (...call) => (await import("./replace-disk.ts")).replaceDisk(...call),
+  },
+  {
     usage: "transfer <system> <id>",
     summary: "show how far a deposit or withdrawal of a bridge is, by its number or its transaction's hash",
     options: [context, namespace],
@@ -203,11 +229,11 @@ export const commands: readonly CommandDefinition[] = [
   },
   {
     usage: "cluster delete",
-    summary: "stop the cluster and delete all its objects and volumes",
-    options: [{ flags: "--yes", description: "do not ask" }],
+    summary: "stop the cluster and delete all its objects and volumes; a copy stays in $CORACLE_HOME/kept",
+    options: [...keepOptions, { flags: "--yes", description: "do not ask" }],
     examples: ["coracle cluster delete --yes"],
     json: true,
-    run: async (call) => (await import("./cluster.ts")).remove(call),
+    run: async (call) => (await import("./cluster-delete.ts")).clusterDelete(call),
   },
   {
     usage: "fault add <kind> [settings...]",
@@ -215,6 +241,7 @@ export const commands: readonly CommandDefinition[] = [
     options: [
       { flags: "--name <name>", description: "the fault's name (default: the kind and a number)" },
       { flags: "--for <seconds>", description: "how long it lasts (default: until it is cleared)" },
+      { ...namespace, description: "the same as the setting namespace=NAME" },
       { ...context, description: "refused: only the embedded cluster injects faults" },
     ],
     examples: [
@@ -292,6 +319,7 @@ export const commands: readonly CommandDefinition[] = [
     usage: "env",
     summary: "print the settings that a shell needs for kubectl and the systems' own commands",
     options: [
+      { ...namespace, description: "let coracle and the systems' own commands use this namespace" },
       {
         flags: "--as <program>",
         description:

@@ -6,12 +6,12 @@ import { DashboardServer } from "../dashboard/server.ts";
 import type { CommandContext } from "./types.ts";
 
 /**
- * Prints the address of the dashboard. The embedded cluster serves it itself. For any other cluster, this command does
- * so until it is interrupted.
+ * Prints the address of the dashboard. The embedded cluster serves it itself. For another cluster or namespace,
+ * this command does so until it is interrupted.
  */
 export async function dashboard(call: CommandContext): Promise<void> {
-  const { home, context, output } = call;
-  const served = context === undefined ? (await runningDaemon(home))?.dashboard : undefined;
+  const { home, context, namespace, output } = call;
+  const served = context === undefined && namespace === undefined ? (await runningDaemon(home))?.dashboard : undefined;
   if (served !== undefined) return output.result({ url: served }, () => served);
   const interrupted = Promise.race(["SIGINT", "SIGTERM"].map((signal) => once(process, signal)));
   const server = new DashboardServer(await Dashboard.open(call), createToken());

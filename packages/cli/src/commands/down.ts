@@ -1,119 +1,123 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
-
-import { setTimeout as delay } from "node:timers/promises";
-import { type KubeClient, resources } from "@coracle/kube";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import type { BackupContext, Loss } from "@coracle/backup";
+import { backupContextOf, withLog } from "../backup-context.ts";
+import { removeAgent } from "../backups/install.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { type DeployedObject, itemName, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
-import { CliError, usageError } from "../errors.ts";
+import { itemName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
+import { usageError } from "../errors.ts";
 import { existingGeneratedObjects } from "../generated-manifests.ts";
-import { ignoring } from "../objects.ts";
+import { findLosses, genericLosses, lossesText, refuseUnsafe } from "../losses/find.ts";
+import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
+import { retainVolumes, volumeOf } from "../losses/retain.ts";
+import { refuseMismatch, type ScopedClient } from "../namespaces/choose.ts";
 import { timeoutOption } from "../options.ts";
-import { runSteps } from "../progress.ts";
-import { findSystem, type System } from "../systems.ts";
-import type { CommandContext, OptionValues } from "./types.ts";
+import { runStep } from "../progress.ts";
+import { deleteAll, waitUntilGone } from "../removal/delete.ts";
+import { isClaim, usedBy } from "../removal/inventory.ts";
+import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
+import { findSystem } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
 
-/**
- * Kinds that hold data. They are kept unless the user asks to delete the data too. Namespaces are kept because they
- * contain the claims, and Secrets because they may have the only key to the data.
- */
-const DATA_KINDS = new Set(["Namespace", "PersistentVolume", "PersistentVolumeClaim", "Secret"]);
-
-const claimType = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
-const claims = resources.persistentVolumeClaims;
-
-/** Deletes a system's objects, beginning with its workloads, and waits until its pods have ended. */
+/** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
 export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const { options, output } = call;
   const timeoutMs = timeoutOption(options.timeout, 120);
   const deletesData = options.deleteData === true;
   using kube = await connect(call);
-  const system = await findSystem(name, options.variant as string | undefined);
-  // Generated objects hold a chain's keys, which are needed as long as its data is kept.
-  const generated = deletesData ? await existingGeneratedObjects(await planDeployment(kube, system), call) : [];
-  const deployment = await planDeployment(kube, system, generated);
-  const listed = deployment.items.filter(({ object }) => deletesData || !DATA_KINDS.has(object.kind)).reverse();
-  const toDelete = deletesData ? [...listed, ...(await claimsOf(deployment))] : listed;
-  await warnOfLoss(system, toDelete, options);
-  await runSteps([
-    { title: `Delete ${deployment.system.name}`, run: (report) => deleteAll(kube, toDelete, report) },
-    {
-      title: "Wait until its pods have ended",
-      run: (report) => waitUntilGone(deployment, toDelete, timeoutMs, report),
-    },
-  ]);
-  output.result({ system: deployment.system.name, deleted: toDelete.map(itemName), dataDeleted: deletesData }, () =>
-    deletesData
-      ? `${name} and its data are gone.`
-      : `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`,
+  const deployment = await deploymentOf(call, kube, name);
+  const namespace = namespaceOf(deployment);
+  const target = `${name} in namespace ${namespace}`;
+  const plan = await planRemoval(deployment, deletesData);
+  const context = await backupContextOf(call, deployment, { timeoutMs });
+  const losses = await lossesOf(deployment, context, plan);
+  const { toDelete, notes } = plan;
+  const names = toDelete.map(itemName);
+  const report = { system: name, namespace, losses, notes };
+  if (options.dryRun === true)
+    return output.result({ ...report, dryRun: true, wouldDelete: names }, () =>
+      [[`Would delete ${target}`, ...names].join("\n  "), ...notes, lossesText(losses), "Nothing was changed."].join(
+        "\n",
+      ),
+    );
+
+  await confirm(call, target, losses);
+  const kept =
+    losses.length === 0
+      ? []
+      : await runStep("Keep what would be lost", (log) => keep(call, deployment, withLog(context, log), plan, losses));
+  try {
+    await runStep(`Delete ${target}`, async (log) => {
+      names.push(...(await removeAgent(deployment, { keepsSettings: !deletesData })));
+      await deleteAll(kube, toDelete, log);
+    });
+    await runStep("Wait until its pods have ended", (log) => waitUntilGone(deployment, toDelete, timeoutMs, log));
+  } catch (error) {
+    if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
+    throw error;
+  }
+  output.result({ ...report, deleted: names, dataDeleted: deletesData, kept }, () =>
+    [outcomeText(name, deletesData, plan), ...notes, keptText(kept)].filter(Boolean).join("\n"),
   );
+}
+
+/** Unlike other commands, `down` never searches: run twice, it would find the neighbour. */
+async function deploymentOf(call: CommandContext, kube: ScopedClient, name: string): Promise<SystemDeployment> {
+  const system = await findSystem(name, call.options.variant as string | undefined);
+  const planned = await planDeployment(kube, system);
+  refuseMismatch(kube, system, namespaceOf(planned));
+  // Generated objects hold a chain's keys, which are needed as long as its data is kept.
+  const generated = call.options.deleteData === true ? await existingGeneratedObjects(planned, call) : [];
+  return generated.length === 0 ? planned : planDeployment(kube, system, generated, namespaceOf(planned));
+}
+
+/** A module counts what it can't see as lost, so it is not asked about a system of which nothing is left. */
+async function lossesOf(
+  deployment: SystemDeployment,
+  context: BackupContext,
+  { stored }: RemovalPlan,
+): Promise<readonly Loss[]> {
+  if (stored.every(({ object }) => object.kind === "ConfigMap")) return [];
+  const losses = await findLosses(deployment, context, { kind: "delete" });
+  if (!stored.some(isClaim)) return losses.filter(({ kind }) => kind !== "data");
+  // The volumes may hold more than the module knows of, such as earlier backups.
+  return losses.length > 0 ? losses : genericLosses(deployment.system.name, { kind: "delete" });
 }
 
 /** Asks only on a terminal: a script has said what it wants with `--delete-data`. */
-async function warnOfLoss({ name, irreplaceable }: System, toDelete: readonly DeployedObject[], { yes }: OptionValues) {
-  if (!irreplaceable || !toDelete.some(({ object }) => object.metadata.name.startsWith(irreplaceable.claims))) return;
-  process.stderr.write(`${irreplaceable.warning}\n`);
-  if (yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${name} with all its data?`))) return;
-  throw usageError("Nothing was deleted. Without --delete-data, the keys and the data stay.");
+async function confirm({ options }: CommandContext, target: string, losses: readonly Loss[]): Promise<void> {
+  if (losses.length === 0) return;
+  process.stderr.write(`${lossesText(losses)}\n`);
+  refuseUnsafe(losses, options.force === true);
+  if (options.yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${target} with all its data?`)))
+    return;
+  throw usageError("Nothing was deleted.");
 }
 
-/** The claims that StatefulSets made from their templates. No manifest has them, and they outlive their set. */
-async function claimsOf(deployment: SystemDeployment): Promise<DeployedObject[]> {
-  const found = ofKind(deployment, "StatefulSet").map(async ({ object, namespace }) => {
-    const { spec } = object as StatefulSet;
-    const names = (spec?.volumeClaimTemplates ?? []).map((claim) => `${claim.metadata?.name}-${object.metadata.name}-`);
-    const { items } = await deployment.kube.list(claims, { namespace });
-    return items
-      .map(({ metadata }) => metadata?.name ?? "")
-      .filter((name) => names.some((start) => name.startsWith(start) && /^\d+$/.test(name.slice(start.length))))
-      .map((name) => ({ object: { ...claimType, metadata: { name } }, resource: claims, namespace }));
-  });
-  return (await Promise.all(found)).flat();
-}
-
-async function deleteAll(
-  kube: KubeClient,
-  items: readonly DeployedObject[],
-  report: (detail: string) => void,
-): Promise<void> {
-  for (const item of items) {
-    report(itemName(item));
-    await kube
-      .delete(item.resource, item.object.metadata.name, { namespace: item.namespace, propagation: "Background" })
-      .catch(ignoring("not-found"));
-  }
-}
-
-async function waitUntilGone(
+/** Retains the volumes that a final backup does not cover: those with earlier backups, or all if it fails. */
+async function keep(
+  call: CommandContext,
   deployment: SystemDeployment,
-  toDelete: readonly DeployedObject[],
-  timeoutMs: number,
-  report: (detail: string) => void,
-): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  let last = "";
-  for (;;) {
-    const remainingNames = [
-      ...(await podsOf(deployment)).map((pod) => `pod/${pod.metadata?.name}`),
-      ...(await remaining(deployment.kube, toDelete)),
-    ];
-    if (remainingNames.length === 0) return;
-    if (remainingNames.join() !== last) report(remainingNames.join(", "));
-    last = remainingNames.join();
-    if (performance.now() > deadline) throw new CliError(`Not all ended in time; still there: ${last}.`);
-    await delay(100);
-  }
+  context: BackupContext,
+  { stored, toDelete }: RemovalPlan,
+  losses: readonly Loss[],
+): Promise<readonly Kept[]> {
+  const options = keepOptionsOf(call.options);
+  const skipsBackup = options.skipsBackup === true || deployment.system.backup === undefined;
+  const copies = await keepCopies(call, deployment, context, losses, { ...options, skipsBackup });
+  if (options.skipsBackup) return copies;
+  const isSaved = copies.some(({ kind }) => kind === "data");
+  const ofCronJobs = ofKind(deployment, "CronJob").flatMap(usedBy);
+  const uncovered = stored
+    .filter((item) => !isSaved || (isClaim(item) && ofCronJobs.includes(itemName(item))))
+    .filter(({ object }) => object.kind !== "Secret" || !options.deletesKeys)
+    // A volume from the manifests goes with them, by its own reclaim policy.
+    .filter((item) => !toDelete.map(itemName).includes(`persistentvolume/${volumeOf(item)}`));
+  return [...copies, ...(await retainVolumes(call, deployment.kube, uncovered))];
 }
 
-async function remaining(kube: KubeClient, toDelete: readonly DeployedObject[]): Promise<string[]> {
-  const slowToDelete = toDelete.filter(({ object }) => ["Namespace", "PersistentVolumeClaim"].includes(object.kind));
-  const remainingNames = await Promise.all(
-    slowToDelete.map((item) =>
-      kube
-        .get(item.resource, item.object.metadata.name, { namespace: item.namespace })
-        .then(() => itemName(item), ignoring("not-found")),
-    ),
-  );
-  return remainingNames.filter((name) => name !== undefined);
+function outcomeText(name: string, deletesData: boolean, { stored }: RemovalPlan): string {
+  if (deletesData) return `${name} and its data are gone.`;
+  if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its claims.`;
+  return `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`;
 }

@@ -64,17 +64,18 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   };
   // Not `once`: the library that restores the terminal's cursor ends the process if it finds no other listener.
   for (const signal of STOP_SIGNALS) process.on(signal, interrupt);
-  const usual = isScenarioPlugin(plugin) ? plugin.usual.join(",") : "kill";
+  const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : "kill";
   const record = new DrillRecord(recordFile(call, system), String(options.fault ?? usual));
   let drillContext: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
-    const deployment = await findDeployment(kube, system);
+    const deployment = await findDeployment(kube, system, { isDestructive: true });
     const dataChecks = system.integrity && dataChecksOf(deployment, call, abort.signal);
     drillContext = await openDrillContext(deployment, call, ports);
     await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
-    const done = await run({ drillContext, dataChecks, system, home, context, cluster, signal: abort.signal, record });
+    const ownFolder = folderOf(system, call, deployment.move);
+    const done = await run({ drillContext, dataChecks, system, ownFolder, cluster, signal: abort.signal, record });
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
@@ -99,7 +100,8 @@ const dataChecksOf = (deployment: SystemDeployment, clusterRef: ClusterRef, sign
   verify: (onProgress) => verifyDeployment(deployment, clusterRef, { signal, onProgress }),
 });
 
-interface DrillRun extends ClusterRef {
+interface DrillRun {
+  readonly ownFolder: string;
   readonly dataChecks: DataChecks | undefined;
   readonly drillContext: OpenDrillContext;
   readonly system: System;
@@ -145,7 +147,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
   const { repeat, ...common } = commonSettings(options);
-  const named = options.fault === undefined ? plugin.usual : listOf(options.fault);
+  const named = options.fault === undefined ? usualScenarios(plugin, options) : listOf(options.fault);
   const unknown = named.find((each) => !Object.hasOwn(plugin.scenarios, each));
   if (unknown !== undefined)
     throw usageError(`There is no fault ${unknown}. Faults: ${Object.keys(plugin.scenarios).join(", ")}.`);
@@ -153,7 +155,7 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
   return async (drillRun) => {
     const { system, cluster, signal, dataChecks } = drillRun;
     if (options.fault === undefined && named.includes("wipe")) process.stderr.write(`${wipeNotice(named)}\n`);
-    const context = { ...drillRun.drillContext, ownFolder: folderOf(system, drillRun) };
+    const context = { ...drillRun.drillContext, ownFolder: drillRun.ownFolder };
     const drillOptions = { system: shortName(system), cluster, plugin, context, scenarios, ...common, signal };
     const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>
       runScenarios({ ...drillOptions, dataChecks, report: log }),
@@ -161,6 +163,10 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
     return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
   };
 }
+
+/** On a real cluster, data is deleted only on request. */
+const usualScenarios = ({ usual }: ScenarioPlugin<unknown>, { context }: OptionValues): readonly string[] =>
+  usual.filter((name) => context === undefined || name !== "wipe");
 
 function wipeNotice(usual: readonly string[]): string {
   const others = usual.filter((name) => name !== "wipe").join(",");

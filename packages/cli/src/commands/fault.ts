@@ -10,7 +10,7 @@ import { contextFlag } from "../hints.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function add(
-  { home, context, output, options }: CommandContext,
+  { home, context, namespace, output, options }: CommandContext,
   [name = "", ...words]: readonly string[],
 ): Promise<void> {
   if (context !== undefined)
@@ -18,7 +18,12 @@ export async function add(
       `Only the embedded cluster can inject faults, so nothing was done. On another cluster, a drill kills, deletes and isolates pods: coracle drill NAME${contextFlag(context)}`,
     );
   const { kind, settings } = kindOf(name);
-  const spec = { kind, ...settings, ...readSettings(kind, words), ...durationOf(options.for) };
+  // The shell's namespace is only a default, but the flag must apply.
+  const isScoped = namespace !== undefined && (options.namespace !== undefined || "namespace" in parametersOf(kind));
+  const given = readSettings(kind, isScoped ? [`namespace=${namespace}`, ...words] : words);
+  if (options.namespace !== undefined && given.namespace !== namespace)
+    throw usageError(`--namespace ${namespace} contradicts namespace=${given.namespace}.`);
+  const spec = { kind, ...settings, ...given, ...durationOf(options.for) };
   using kube = await connectEmbedded(home);
   const id = (options.name as string | undefined) ?? (await unusedFaultName(kube, kind));
   const report = await inject(kube, id, spec);

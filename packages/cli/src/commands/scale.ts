@@ -3,7 +3,7 @@ import { connect } from "../connect.ts";
 import { ofKind, podsOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { contextFlag } from "../hints.ts";
+import { targetFlags } from "../hints.ts";
 import { numberOption, timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { shardsState } from "../shards.ts";
@@ -14,7 +14,7 @@ const POLL_MS = 500;
 
 /** Changes the number of shards, and waits until the slots have moved. The members go on if this is interrupted. */
 export async function scale(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
-  const { context, options, output } = call;
+  const { options, output } = call;
   const system = await findSystem(name);
   const rule = system.shards;
   if (!rule) throw usageError(`${name} has no shards. To change its replicas, use kubectl scale.`);
@@ -24,10 +24,10 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
   const timeoutMs = timeoutOption(options.timeout, 3600);
   using kube = await connect(call);
   try {
-    const deployment = await findDeployment(kube, system);
+    const deployment = await findDeployment(kube, system, { isDestructive: true });
     const [set] = ofKind(deployment, "StatefulSet");
     if (!set || (await podsOf(deployment)).length === 0)
-      throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${contextFlag(context)}`);
+      throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${targetFlags(call)}`);
     const { namespace, object } = set;
     const target = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
     const request = { shards, membersPerShard: members || undefined };
@@ -35,7 +35,7 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
     const report = await runStep(title, (log) =>
       scaleShards({ ...target, wait: waitAndLog(timeoutMs, log) }, rule, request),
     );
-    output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${contextFlag(context)}`);
+    output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${targetFlags(call)}`);
   } catch (error) {
     if (isDrillError(error, "impossible")) throw usageError(`${name}: ${error.message}\nNothing was changed.`);
     if (isDrillError(error, "not-settled"))

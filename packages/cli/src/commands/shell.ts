@@ -14,7 +14,7 @@ export async function kubeconfig({ home, output }: CommandContext): Promise<void
   output.result({ kubeconfig: home.kubeconfig }, () => home.kubeconfig);
 }
 
-export async function env({ home, output, options: { as } }: CommandContext): Promise<void> {
+export async function env({ home, output, options: { as, namespace } }: CommandContext): Promise<void> {
   const standIns = as === undefined ? [] : standInFolders(String(as));
   // The systems' clients, such as `kvstore`. First come wrappers that look up the running system's address.
   const commands = ["packages/cli/shell", "bin"].map((path) => join(programsRoot, path));
@@ -23,10 +23,12 @@ export async function env({ home, output, options: { as } }: CommandContext): Pr
   // Print this to stderr, since a shell evaluates the standard output.
   if (advice) process.stderr.write(`${advice}\n`);
   const files = [...(as === undefined ? [] : [home.contextsFile]), home.kubeconfig];
-  const values = { KUBECONFIG: files.join(delimiter), CORACLE_HOME: home.dir };
+  // Without the flag, the shell goes back to the usual namespaces.
+  const scope = namespace || process.env.CORACLE_NAMESPACE ? { CORACLE_NAMESPACE: String(namespace ?? "") } : undefined;
+  const values = { KUBECONFIG: files.join(delimiter), CORACLE_HOME: home.dir, ...scope };
   output.result({ ...values, pathPrefix: folders }, () =>
     [
-      ...Object.entries(values).map(([name, value]) => `export ${name}=${quoted(value)}`),
+      ...Object.entries(values).map(([name, value]) => `export ${name}=${quoted(String(value))}`),
       `export PATH=${folders.map(quoted).join(":")}:"$PATH"`,
     ].join("\n"),
   );

@@ -1,6 +1,7 @@
 import { connect, officialConfig } from "../connect.ts";
 import { CliError, usageError } from "../errors.ts";
 import { leaderPod } from "../leader-pod.ts";
+import { refuseMismatch } from "../namespaces/choose.ts";
 import { execInPod } from "../pod-streams.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
@@ -17,6 +18,7 @@ export async function switchover(call: CommandContext, [name = ""]: readonly str
   if (options.shard !== undefined && !system.shards) throw usageError(`${name} has no shards.`);
   using kube = await connect(call);
   const leader = await leaderPod(kube, system, call);
+  refuseMismatch(kube, system, leader.namespace);
   const to = typeof options.to === "string" ? ["--to", options.to] : [];
   const shard = typeof options.shard === "string" ? ["--shard", options.shard] : [];
   const config = await officialConfig(call);

@@ -4,7 +4,7 @@ import { connect } from "../connect.ts";
 import { CliError, NO_VERDICT, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { table } from "../format-table.ts";
-import { contextFlag } from "../hints.ts";
+import { targetFlags } from "../hints.ts";
 import { verifyDeployment } from "../integrity/verify.ts";
 import { timeoutOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
@@ -24,9 +24,7 @@ export async function verify(call: CommandContext, [name = ""]: readonly string[
   const result = await verifySystem(call, system, timeoutMs).catch((cause: Error) => {
     throw new CliError(cause.message, { cause, exitCode: NO_VERDICT });
   });
-  call.output.result({ system: name, ...result }, () =>
-    verificationText(result, `${name}${contextFlag(call.context)}`),
-  );
+  call.output.result({ system: name, ...result }, () => verificationText(result, `${name}${targetFlags(call)}`));
   process.exitCode = EXIT_CODES[result.verdict];
 }
 

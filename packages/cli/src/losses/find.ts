@@ -28,7 +28,7 @@ export async function findLosses(
 }
 
 /** Whether single pods have a ready copy is for `requireCopies` of @coracle/drill to say, for every system. */
-function genericLosses(name: string, action: DestructiveAction): Loss[] {
+export function genericLosses(name: string, action: DestructiveAction): Loss[] {
   if (action.kind === "restore")
     return [{ kind: "data", text: `All that ${action.only ?? name} has stored since the backup is replaced.` }];
   return action.pods ? [] : [{ kind: "data", text: `All data on the volumes of ${name} is deleted.` }];

@@ -11,7 +11,7 @@ import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
 
 export interface Kept {
-  readonly kind: "data" | "keys";
+  readonly kind: "data" | "keys" | "volumes" | "cluster";
   readonly folder: string;
   /** Says where the copy is, and how to bring it back. */
   readonly text: string;
@@ -25,6 +25,11 @@ export interface KeepOptions {
   /** Rejects if the data can't be saved. By default that is a warning, since the system may be broken. */
   readonly requiresBackup?: boolean;
 }
+
+export const keepOptionsOf = (options: Readonly<Record<string, unknown>>): KeepOptions => ({
+  skipsBackup: options.backup === false,
+  deletesKeys: options.deleteKeys === true,
+});
 
 /** Rejects with CliError if keys can't be saved. */
 export async function keepCopies(

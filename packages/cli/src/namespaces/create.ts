@@ -1,10 +1,8 @@
-import { type KubeClient, resource } from "@coracle/kube";
+import { type KubeClient, resources } from "@coracle/kube";
 import type { Namespace } from "kubernetes-types/core/v1.js";
 import { readManifests } from "../manifests.ts";
 import { ignoring } from "../objects.ts";
 import type { System } from "../systems.ts";
-
-export const namespaces = resource<Namespace>("v1", "namespaces", { namespaced: false });
 
 /** Marks the namespaces that `up --namespace` has created. `down` may delete those. */
 const CREATED_BY = "coracle.dev/created-by";
@@ -13,10 +11,10 @@ const CREATED_BY = "coracle.dev/created-by";
 export async function createNamespace(kube: KubeClient, system: System, name: string): Promise<void> {
   const own = (await readManifests(system.manifests)).find(({ kind }) => kind === "Namespace") as Namespace | undefined;
   const metadata = { name, labels: { ...own?.metadata?.labels }, annotations: { [CREATED_BY]: "coracle" } };
-  await kube.create(namespaces, { metadata }).catch(ignoring("already-exists", "conflict", "forbidden"));
+  await kube.create(resources.namespaces, { metadata }).catch(ignoring("already-exists", "conflict", "forbidden"));
 }
 
 export async function isCreatedByUp(kube: KubeClient, name: string): Promise<boolean> {
-  const found = await kube.get(namespaces, name).catch(ignoring("not-found", "forbidden"));
+  const found = await kube.get(resources.namespaces, name).catch(ignoring("not-found", "forbidden"));
   return found?.metadata?.annotations?.[CREATED_BY] !== undefined;
 }

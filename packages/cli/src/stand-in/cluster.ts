@@ -1,6 +1,6 @@
 /** Starts and deletes the embedded cluster for Coracle's imitations of `minikube`, `kind` and `gcloud`. */
 import { existsSync } from "node:fs";
-import { deleteCluster, ensureDaemon } from "../daemon-control.ts";
+import { ensureDaemon } from "../daemon-control.ts";
 import type { DaemonRecord } from "../daemon-record.ts";
 import { coracleCommand } from "../hints.ts";
 import { numberOption } from "../options.ts";
@@ -42,6 +42,8 @@ export async function deleteWithContext(
     await keepContextNames(home, others);
     return `Only the name ${context} was deleted, because the same cluster is also called ${others.join(", ")}. ${advice}`;
   }
-  await deleteCluster(home);
-  return `Deleted the cluster ${context} with all its objects and volumes.`;
+  const kept = await (await import("../removal/cluster.ts")).deleteCluster(home);
+  return [`Deleted the cluster ${context} with all its objects and volumes.`, ...kept.map(({ text }) => text)].join(
+    "\n",
+  );
 }

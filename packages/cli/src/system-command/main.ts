@@ -8,6 +8,8 @@ import { pathToFileURL } from "node:url";
 import { connectEmbedded } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
+import type { ScopedClient } from "../namespaces/choose.ts";
+import { shellNamespace } from "../options.ts";
 import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
@@ -34,7 +36,7 @@ async function runClient({ bin }: System): Promise<void> {
 }
 
 async function runClientAgainstCluster(system: System, rule: ShellRule): Promise<void> {
-  const problem = await prepareCommand(rule, basename(system.bin ?? name, ".js"));
+  const problem = await prepareCommand(system, rule, basename(system.bin ?? name, ".js"));
   if (problem === "done") return;
   await runClient(system);
   // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
@@ -45,12 +47,13 @@ async function runClientAgainstCluster(system: System, rule: ShellRule): Promise
  * Sets the variables for the command, or runs the command in a pod and returns "done". Otherwise returns the problem,
  * or undefined if there is none.
  */
-async function prepareCommand({ namespace, ...rule }: ShellRule, command: string): Promise<string | undefined> {
+async function prepareCommand(system: System, rule: ShellRule, command: string): Promise<string | undefined> {
   const home = coracleHome();
-  const kube = await connectEmbedded(home).catch((error: Error) => error);
+  const kube = await connectEmbedded(home, shellNamespace()).catch((error: Error) => error);
   if (kube instanceof Error) return blockDefaultAddresses(rule, kube.message);
   const noPodText = `No pod of ${name} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
   try {
+    const namespace = kube.flagNamespace ?? (await contextNamespaceOf(kube, system)) ?? rule.namespace;
     if ("selector" in rule) {
       const code = await runInPod(home, kube, namespace, rule, [command, ...words]);
       if (code === undefined) throw new CliError(noPodText);
@@ -69,6 +72,13 @@ async function prepareCommand({ namespace, ...rule }: ShellRule, command: string
   } finally {
     kube.close();
   }
+}
+
+/** Reading the manifests takes time, so it is done only if the context names a namespace. */
+async function contextNamespaceOf(kube: ScopedClient, system: System): Promise<string | undefined> {
+  if (kube.contextNamespace === undefined) return undefined;
+  const { namespaceOf, planDeployment } = await import("../deployment.ts");
+  return namespaceOf(await planDeployment(kube, system));
 }
 
 function blockDefaultAddresses(rule: ByAddress | InPod, problem: string): string {

@@ -29,7 +29,7 @@ const wipe: Fault = {
   summary: "the leader's pod deleted together with its claims: it comes back with an empty disk",
   async inject(input) {
     const { context, leader, pod, waitFor, data } = input;
-    await requireCopies(input, pod);
+    await requireCopies({ ...context, ...input }, pod);
     input.markStart?.();
     const { names, renewed } = await deleteClaims({ ...context, waitFor }, pod);
     data?.expectDamage(leader.name, { canHide: false });

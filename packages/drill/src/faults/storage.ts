@@ -28,7 +28,7 @@ const damaging =
   (kind: "bit-flip" | "lost-tail" | "old-volume"): StorageFault["inject"] =>
   async (context, pod) => {
     await requireEmbeddedCluster(context);
-    const copies = await requireCopies(context, pod);
+    const copies = await requireCopies(context, pod, { sparesKeys: true });
     const isOldVolume = kind === "old-volume";
     // While the others run, an old member merely catches up. It is dangerous when it can win the first election.
     const settings = isOldVolume

@@ -42,13 +42,14 @@ const countWithSameKey = (pod: Pod, among: readonly Pod[]): number =>
 /**
  * Deletes a pod together with its claims for which `isWiped` returns true, so that it starts again with empty disks.
  * Resolves with the names of those claims. Rejects with `impossible` if no other member has an intact copy.
+ * A caller that passes `isWiped` must spare the claims with private keys.
  */
 export async function wipePod(
   context: PodFaultContext,
   pod: Pod,
   isWiped?: (claim: string) => boolean,
 ): Promise<readonly string[]> {
-  await requireCopies(context, pod);
+  await requireCopies(context, pod, { sparesKeys: isWiped !== undefined });
   const { names, renewed } = await deleteClaims(context, pod, isWiped);
   context.data?.expectDamage(nameOf(pod), { canHide: false });
   await replacePods(context, [pod], 0);

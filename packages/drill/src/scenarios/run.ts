@@ -17,7 +17,7 @@ export interface RunScenariosOptions {
   /** Name of the cluster, for the report. */
   readonly cluster: string;
   readonly plugin: ScenarioPlugin<unknown>;
-  readonly context: Pick<ScenarioContext, "kube" | "namespace" | "exec" | "reach" | "ownFolder">;
+  readonly context: Pick<ScenarioContext, "kube" | "namespace" | "exec" | "reach" | "findLosses" | "ownFolder">;
   readonly scenarios: readonly string[];
   readonly seed: number;
   readonly timeoutMs: number;

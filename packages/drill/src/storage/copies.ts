@@ -1,11 +1,12 @@
 /** Keeps faults that destroy data away from its last copy. */
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
 import { shardOfPod } from "../shards/report.ts";
 import type { DataWatch } from "./data-watch.ts";
 
-export interface CopiesContext {
+export interface CopiesContext extends Pick<DrillContext, "findLosses"> {
   readonly data?: DataWatch | undefined;
   pods(): Promise<readonly Pod[]> | readonly Pod[];
   waitFor(what: string, condition: () => Promise<boolean>): Promise<void>;
@@ -30,9 +31,10 @@ function areAlike(pod: Pod, other: Pod): boolean {
 
 /**
  * Resolves with the names of the other members that hold the pod's data, once they are ready and checked. Rejects with
- * `impossible` if there is none.
+ * `impossible` if there is none, or if the system says that something would be lost. `sparesKeys` is for faults that
+ * leave the files with private keys alone.
  */
-export async function requireCopies(context: CopiesContext, pod: Pod): Promise<string[]> {
+export async function requireCopies(context: CopiesContext, pod: Pod, { sparesKeys = false } = {}): Promise<string[]> {
   const { data } = context;
   let copies: Pod[] = [];
   await context.waitFor(`the other members with the data of ${nameOf(pod)} to be ready`, async () => {
@@ -42,5 +44,8 @@ export async function requireCopies(context: CopiesContext, pod: Pod): Promise<s
   if (copies.length === 0)
     throw new DrillError("impossible", `${nameOf(pod)} may hold the last intact copy of its data`);
   await data?.requireIntact();
+  const losses = (await context.findLosses?.(nameOf(pod))) ?? [];
+  const texts = losses.filter(({ kind }) => kind !== "keys" || !sparesKeys).map(({ text }) => text);
+  if (texts.length > 0) throw new DrillError("impossible", `something would be lost (${texts.join(" ")})`);
   return copies.map(nameOf);
 }

@@ -15,6 +15,7 @@ import { adoptContainer, type ContainerProcess, recordedExit, spawnContainer } f
 import { type ExecResult, runToEnd } from "../process/exec.ts";
 import { killAllProcesses } from "../process/kill-all.ts";
 import { ptyLaunch } from "../process/pty.ts";
+import { adoptRootFiles } from "../volumes/ownership.ts";
 import type { MountedVolume } from "../volumes/types.ts";
 import { mountVolumes } from "../volumes/volumes.ts";
 import { containerSpec } from "./container-spec.ts";
@@ -121,6 +122,7 @@ export class PodRuntime {
       await writeFile(folder.log(attempt), "", { flag: "a", mode: 0o640 });
       await chown(folder.log(attempt), spec.user.uid, spec.user.gid);
       await chmod(folder.terminationMessage, 0o666);
+      await this.#adoptVolumes(pod, container, spec.user.uid);
     }
     const result = await spawnContainer(launch, {
       containerID: id,
@@ -137,6 +139,16 @@ export class PodRuntime {
         `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ${result.message}: unknown`,
       );
     return await this.#openRun(result.process, record);
+  }
+
+  /** Only the cluster's own volumes: the owners of the machine's folders never change. */
+  async #adoptVolumes({ spec }: Pod, { volumeMounts = [] }: Container, uid: number): Promise<void> {
+    if (uid === 0) return;
+    for (const { name, hostPath, isReadOnly } of this.#volumes) {
+      const isOfMachine = spec?.volumes?.some((volume) => volume.name === name && volume.hostPath);
+      if (isReadOnly || isOfMachine || !hostPath.startsWith(`${this.#host.options.dir}/`)) continue;
+      if (volumeMounts.some((mount) => mount.name === name)) await adoptRootFiles(hostPath, uid);
+    }
   }
 
   /**

@@ -1,4 +1,4 @@
-/** fsGroup: the files of a volume belong to the pod's group, and so do new ones. */
+/** Who owns the files of a volume. With fsGroup, they belong to the pod's group, and so do new ones. */
 import { chmod, lchown, lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -34,4 +34,22 @@ async function chownToGroup(path: string, group: number, mask: number): Promise<
   });
   if (info.isDirectory()) await chmod(path, (info.mode & 0o777) | mask | 0o110 | SETGID);
   else if (info.isFile()) await chmod(path, (info.mode & 0o777) | mask);
+}
+
+/**
+ * Gives root's files below `folder` to a user. A container runs as root in its user's place under the isolation `plain`,
+ * and wherever that user can't read the program. What it wrote then must still open once it runs as that user.
+ */
+export async function adoptRootFiles(folder: string, uid: number): Promise<void> {
+  for (const name of (await readdir(folder).catch(ifRemoved)) ?? []) {
+    const path = join(folder, name);
+    const info = await lstat(path).catch(ifRemoved);
+    if (info?.uid === 0) await lchown(path, uid, info.gid).catch(ifRemoved);
+    if (info?.isDirectory()) await adoptRootFiles(path, uid);
+  }
+}
+
+/** Other containers may be using the volume. */
+function ifRemoved(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "ENOENT") throw error;
 }

@@ -1,0 +1,105 @@
+/** `coracle replace-disk`: gives a member empty volumes, after checking that the others have all that it has. */
+import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
+import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/drill";
+import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { backupContextOf, withLog } from "../backup-context.ts";
+import { isConfirmed } from "../confirm.ts";
+import { connect } from "../connect.ts";
+import { podsOf, type SystemDeployment } from "../deployment.ts";
+import { CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { findLosses, lossesText } from "../losses/find.ts";
+import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
+import { retainVolumes } from "../losses/retain.ts";
+import { timeoutOption } from "../options.ts";
+import { runStep } from "../progress.ts";
+import { inventoryOf, isClaim } from "../removal/inventory.ts";
+import { findSystem } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
+
+interface Disk {
+  readonly deployment: SystemDeployment;
+  readonly pod: Pod;
+  readonly claims: readonly string[];
+}
+
+export async function replaceDisk(call: CommandContext, [name = "", member = ""]: readonly string[]): Promise<void> {
+  const { options, output } = call;
+  const timeoutMs = timeoutOption(options.timeout, 600);
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, await findSystem(name), { isDestructive: true });
+  const disk = await findDisk(deployment, member, options.claim as string | undefined);
+  const namespace = disk.pod.metadata?.namespace ?? "";
+  const context = { ...(await backupContextOf(call, deployment, { timeoutMs })), namespace };
+  const target = `${disk.claims.join(", ")} in namespace ${namespace}`;
+  const report = { system: name, namespace, pod: member, claims: disk.claims };
+  let losses = await check(call, context, disk);
+  if (options.dryRun === true)
+    return output.result({ ...report, losses, dryRun: true }, () => `Would replace ${target}. Nothing was changed.`);
+  if (options.yes !== true) {
+    if (!(await isConfirmed(`Delete ${target}?`)))
+      throw usageError(`Nothing was changed. To delete ${target} without a question, add --yes`);
+    // Another member may have failed while the question was open.
+    losses = await check(call, context, disk);
+  }
+  const kept = losses.length === 0 ? [] : await keep(call, context, disk, losses);
+  if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
+  await runStep(`Replace ${target}`, (log) => replace(withLog(context, log), disk));
+  output.result({ ...report, losses, kept }, () => `${member} is ready again, on a new disk.`);
+}
+
+async function findDisk(deployment: SystemDeployment, member: string, claim: string | undefined): Promise<Disk> {
+  const pods = (await podsOf(deployment)).filter((pod) => claimsOfPod(pod).length > 0);
+  const pod = pods.find((each) => nameOf(each) === member);
+  if (!pod)
+    throw usageError(
+      `${deployment.system.name} has no pod ${member} with a disk of its own. It has: ${pods.map(nameOf).join(", ") || "none"}.`,
+    );
+  const claims = claimsOfPod(pod);
+  if (claim !== undefined && !claims.includes(claim))
+    throw usageError(`${member} has no PVC ${claim}. It has: ${claims.join(", ")}.`);
+  return { deployment, pod, claims: claim === undefined ? claims : [claim] };
+}
+
+/** Keys may be on a PVC that stays. Then they are saved all the same, but are no reason to refuse. */
+async function check(
+  { options }: CommandContext,
+  context: BackupContext,
+  { deployment, pod, claims }: Disk,
+): Promise<Loss[]> {
+  const losses = [...(await findLosses(deployment, context, { kind: "delete", pods: [nameOf(pod)] }))];
+  if (losses.every(({ kind }) => kind === "keys") && !copiesOf(pod, await podsOf(deployment)).some(isPodReady))
+    losses.push({ kind: "data", text: `No other member with the data of ${nameOf(pod)} is ready.` });
+  if (losses.length > 0) process.stderr.write(`${lossesText(losses)}\n`);
+  const isPartial = claims.length < claimsOfPod(pod).length;
+  if (options.force === true || losses.every(({ kind }) => kind === "keys" && isPartial)) return losses;
+  throw new CliError("Nothing was changed. To accept this loss, add --force");
+}
+
+async function keep(
+  call: CommandContext,
+  context: BackupContext,
+  { deployment, claims }: Disk,
+  losses: readonly Loss[],
+): Promise<readonly Kept[]> {
+  const options = keepOptionsOf(call.options);
+  const keys = await keepCopies(call, deployment, context, losses, { ...options, skipsBackup: true });
+  if (options.skipsBackup) return keys;
+  const { items } = await inventoryOf(context.kube, context.namespace);
+  const stored = items.filter((item) => isClaim(item) && claims.includes(nameOf(item.object)));
+  return [...keys, ...(await retainVolumes(call, context.kube, stored))];
+}
+
+async function replace(context: BackupContext, { pod, claims }: Disk): Promise<void> {
+  const { kube, namespace } = context;
+  const wait = (what: string, condition: () => boolean | Promise<boolean>) =>
+    waitFor(context, what, async () => condition());
+  const { renewed } = await deleteClaims({ kube, namespace, waitFor: wait }, pod, (claim) => claims.includes(claim));
+  await kube.delete(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
+  await renewed();
+  await wait(`${nameOf(pod)} to catch up`, async () => {
+    const current = await kube.get(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
+    return current !== undefined && current.metadata?.uid !== pod.metadata?.uid && isPodReady(current);
+  });
+}
