@@ -72,6 +72,32 @@ it("doctor reports nothing for a healthy cluster, nor for what it may not read",
   );
 });
 
+const founder = [
+  { name: "INITIAL_CLUSTER_SIZE", value: "1" },
+  { name: "PEERS_FILE", value: "/peers" },
+];
+const setWith = (container: object, volumeClaimTemplates = [{}]) => ({
+  statefulSets: [
+    {
+      metadata: { name: "db" },
+      spec: { replicas: 3, volumeClaimTemplates, template: { spec: { containers: [container] } } },
+    },
+  ],
+});
+
+it.each([
+  [[], setWith({ readinessProbe: {} })],
+  [["has no PVCs", "has no readiness probe"], setWith({}, [])],
+  [["INITIAL_CLUSTER_SIZE=1"], setWith({ readinessProbe: {}, env: founder })],
+  [["schedules no backups"], { lacksBackups: true }],
+  [["reclaim policy Delete"], { unretainedVolumes: ["pv-1"] }],
+])("doctor warns of these risks to a running system's data: %j", (expected, facts) => {
+  const data = { namespace: "db", statefulSets: [], unretainedVolumes: [], lacksBackups: false, ...facts };
+  expect(applyRules(clusterRules, { ...good, systems: [{ ...system, data }] })).toMatchObject(
+    expected.map((text) => ({ level: "warning", what: expect.stringContaining(text) })),
+  );
+});
+
 const running = (image: string, imagePullPolicy?: string) => {
   const template = { spec: { containers: [{ image, imagePullPolicy }] } };
   return [{ ...system, items: [item("CronJob", { jobTemplate: { spec: { template } } })] }];

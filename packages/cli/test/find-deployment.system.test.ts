@@ -3,9 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster } from "@coracle/cluster";
 import { createClient, fromKubeconfig, resources } from "@coracle/kube";
-import { afterAll, beforeAll, expect, it } from "vitest";
-import { ofKind } from "../src/deployment.ts";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { itemName, ofKind, planDeployment } from "../src/deployment.ts";
 import { findDeployment } from "../src/find-deployment.ts";
+import { createNamespace } from "../src/namespaces/create.ts";
+import { planRemoval } from "../src/removal/plan.ts";
 import { summarize } from "../src/summary.ts";
 import { findSystem } from "../src/systems.ts";
 
@@ -57,4 +59,74 @@ it("finds mezo's validators after some have left and another has joined", async 
   // None of their Services exists.
   const items = found.items.filter(({ object }) => object.kind === "Service");
   expect(await summarize({ ...found, items }, { home: { dir } })).toMatchObject({ addresses: [] });
+});
+
+async function scoped(scope: object) {
+  const client = createClient(await fromKubeconfig([join(dir, "kubeconfig")]));
+  return Object.assign(client, scope, { [Symbol.dispose]: () => client.close() });
+}
+
+describe("with whitewater in its usual namespace and in `two`", () => {
+  beforeAll(async () => {
+    for (const namespace of ["default", "two"]) await install(namespace, "whitewater", "whitewater");
+  });
+
+  it.each([
+    [{}, "default"],
+    [{ contextNamespace: "two" }, "two"],
+    [{ contextNamespace: "two", flagNamespace: "default" }, "default"],
+    [{ flagNamespace: "one" }, "one"],
+  ])("a destructive command with %j means %s", async (scope, expected) => {
+    using client = await scoped(scope);
+    const found = await findDeployment(client, await findSystem("whitewater"), { isDestructive: true });
+    expect(found.namespaces).toEqual([expected]);
+  });
+
+  it("only harmless commands look beyond the context's namespace", async () => {
+    using client = await scoped({ contextNamespace: "one" });
+    const system = await findSystem("whitewater");
+    expect((await findDeployment(client, system)).namespaces).toEqual(["default"]);
+    await expect(findDeployment(client, system, { isDestructive: true })).rejects.toThrow("add --namespace default");
+  });
+});
+
+describe("down --delete-data", () => {
+  async function removal(namespace: string | undefined, name = "kvstore") {
+    const { toDelete, notes } = await planRemoval(
+      await planDeployment(kube, await findSystem(name), [], namespace),
+      true,
+    );
+    return { names: toDelete.map(itemName), notes };
+  }
+
+  it("deletes a namespace that up has created, unless others have moved in", async () => {
+    await createNamespace(kube, await findSystem("kvstore"), "made");
+    await install("made", "kvstore", "kvstore");
+    expect((await removal("made")).names).toContain("namespace/made");
+    await install("made", "shop", "shop");
+    const { names, notes } = await removal("made");
+    expect(names.join()).not.toMatch(/namespace|shop/);
+    expect(notes).toEqual(["The namespace made stays, because it also holds statefulset/shop."]);
+  });
+
+  it("leaves a namespace that was there before, and takes only its own Lease out of it", async () => {
+    await cluster.registry.create("namespaces", { metadata: { name: "team" } });
+    await createNamespace(kube, await findSystem("kvstore"), "team");
+    for (const name of ["kvstore-leader", "other"])
+      await kube.create(resources.leases, { metadata: { name } }, { namespace: "team" });
+    expect((await removal("team")).names.filter((name) => /^(lease|namespace)/.test(name))).toEqual([
+      "lease/kvstore-leader",
+    ]);
+  });
+
+  it("leaves cluster-scoped objects that another installation needs", async () => {
+    const file = join(dir, "own.json");
+    const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata: { name: "own" } };
+    const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "own", namespace: "one" } };
+    await writeFile(file, JSON.stringify({ kind: "List", items: [role, set] }));
+    expect((await removal(undefined, file)).names).toContain("clusterrole/own");
+    await install("two", "own", "own");
+    for (const namespace of [undefined, "two"])
+      expect((await removal(namespace, file)).names).toEqual(["statefulset/own"]);
+  });
 });

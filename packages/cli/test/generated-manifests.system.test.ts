@@ -15,3 +15,8 @@ it("generated keys are stored in a separate folder for each kubeconfig context",
     "/home/contexts/..%2Fmezo/mezo",
   ]);
 });
+
+it("generated keys are stored in a separate folder for each further namespace", () => {
+  const move = { from: "default", to: "shop" };
+  expect(folderOf({ name: "mezo" }, { home: { dir: "/home" } }, move)).toBe("/home/namespaces/shop/mezo");
+});

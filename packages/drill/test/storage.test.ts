@@ -29,13 +29,18 @@ function group() {
       return { members, verdict: { intact: "intact", unchecked: "inconclusive" }[odd] ?? "damaged" };
     },
   };
-  const drill = (step, { pods = [podOf("a"), podOf("b")], timeoutMs = 30_000 } = {}) => {
+  const drill = (step, { pods = [podOf("a"), podOf("b")], timeoutMs = 30_000, losses = [] } = {}) => {
     const run = async (context) => {
       await step(context, pods[0]);
       return { facts: {}, broken: [] };
     };
     const kube = { list: async () => ({ items: pods }), raw: async () => undefined };
-    const options = { plugin: { scenarios: { only: { run } } }, context: { kube }, scenarios: ["only"], seed: 1 };
+    const options = {
+      plugin: { scenarios: { only: { run } } },
+      context: { kube, findLosses: async () => losses },
+      scenarios: ["only"],
+      seed: 1,
+    };
     return runScenarios({ ...options, dataChecks, timeoutMs, report() {} } as unknown as RunScenariosOptions);
   };
   return { states, lastRepairs, dataChecks, drill };
@@ -99,6 +104,17 @@ describe.concurrent("the last copy", () => {
   ])("is not wiped if the member is %s", async (_, others) => {
     const { results } = await group().drill(wipePod, { pods: [podOf("a"), ...others] });
     expect(results[0]?.skipped).toBe("a may hold the last intact copy of its data");
+  });
+
+  it.each([
+    ["data", undefined, "Only here."],
+    ["keys", undefined, "Only here."],
+    ["data", () => true, "Only here."],
+    ["keys", () => true, "has no claim"],
+  ])("of %s stops a wipe, unless it is of keys that the wipe spares", async (kind, isWiped, reason) => {
+    const wipe = (context, pod) => wipePod(context, pod, isWiped);
+    const { results } = await group().drill(wipe, { losses: [{ kind, text: "Only here." }] });
+    expect(results[0]?.skipped).toContain(reason);
   });
 
   it("is not wiped while the other member is damaged", async () => {

@@ -5,6 +5,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { Ingress, NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import type { DeployedObject } from "../deployment.ts";
+import { dataRules } from "./data-rules.ts";
 import { publicImages } from "./public-images.ts";
 import type { ClusterFacts, Rule, SystemFacts } from "./types.ts";
 import { workloadRules } from "./workload-rules.ts";
@@ -158,6 +159,7 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
       nodes,
     ),
   ...workloadRules,
+  ...dataRules,
 };
 
 /** Whether this policy allows pods to connect to that port on any address. */

@@ -6,6 +6,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { type DeployedObject, itemName, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
 import { ignoring } from "../objects.ts";
 import { podFatalReason } from "../readiness.ts";
+import { inspectData } from "./data-facts.ts";
 import type { SystemFacts } from "./types.ts";
 
 export async function inspectSystem(deployment: SystemDeployment): Promise<SystemFacts> {
@@ -16,7 +17,8 @@ export async function inspectSystem(deployment: SystemDeployment): Promise<Syste
   const tried = isUp
     ? []
     : await Promise.all(ofKind(deployment, "StatefulSet", "Deployment").map((item) => dryRunPod(deployment, item)));
-  return { name: system.name, items, isUp, unready: pods.flatMap(unreadyReason), refusals: tried.flat() };
+  const data = isUp && { data: await inspectData(deployment) };
+  return { ...data, name: system.name, items, isUp, unready: pods.flatMap(unreadyReason), refusals: tried.flat() };
 }
 
 function unreadyReason(pod: Pod): readonly string[] {

@@ -1,5 +1,6 @@
 /** The facts that `coracle doctor` collects, and its findings. */
 import type { KubeObject } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { DeployedObject } from "../deployment.ts";
 
 export interface Finding {
@@ -43,6 +44,19 @@ export interface SystemFacts {
   readonly unready: readonly string[];
   /** Why the server would refuse its pods, found with a dry run. Only known if the namespace exists. */
   readonly refusals: readonly { readonly workload: string; readonly namespace: string; readonly message: string }[];
+  /** Only for a system that is up. */
+  readonly data?: DataFacts;
+}
+
+/** How well a running system's data is protected. */
+export interface DataFacts {
+  readonly namespace: string;
+  /** As they run, which may differ from the manifests. */
+  readonly statefulSets: readonly StatefulSet[];
+  /** The PersistentVolumes with the reclaim policy Delete. */
+  readonly unretainedVolumes: readonly string[];
+  /** Whether it could have a backup agent, and has none. */
+  readonly lacksBackups: boolean;
 }
 
 /** Fields are undefined if the user may not read them. */

@@ -72,7 +72,12 @@ async function planWithData(deployment: SystemDeployment, namespace: string): Pr
     return { toDelete, stored, notes: [`The namespace ${namespace} stays, because ${reason}.`] };
   }
   const object = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
-  return { toDelete: [...toDelete, { object, resource: resources.namespaces, namespace: "" }], stored, notes: [] };
+  const otherSecrets = found.filter((item) => item.object.kind === "Secret" && !stored.includes(item));
+  return {
+    toDelete: [...toDelete, { object, resource: resources.namespaces, namespace: "" }],
+    stored: [...stored, ...otherSecrets],
+    notes: [],
+  };
 }
 
 /** `removeAgent` deletes these. */

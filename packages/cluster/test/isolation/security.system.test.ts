@@ -51,6 +51,18 @@ describe.runIf(isRoot && isolationLevels.includes("namespaces"))("a pod's user",
   });
   afterAll(() => fixture.close());
 
+  it("gets the private files that root has left on its volume", async () => {
+    const volumeMounts = [{ name: "data", mountPath: "/data" }];
+    const asRoot = sh("before", "umask 077; mkdir /data/keys; echo secret > /data/keys/key");
+    const asItself = sh("main", "cat /data/keys/key; exec sleep 100");
+    await fixture.runReady("heir", {
+      volumes: [{ name: "data", emptyDir: {} }],
+      initContainers: [{ ...asRoot, volumeMounts }],
+      containers: [{ ...asItself, volumeMounts, securityContext: { runAsUser: 1000 } }],
+    });
+    await expect.poll(() => fixture.logs("heir")).toBe("secret\n");
+  });
+
   it("runs the container and exec commands, and fsGroup owns the volumes", async () => {
     await fixture.runReady("demo", {
       securityContext: { runAsUser: 1000, runAsGroup: 3000, fsGroup: 2000 },

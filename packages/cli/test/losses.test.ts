@@ -1,0 +1,39 @@
+import { readFile, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { findLosses } from "../src/losses/find.ts";
+import { keepCopies } from "../src/losses/keep.ts";
+import { tempDir } from "./temp-dir.ts";
+
+const context = { namespace: "shop" };
+const keys = [{ kind: "keys", text: "A wallet." }];
+const failing = (name: string) => `export async function ${name}() { throw new Error("no pod"); }`;
+
+async function serviceWith(source: string) {
+  const dir = tempDir();
+  const backup = join(dir, "backup.mjs");
+  await writeFile(backup, source);
+  const deployment = { system: { name: "db", backup }, items: [] };
+  return { deployment, keep: (options = {}) => keepCopies({ home: { dir } }, deployment, context, keys, options) };
+}
+
+it("a module that fails counts as losing everything, and stops a restore", async () => {
+  const { deployment } = await serviceWith(failing("findLosses") + failing("saveKeys"));
+  expect(await findLosses(deployment, context, { kind: "delete" })).toMatchObject([{ kind: "data" }, { kind: "keys" }]);
+  await expect(findLosses(deployment, context, { kind: "restore" })).rejects.toThrow("no pod");
+});
+
+it("keys are saved in a private folder, even with --no-backup", async () => {
+  const { keep } = await serviceWith(`import { writeFile } from "node:fs/promises";
+    export const saveKeys = (_, { folder }) => writeFile(folder + "/key", "secret").then(() => ({ text: "Saved." }));`);
+  const [{ folder, text }] = await keep({ skipsBackup: true });
+  expect(await readFile(join(folder, "key"), "utf8")).toBe("secret");
+  expect((await stat(folder)).mode & 0o777).toBe(0o700);
+  expect(text).toContain(folder);
+});
+
+it("only --delete-keys goes on if the keys can't be saved", async () => {
+  const { keep } = await serviceWith(failing("saveKeys"));
+  await expect(keep({ skipsBackup: true })).rejects.toThrow(/no pod.*Nothing was changed.*--delete-keys/s);
+  expect(await keep({ deletesKeys: true })).toEqual([]);
+});
