@@ -2,13 +2,11 @@
 
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { backupContextOf } from "./backup-context.ts";
 import { officialConfig } from "./connect.ts";
 import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, targetFlags } from "./hints.ts";
-import { findLosses } from "./losses/find.ts";
 import { ignoring, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
@@ -44,12 +42,6 @@ export async function openDrillContext(
     statefulSet: name,
     labels: selectedLabels(spec),
     exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }, end.signal),
-    findLosses: async (pod) =>
-      findLosses(
-        deployment,
-        { ...(await backupContextOf(clusterRef, deployment)), namespace },
-        { kind: "delete", pods: [pod] },
-      ),
     // Another cluster's addresses mean nothing here, so a port that is not forwarded is closed.
     reach: (pod, port) =>
       clusterRef.context === undefined

@@ -44,8 +44,6 @@ export interface System {
   readonly switchover?: readonly string[];
   /** The file of the `BackupModule`. */
   readonly backup?: string;
-  /** The claims with data that no backup has, by the start of their names, and what to say before deleting them. */
-  readonly irreplaceable?: { readonly claims: string; readonly warning: string };
   readonly integrity?: IntegrityRule;
   readonly bridge?: BridgeRule;
   readonly shards?: ShardsRule;

@@ -35,7 +35,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   const names = toDelete.map(itemName);
   const report = { system: name, namespace, losses, notes };
   if (options.dryRun === true)
-    return output.result({ ...report, dryRun: true, wouldDelete: names }, () =>
+    return output.result({ ...report, isDryRun: true, wouldDelete: names }, () =>
       [[`Would delete ${target}`, ...names].join("\n  "), ...notes, lossesText(losses), "Nothing was changed."].join(
         "\n",
       ),

@@ -20,6 +20,7 @@ import {
   summaryOf,
   verdictOf,
 } from "@coracle/drill";
+import { backupContextOf } from "../backup-context.ts";
 import { connect } from "../connect.ts";
 import { recordFile } from "../dashboard/record-file.ts";
 import { dataPodsOf } from "../data-pods.ts";
@@ -36,6 +37,7 @@ import type { ClusterRef } from "../hints.ts";
 import { dataStatusOf } from "../integrity/status.ts";
 import { verifyDeployment } from "../integrity/verify.ts";
 import { rememberFolder } from "../known-folders.ts";
+import { findLosses } from "../losses/find.ts";
 import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
@@ -71,7 +73,11 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
     const deployment = await findDeployment(kube, system, { isDestructive: true });
     const dataChecks = system.integrity && dataChecksOf(deployment, call, abort.signal);
-    drillContext = await openDrillContext(deployment, call, ports);
+    const backupContext = await backupContextOf(call, deployment);
+    drillContext = {
+      ...(await openDrillContext(deployment, call, ports)),
+      findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
+    };
     await rememberFolder(home, system);
     const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
     const ownFolder = folderOf(system, call, deployment.move);

@@ -36,7 +36,7 @@ export async function replaceDisk(call: CommandContext, [name = "", member = ""]
   const report = { system: name, namespace, pod: member, claims: disk.claims };
   let losses = await check(call, context, disk);
   if (options.dryRun === true)
-    return output.result({ ...report, losses, dryRun: true }, () => `Would replace ${target}. Nothing was changed.`);
+    return output.result({ ...report, losses, isDryRun: true }, () => `Would replace ${target}. Nothing was changed.`);
   if (options.yes !== true) {
     if (!(await isConfirmed(`Delete ${target}?`)))
       throw usageError(`Nothing was changed. To delete ${target} without a question, add --yes`);

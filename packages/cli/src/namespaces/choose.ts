@@ -2,7 +2,6 @@
 import type { KubeClient } from "@coracle/kube";
 import { usageError } from "../errors.ts";
 import type { Manifest } from "../manifests.ts";
-import type { System } from "../systems.ts";
 import { isInstalledIn } from "./installed.ts";
 import type { Move } from "./move.ts";
 
@@ -12,6 +11,12 @@ export interface ScopedClient extends KubeClient {
   readonly flagNamespace?: string | undefined;
   /** From the kubeconfig, if the context has one. */
   readonly contextNamespace?: string | undefined;
+}
+
+interface System {
+  readonly name: string;
+  /** Set for a user's own manifests. */
+  readonly folder?: string;
 }
 
 /** minikube and others write `default` into their contexts, so that does not tell what the user wants. */

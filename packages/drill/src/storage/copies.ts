@@ -1,12 +1,14 @@
 /** Keeps faults that destroy data away from its last copy. */
+
+import type { Loss } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { DrillContext } from "../context.ts";
 import { DrillError } from "../errors.ts";
 import { shardOfPod } from "../shards/report.ts";
 import type { DataWatch } from "./data-watch.ts";
 
-export interface CopiesContext extends Pick<DrillContext, "findLosses"> {
+export interface CopiesContext {
+  findLosses?(pod: string): Promise<readonly Loss[]>;
   readonly data?: DataWatch | undefined;
   pods(): Promise<readonly Pod[]> | readonly Pod[];
   waitFor(what: string, condition: () => Promise<boolean>): Promise<void>;
