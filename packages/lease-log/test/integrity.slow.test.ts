@@ -238,6 +238,8 @@ describe("an entry that can't be applied", () => {
     await member.start({ listen: false, skipEntry });
     await group.write("four");
     await group.holds(ALL);
+    const { entries } = await member.log.readCommitted(1, 1000);
+    expect(entries.map(({ command }) => String(command)).filter(Boolean)).toEqual(ALL);
   });
 });
 

@@ -21,6 +21,8 @@ import { withTunnel } from "./operator/tunnel.ts";
 import { isDump } from "./rdb/files.ts";
 import { humanBytes } from "./server/info/fields.ts";
 
+export { backupSystem } from "./archive/system.ts";
+
 const DEFAULT_WAIT_MS = 300_000;
 
 export const save: BackupModule["save"] = async (context, { parent, allowMissingSlots = false }) => {

@@ -9,13 +9,21 @@ const EXIT_CODES = { connection: 3, "bad-config": 2, config: 2 };
 
 /** Runs the command line and sets the process's exit code; never rejects. */
 export async function main(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
-  const isServer = argv[0] === "server";
+  const isServer = argv[0] === "server" || (argv[0] === "backups" && argv[1] === "agent");
   await runProgram({
     name: "kvstore",
     exitCodes: EXIT_CODES,
     isServer,
-    run: async () => (isServer ? server(argv.slice(1)) : (await import("./cli/program.ts")).runProgram(argv)),
+    run: async () => {
+      if (argv[0] === "server") return server(argv.slice(1));
+      return argv[0] === "backups" ? backups(argv.slice(1)) : (await import("./cli/program.ts")).runProgram(argv);
+    },
   });
+}
+
+async function backups(argv: readonly string[]): Promise<number> {
+  const { runBackupsCommand } = await import("@coracle/backup/archive");
+  return runBackupsCommand((await import("./archive/system.ts")).backupSystem, argv);
 }
 
 async function server(argv: readonly string[]): Promise<undefined> {

@@ -44,13 +44,13 @@ export async function summarizeSnapshot(content: AsyncIterable<SnapshotRows>): P
   return { ids: ids.sort((a, b) => a - b), metadata };
 }
 
-/** The header has the position of the first shard, and the time of the newest entry of any. */
-export function mergeCopies(copies: readonly ShardCopy[]): AsyncGenerator<Buffer> {
+/** The header has the position of the first shard, and the time of the newest entry of any. Give `slots` if some are missing. */
+export function mergeCopies(copies: readonly ShardCopy[], slots?: SnapshotHeader["slots"]): AsyncGenerator<Buffer> {
   const headers = copies.map(({ header }) => header);
   const { epoch, index } = headers[0] as SnapshotHeader;
   const timeMs = Math.max(...headers.map((header) => header.timeMs));
   const hasShardsFormat = headers.some((header) => header.hasShardsFormat);
-  return encodeInPieces({ epoch, index, timeMs, hasShardsFormat }, mergedContent(copies, hasShardsFormat));
+  return encodeInPieces({ epoch, index, timeMs, hasShardsFormat, slots }, mergedContent(copies, hasShardsFormat));
 }
 
 async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boolean): AsyncGenerator<BackupRows> {

@@ -7,7 +7,7 @@ import type { SlotRanges } from "../../shards/slot.ts";
 import type { Endpoint } from "../../shards/topology.ts";
 import type { Shards } from "../../shards/types.ts";
 import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "../../store/bytes.ts";
-import { canReadNow, checkIntact, failureReply } from "../access.ts";
+import { canReadNow, checkIntact, checkPrimary, failureReply } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";
 import type { Args } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";
@@ -78,8 +78,9 @@ function shardsInUse(shards: Shards): readonly number[] {
 async function readLog({ server: { backend } }: Session, args: Args): Promise<Reply> {
   const [from = 0, maxBytes = 0] = args.slice(1).map((arg) => (arg.length < 16 ? Number(String(arg)) : 0));
   if (![from, maxBytes].every((value) => Number.isSafeInteger(value) && value > 0)) return NOT_AN_INTEGER;
-  const damaged = checkIntact(backend);
-  if (damaged) return damaged;
+  const refusal = checkIntact(backend) ?? checkPrimary(backend);
+  if (refusal) return refusal;
+  if (!canReadNow(backend)) return new ReplyError("TRYAGAIN this member is not sure to be the primary");
   if (!backend.log.readCommitted) return new ReplyError("ERR this server keeps no log");
   // Before the log checks that it leads: after a pause of this process, a later time could be a successor's.
   const nowMs = backend.store.clockMs();

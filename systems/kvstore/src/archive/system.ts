@@ -1,0 +1,56 @@
+/** kvstore's part in scheduled backups and point-in-time recovery. `@coracle/backup` does the rest. */
+import { join } from "node:path";
+import type { BackupSystem } from "@coracle/backup/archive";
+import { restore } from "../cli/restore.ts";
+import { withProgress } from "../cli/restore-progress.ts";
+import { describeRestore } from "../cli/restore-report.ts";
+import { keysIn } from "../cli/snapshot-keys.ts";
+import { tlsTargetOf } from "../client/tls-target.ts";
+import { passwordsOf } from "../server/passwords.ts";
+import { ContentDigest } from "./content.ts";
+import { Members, type Seed } from "./members.ts";
+import { asStep } from "./progress.ts";
+import { KvSource } from "./source.ts";
+
+const LOAD_TIMEOUT_MS = 60_000;
+
+/** LMDB is only loaded for a replay, which the agent's own process never runs. */
+export const backupSystemAt = (seed: Seed): BackupSystem => ({
+  name: "kvstore",
+  hasPrivateKeys: false,
+  connect: async () => new KvSource(seed),
+  rebuild: async (context, shards, target) => (await import("./rebuild.ts")).rebuild(context, shards, target),
+
+  async digest(context, history) {
+    const { replay, withScratchStore } = await import("./replay.ts");
+    return withScratchStore(join(context.scratch, "digest"), async (store) => {
+      await replay(context, store, history);
+      const content = new ContentDigest();
+      const { chunks } = await store.snapshot();
+      for await (const part of keysIn(asStep(context, "Computing the digest", chunks))) content.add(part);
+      return content.digest;
+    });
+  },
+
+  async load({ log, signal }, { folder, shard, isDryRun }) {
+    await using members = new Members(seed);
+    const primary = await members.search(({ role }) => role === "primary", signal);
+    if (!primary) throw members.unavailable("No primary of kvstore answers, so nothing was changed.");
+    const target = members.targetOf(primary.endpoint, LOAD_TIMEOUT_MS);
+    if (!isDryRun) log("Sending the keys to kvstore.");
+    // A safety copy in this pod would be deleted with the scratch folder. What is replaced stays in the archive.
+    const options = { target, path: folder, from: "latest", replace: true, shard, isDryRun, safetyDir: false } as const;
+    return describeRestore(await withProgress(log, (progress) => restore({ ...options, progress })));
+  },
+});
+
+/** Finds the store as the other commands of `kvstore` do. */
+export const backupSystem: BackupSystem = backupSystemAt(() => {
+  const { env } = process;
+  return {
+    host: env.KVSTORE_HOST ?? "127.0.0.1",
+    port: Number(env.KVSTORE_PORT ?? 5555),
+    password: passwordsOf(env.KVSTORE_PASSWORD, env.KVSTORE_PASSWORDS_FILE)()[0],
+    tls: tlsTargetOf({}, env),
+  };
+});

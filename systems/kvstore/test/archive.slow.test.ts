@@ -1,0 +1,194 @@
+/** The archive of real members: through failovers, forks of the history, restores, and moves of slots. */
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { type LogEntry, restoreBackup, verifyBackups } from "@coracle/backup/archive";
+import { eventually, tempDir, until } from "@coracle/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { ContentDigest } from "../src/archive/content.ts";
+import { stageRestore } from "../src/cli/replace.ts";
+import { moment, startArchive, stringsIn, systemOf } from "./support/archive.ts";
+import { Group } from "./support/group.ts";
+import { callOn, connectTo, ShardedStore } from "./support/shards.ts";
+
+const dir = tempDir(beforeAll, afterAll);
+const newFolder = () => mkdtemp(join(dir, "folder-"));
+const { signal } = new AbortController();
+const newContext = async () => ({ scratch: await newFolder(), signal, log: () => {} });
+const ORIGIN = { epoch: 0, index: 0 };
+
+/** The keys `b` and `a` are in the lower and the upper half of the slots. */
+async function setBoth(store: ShardedStore, value: string): Promise<number> {
+  for (const key of ["a", "b"]) await eventually(async () => callOn(await store.ownerOf(key), "SET", key, value));
+  return moment();
+}
+const both = (value: string) => [`a=${value}`, `b=${value}`];
+
+describe("without shards", () => {
+  it("follows a failover without a gap, and replays to the digest of a replica's later base backup", async () => {
+    await using store = await ShardedStore.create({ shards: 1, members: 3 });
+    await using archive = await startArchive(store);
+    const first = await store.primary(0);
+    await callOn(first, "SADD", "set", ...Array.from({ length: 500 }, (_, i) => `m${i}`));
+    await callOn(first, "EVAL", "redis.call('spop', 'set', 9) return redis.call('incr', 'n')", "0");
+    const blocked = callOn(first, "BLMOVE", "from", "to", "LEFT", "LEFT", "0");
+    await Promise.all([blocked, callOn(first, "RPUSH", "from", "x", "y")]);
+    const beforeMs = await moment();
+    await callOn(first, "FAILOVER");
+    await expect(callOn(first, "ARCHIVE", "LOG", "1", "1")).rejects.toThrow(/^(MOVED|CLUSTERDOWN)/);
+    await callOn(await store.primary(0), "INCR", "n");
+    await archive.takeBase();
+    await archive.flush();
+
+    expect(await archive.stores()).toMatchObject([{ gaps: [], ranges: [{}] }]);
+    expect([await archive.stringsAt(beforeMs), await archive.stringsAt()]).toEqual([["n=1"], ["n=2"]]);
+    const { checks } = await verifyBackups(archive.system, archive.options);
+    expect(new Set(checks.map(({ outcome }) => outcome))).toEqual(new Set(["passed"]));
+  });
+
+  it("replays a restore that was half sent at the base backup", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    await using client = await connectTo(await store.primary(0));
+    await client.call("SET", "old", "1");
+    const commit = await stageRestore(client, async (send) => void (await send("PART", ["new", "", "2"])));
+    await using archive = await startArchive(store);
+    const beforeMs = await moment();
+    await client.call(...commit);
+    await archive.flush();
+    expect([await archive.stringsAt(beforeMs), await archive.stringsAt()]).toEqual([["old=1"], ["new=2"]]);
+    expect(await archive.stores()).toMatchObject([{ events: [{ text: "restore" }] }]);
+  });
+
+  it("keeps the time at which a key expires, and counts those that have expired since", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    await using archive = await startArchive(store);
+    const primary = await store.primary(0);
+    await callOn(primary, "SET", "short", "1", "PX", "2000");
+    const toTimeMs = Number(await callOn(primary, "PEXPIRETIME", "short")) - 1;
+    await until(async () => (await callOn(primary, "GET", "short")) === null, "the key to expire");
+    await archive.flush();
+    const { summary } = await restoreBackup(archive.system, { ...archive.options, toTimeMs });
+    expect(summary).toBe("1 key, of which 1 expired since");
+    expect(await callOn(primary, "GET", "short")).toBeNull();
+  });
+
+  it("finds flushes in transactions and scripts", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    await using client = await connectTo(await store.primary(0));
+    await client.callAll([["MULTI"], ["SET", "a", "1"], ["FLUSHALL"], ["EXEC"]]);
+    await client.call("SCRIPT", "LOAD", "return 1");
+    for (const flush of ["flushdb", "flushall"])
+      await client.call("EVAL", `redis.call('set', 'a', 1) redis.call('${flush}')`, "0");
+    await using source = await systemOf(store).connect(await newContext());
+    const { events } = await source.readLog(0, ORIGIN, signal);
+    expect(events.map(({ text }) => text)).toEqual(["FLUSHALL", "FLUSHDB", "FLUSHALL"]);
+  });
+
+  it("reports a gap if an old volume has gone on to the same epoch and index", async () => {
+    const [volume, groups] = [await newFolder(), [] as Group[]];
+    await using source = await systemOf({ groups }).connect(await newContext());
+    const runOnVolume = async (value: string, then: (last: LogEntry) => unknown = () => {}) => {
+      await using group = await Group.create();
+      groups[0] = group;
+      await cp(volume, group.dirOf("a"), { recursive: true });
+      await group.start("a");
+      await callOn(await group.primary(), "SET", "key", value);
+      const last = (await source.readLog(0, ORIGIN, signal)).entries.at(-1);
+      await then(last);
+      return last;
+    };
+    await runOnVolume("common", async () => {
+      await groups[0].members[0].stop();
+      await cp(groups[0].dirOf("a"), volume, { recursive: true });
+    });
+    const archived = await runOnVolume("lost");
+    await runOnVolume("other", async (last) => {
+      expect(last).toMatchObject({ epoch: archived.epoch, index: archived.index });
+      await using restarted = await systemOf({ groups }).connect(await newContext());
+      for (const after of [archived, { ...last, epoch: 9 }, { ...last, index: 99 }])
+        await expect(restarted.readLog(0, after, signal)).rejects.toMatchObject({ code: "log-gap" });
+      expect(await restarted.readLog(0, last, signal)).toMatchObject({ entries: [] });
+    });
+  });
+
+  it("refuses a base backup that is cut short", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    const whole = await buffer((await (await store.primary(0)).replica.store.snapshot()).chunks);
+    expect(await buffer(new ContentDigest().check([whole]))).toEqual(whole);
+    await expect(buffer(new ContentDigest().check([whole.subarray(0, -1)]))).rejects.toThrow("cut short");
+  });
+});
+
+describe("with shards", () => {
+  it("restores any moment of a store that gets a shard while the agent is away, and loses it again", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    await using archive = await startArchive(store);
+    await callOn(await store.primary(0), "MSET", "a", "0", "b", "0");
+    const times = [await moment()];
+    await archive.withoutAgent(async () => {
+      await store.addShard();
+      store.want(2);
+      await store.balanced();
+      times.push(await setBoth(store, "1"), await setBoth(store, "2"));
+    });
+    await archive.flush();
+    store.want(1);
+    await store.balanced();
+    await archive.flush();
+    await store.groups.pop()[Symbol.asyncDispose]();
+    times.push(await setBoth(store, "3"));
+    await archive.flush();
+
+    expect(await archive.stores()).toMatchObject([{ gaps: [] }]);
+    for (const [i, timeMs] of times.entries()) expect(await archive.stringsAt(timeMs)).toEqual(both(String(i)));
+  });
+
+  it("yields each key once wherever skewed clocks cut the two logs of a move", async () => {
+    await using store = await ShardedStore.create({ shards: 2 });
+    const system = systemOf(store);
+    await using source = await system.connect(await newContext());
+    await callOn(await store.primary(0), "MSET", "a", "1", "b", "1");
+    const written = (await source.logEnd(0, signal)).index;
+    store.want(2);
+    await store.balanced();
+    const logs = await Promise.all([0, 1].map(async (shard) => (await source.readLog(shard, ORIGIN, signal)).entries));
+    const cut = (shard: number, index: number) => ({
+      shard,
+      base: { position: ORIGIN },
+      entries: () => [logs[shard].slice(0, index)],
+      entriesBeyond: () => [logs[shard].slice(index)],
+    });
+    const rebuild = async (...histories: ReturnType<typeof cut>[]) => {
+      const [context, folder] = [await newContext(), await newFolder()];
+      await system.rebuild(context, histories, { folder, timeMs: Date.now() });
+      await rm(context.scratch, { recursive: true });
+      return stringsIn(folder);
+    };
+    const released = logs[0].findIndex(({ data }) => Buffer.from(data).includes('"release"')) + 1;
+    for (const from of [written, released, logs[0].length])
+      for (let to = 1; to <= logs[1].length; to++)
+        expect(await rebuild(cut(0, from), cut(1, to)), `${from}, ${to}`).toEqual(both("1"));
+    await expect(rebuild(cut(0, released))).rejects.toMatchObject({ code: "out-of-range" });
+  });
+
+  it.each([0, 1])(
+    "restores shard %i after it has lost its disks, and leaves the other's newer writes",
+    async (lost) => {
+      await using store = await ShardedStore.create({ shards: 2, wanted: 2 });
+      await store.balanced();
+      await using archive = await startArchive(store);
+      await setBoth(store, "old");
+      await archive.flush();
+      await store.groups[lost][Symbol.asyncDispose]();
+      await store.addShard(lost);
+      const expected = lost === 0 ? ["a=new", "b=old"] : ["a=old", "b=new"];
+      await callOn(await store.primary(1 - lost), "SET", lost === 0 ? "a" : "b", "new");
+      await until(() => archive.status().lastError?.message.includes(`--shard ${lost}`), "the agent's advice");
+
+      await restoreBackup(archive.system, { ...archive.options, shard: lost });
+      await archive.flush();
+      expect(await archive.stringsAt()).toEqual(expected);
+      expect(await archive.stores()).toHaveLength(1);
+    },
+  );
+});
