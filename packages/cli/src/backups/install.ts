@@ -36,7 +36,8 @@ export async function planAgent(
   flags: SetupFlags | undefined,
 ): Promise<AgentPlan | undefined> {
   const { kube, system } = deployment;
-  const former = await findAgent(deployment);
+  // Without backups, a user may lack the right to read ConfigMaps.
+  const former = await findAgent(deployment).catch(flags ? undefined : ignoring("forbidden"));
   if (!former && !flags) return undefined;
   const namespace = namespaceOf(deployment);
   const stored = await kube.get(resources.secrets, agentName(system), { namespace }).catch(ignoring("not-found"));
@@ -127,7 +128,7 @@ export async function applyAgent(plan: AgentPlan, report: (name: string) => void
 /** Resolves with the names of the agent's objects. With `keepsSettings`, the next `up` brings it back. */
 export async function removeAgent(deployment: SystemDeployment, { keepsSettings = false } = {}): Promise<string[]> {
   const { kube, system } = deployment;
-  if (!(await findAgent(deployment))) return [];
+  if (!(await findAgent(deployment).catch(ignoring("forbidden")))) return [];
   const namespace = namespaceOf(deployment);
   const settings = ["Secret", "ConfigMap"].map((kind) => ({
     apiVersion: "v1",

@@ -1,7 +1,7 @@
 /** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
 import { basename, join } from "node:path";
 import type { BackupContext, BackupModule, BackupResult, Loss } from "@coracle/backup";
-import { type FetchResult, fetchBackup, openDestination, type restoreBackup } from "@coracle/backup/archive";
+import { type FetchResult, fetchBackup, openDestination, type RestoreResult } from "@coracle/backup/archive";
 import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
@@ -135,24 +135,21 @@ async function planInPod(inputs: RestoreInputs, agent: Agent): Promise<RestorePl
   const scope = selection.shard === undefined ? deployment.system.name : `shard ${selection.shard}`;
   return {
     name: momentIn(urlOf(agent.settings), selection.toTimeMs),
-    findings: checked ? findingsOf(checked) : [],
+    findings: checked ? [checked.text] : [],
     losses: [{ kind: "data", text: `All that ${scope} holds now is replaced.` }],
     keepsReplaced,
     async run(context) {
       await prepare(inputs, context);
       const args = ["restore", "--yes", ...(keepsReplaced ? [] : ["--no-backup"])];
-      const load = (signal: AbortSignal) => runInAgent<Loaded>({ ...selection, agent, context, signal }, ...args);
-      const { undo, ...loaded } = await withinTimeout(timeoutMs, load, "The restore may go on in the agent's pod.");
-      // Its own text would advise a command for the pod.
-      const result = { ...loaded, text: [loaded.summary, ...loaded.warnings].join("\n") };
+      const load = (signal: AbortSignal) =>
+        runInAgent<RestoreResult>({ ...selection, agent, context, signal }, ...args);
+      const { undo, ...result } = await withinTimeout(timeoutMs, load, "The restore may go on in the agent's pod.");
       return { result, ...(undo && { replaced: archivedAt(undo) }) };
     },
   };
 }
 
-type Loaded = Awaited<ReturnType<typeof restoreBackup>>;
-
-const archivedAt = ({ url, store, timeMs }: NonNullable<Loaded["undo"]>): Replaced => ({
+const archivedAt = ({ url, store, timeMs }: NonNullable<RestoreResult["undo"]>): Replaced => ({
   location: `${url}, until its retention ends`,
   args: ["--store", store, "--to-time", new Date(timeMs).toISOString()],
 });
