@@ -246,6 +246,7 @@ describe("durability and recovery", () => {
     group = await Group.open(["a"]);
     await group.primaryWith(1);
     await group.crash("a");
+    group.directory.set("a", undefined);
     group.lease.record = undefined;
     await group.start("b");
     await group.primaryWith(1);

@@ -16,7 +16,7 @@ import type { Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
 import { lossesOfDeletingAll, lossesOfDeletingPods } from "./operator/deletion.ts";
 import { findLostShards, lossesOfReviving, reviveLostShards } from "./operator/lost-shards.ts";
-import { findShards } from "./operator/store-pods.ts";
+import { findShards, readyPods } from "./operator/store-pods.ts";
 import { withTunnel } from "./operator/tunnel.ts";
 import { isDump } from "./rdb/files.ts";
 import { humanBytes } from "./server/info/fields.ts";
@@ -44,16 +44,20 @@ export const save: BackupModule["save"] = async (context, { parent, allowMissing
   return { ...saved, file, text: [...(saved.failures ?? []), describeBackup({ ...saved, file })].join("\n") };
 };
 
-export const prepareRestore = (
-  context: BackupContext,
-  scope: Pick<RestoreOptions, "shard" | "isForced">,
-): Promise<void> => withTunnel(context, (target) => reviveLostShards(context, target, scope));
+/** A ready pod knows its primary. So a healthy store's restore in a Job needs no right to port-forwards or Secrets. */
+export const prepareRestore: NonNullable<BackupModule["prepareRestore"]> = async (context, scope) => {
+  const [shards, ready] = await Promise.all([findShards(context), readyPods(context)]);
+  if (shards.every(({ members }) => members.some((pod) => ready.includes(pod)))) return;
+  await withTunnel(context, (target) => reviveLostShards(context, target, scope));
+};
 
 /** Keeps no copy of what it replaces, and may delete PVCs before it reads the file. Call `findLosses` first. */
 export const restore: BackupModule["restore"] = async (context, options) => {
   const path = await fileOf(options);
-  await prepareRestore(context, options);
-  const result = await withTunnel(context, (target) => load(context, { ...options, target, path }));
+  const result = await withTunnel(context, async (target) => {
+    await reviveLostShards(context, target, options);
+    return load(context, { ...options, target, path });
+  });
   return { ...result, text: describeRestore(result) };
 };
 

@@ -1,6 +1,7 @@
 /** Expensive requests for `coracle drill kvstore --fault heavy`. They are within the limits of the default settings. */
-import type { HeavyWork } from "@coracle/drill";
-import type { Client } from "./client/client.ts";
+import { DrillError, type HeavyWork } from "@coracle/drill";
+import { type Client, formatReply } from "./client/client.ts";
+import { humanBytes } from "./server/info/fields.ts";
 
 type Command = readonly (string | Uint8Array)[];
 /** Runs `work` on a new connection to the primary. */
@@ -13,6 +14,8 @@ const MEMBERS = 200_000;
 /** How many keys or members one command has. */
 const BATCH = 100_000;
 const VALUE_BYTES = 15 << 20;
+/** The requests store about 220 MiB. The rest is for what others write meanwhile. */
+const HEADROOM_BYTES = 384 << 20;
 const LARGE_KEYS = ["value", "bits", "list", "copy", "scores", "union"];
 
 /** Builds each command only when it is sent, since they are large. */
@@ -48,7 +51,24 @@ const REQUESTS: Readonly<Record<string, Commands>> = {
   "DEL of 100,000 keys, ten times": deleteKeys,
 };
 
-export function heavyWork(prefix: string, connect: Connect): HeavyWork {
+/** At `maxmemory`, the drill's keys would evict those of users, or get their writes refused. */
+async function checkHeadroom(client: Client): Promise<void> {
+  const info = formatReply(await client.call("INFO", "memory"));
+  const field = (name: string): number => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1] ?? 0);
+  if (field("maxmemory") === 0) return;
+  if (field("dataset_counting") > 0)
+    throw new DrillError("impossible", "the primary is still counting how much room is left below maxmemory");
+  const room = Math.max(0, field("maxmemory") - field("used_memory_dataset"));
+  if (room < HEADROOM_BYTES)
+    throw new DrillError(
+      "impossible",
+      `it needs ${humanBytes(HEADROOM_BYTES)} below maxmemory, and ${humanBytes(room)} are left`,
+    );
+}
+
+/** Rejects with `impossible` if the store has no room for it. */
+export async function heavyWork(prefix: string, connect: Connect): Promise<HeavyWork> {
+  await connect(checkHeadroom);
   const send = (commands: Commands): Promise<void> =>
     connect(async (client) => {
       for (const command of commands((name) => prefix + name)) await client.callAll([command]);

@@ -1,7 +1,7 @@
-/** What keeps a backup or a restore from losing keys. */
+/** What keeps a backup, a restore or a drill from losing keys. */
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { until } from "@coracle/testing";
+import { eventually, until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { listBackups } from "../src/cli/backup-file.ts";
@@ -9,7 +9,8 @@ import { restore } from "../src/cli/restore.ts";
 import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { RestoreProgress } from "../src/cli/restore-progress.ts";
 import { describeRestore } from "../src/cli/restore-report.ts";
-import { callOnce } from "../src/client/client.ts";
+import { callOnce, followRedirects } from "../src/client/client.ts";
+import { heavyWork } from "../src/drill-heavy.ts";
 import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
 
@@ -69,4 +70,15 @@ it("a restore waits until the store takes writes", async () => {
   await until(() => progress.step.startsWith("waiting for kvstore"), "the restore to wait");
   await group.start("kvstore-1");
   expect((await restored).verified).toBe(10);
+});
+
+it("the drill's heavy requests are skipped without room below maxmemory", async () => {
+  const plan = () => heavyWork("drill:", (work) => followRedirects(solo.target, work));
+  await call("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");
+  await eventually(plan);
+  await call("CONFIG", "SET", "maxmemory", "100mb");
+  await expect(plan()).rejects.toMatchObject({
+    code: "impossible",
+    message: expect.stringContaining("100.00M are left"),
+  });
 });

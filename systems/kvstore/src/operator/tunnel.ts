@@ -12,9 +12,7 @@ const TIMEOUT_MS = 60_000;
 
 /** The target stands for any ready member, like a Service. A pod's name as its `host` stands for that pod. */
 export async function withTunnel<T>(context: BackupContext, work: (target: Target) => Promise<T>): Promise<T> {
-  const { kube, namespace, forwardPort } = context as BackupContext & {
-    forwardPort?(pod: string, port: number): Promise<{ host: string; port: number; stop(): void }>;
-  };
+  const { kube, namespace, forwardPort } = context;
   if (!forwardPort) throw new KvStoreError("bad-config", "This needs port-forwards. In a pod, use `kvstore` itself.");
   const credentials = await credentialsFrom(async (name, key) => {
     const value = (await kube.get(resources.secrets, name, { namespace }).catch(ifFound))?.data?.[key];
