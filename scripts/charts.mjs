@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { prepare } from "./prepare.mjs";
+import { backupNote } from "./release/charts/backup.mjs";
 import { chartOf } from "./release/charts/chart.mjs";
 import { helmsYaml } from "./release/charts/template.mjs";
 import { images, root } from "./release/images/names.mjs";
@@ -21,6 +22,7 @@ const { values: options, positionals } = parseArgs({
   },
 });
 await prepare();
+const { withImages } = await import("../packages/cli/dist/images.js");
 const ours = await images();
 const systems = readdirSync(join(root, "systems")).filter((name) => existsSync(join(root, "systems", name, "k8s")));
 const unknown = positionals.filter((name) => !systems.includes(name));
@@ -32,10 +34,14 @@ for (const system of positionals.length > 0 ? positionals : systems) writeChart(
 
 function writeChart(system) {
   const manifest = JSON.parse(readFileSync(join(root, "systems", system, "package.json"), "utf8"));
+  const manifests = join(root, "systems", system, "k8s", manifest.coracle?.variant ?? "");
+  const { resources, images: tags = [] } = parse(readFileSync(join(manifests, "Kustomization"), "utf8"));
+  const read = (path) => withImages(objectsIn(path), tags);
   const { files, values } = chartOf(
-    objectsIn(join(root, "systems", system, "k8s", manifest.coracle?.variant ?? "")),
+    resources.flatMap((name) => read(join(manifests, name))),
     ours,
     manifest.coracle?.shards,
+    read(join(root, "systems", system, "backup-agent.yaml")),
   );
   values.image.registry = options.registry;
   const version = options.version ?? manifest.version;
@@ -52,14 +58,12 @@ function writeChart(system) {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, "templates"), { recursive: true });
   writeFileSync(join(folder, "Chart.yaml"), stringify(chart));
-  writeFileSync(join(folder, "values.yaml"), valuesText(values));
+  writeFileSync(join(folder, "values.yaml"), valuesText(system, values));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, "templates", name), text);
   console.log(folder);
 }
 
-/** The objects of the files that a Kustomization lists, in the same order. */
-function objectsIn(folder) {
-  const { resources } = parse(readFileSync(join(folder, "Kustomization"), "utf8"));
+function objectsIn(path) {
   // File modes are octal numbers, as in YAML 1.1.
   const octal = {
     default: true,
@@ -67,18 +71,16 @@ function objectsIn(folder) {
     test: /^0[0-7]+$/,
     resolve: (text) => Number.parseInt(text, 8),
   };
-  return resources.flatMap((name) =>
-    parseAllDocuments(readFileSync(join(folder, name), "utf8"), { customTags: (tags) => [octal, ...tags] }).map(
-      (document) => document.toJS({ maxAliasCount: 1000 }),
-    ),
-  );
+  const documents = parseAllDocuments(readFileSync(path, "utf8"), { customTags: (tags) => [octal, ...tags] });
+  return documents.map((document) => document.toJS({ maxAliasCount: 1000 }));
 }
 
-function valuesText(values) {
+function valuesText(system, values) {
   const notes = {
     image: "registry: where all of this chart's own images are, such as ghcr.io/me. Empty: the names below.",
     storageClassName: "Of all volumes. Empty: the cluster's default.",
     nodeSelector: "Where all pods run.",
+    backup: backupNote(system),
     workloads: "Replicas, resources of the main container, sizes of volumes.",
     services: "How each is reached: ClusterIP, NodePort or LoadBalancer.",
     config: "Settings; the manifests in systems/*/k8s explain them.",

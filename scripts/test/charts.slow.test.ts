@@ -48,6 +48,24 @@ describe.runIf(helm)("the Helm chart of", () => {
     expect(byName(await rendered(system, wanted[0].metadata.namespace))).toEqual(byName(wanted));
   });
 
+  it.each(Object.keys(systems))("%s adds the backup agent if backup.url is set", async (system) => {
+    const values =
+      "backup.url=file:///nfs,backup.existingClaim=nas,backup.recipients={age1a,age1b},tolerations[0].key=db";
+    const found = byName(await rendered(system, "shop", "--set", values));
+    const agent = `${system}-backup-agent`;
+    expect(found[`ConfigMap ${agent}`].data).toEqual({ BACKUP_URL: "file:///nfs", BACKUP_RECIPIENTS: "age1a,age1b" });
+    const { volumes, containers, tolerations } = found[`Deployment ${agent}`].spec.template.spec;
+    expect(volumes).toContainEqual({ name: "destination", persistentVolumeClaim: { claimName: "nas" } });
+    expect(containers[0].volumeMounts).toContainEqual({ name: "destination", mountPath: "/nfs" });
+    expect(tolerations.map(({ key }: Manifest) => key)).toEqual(
+      expect.arrayContaining(["db", "node.kubernetes.io/unreachable"]),
+    );
+  });
+
+  it("kvstore refuses a backup folder that would vanish with its pod", async () => {
+    await expect(rendered("kvstore", "shop", "--set", "backup.url=file:///nfs")).rejects.toThrow("existingClaim");
+  });
+
   it("kvstore derives its replicas from SHARDS", async () => {
     const replicasWith = async (values: string) =>
       byName(await rendered("kvstore", "kvstore", "--set", values))["StatefulSet kvstore"].spec.replicas;

@@ -1,4 +1,5 @@
 /** Turns a system's objects into the parts of a Helm chart. One table for all systems lists what users can change. */
+import { agentRows, agentSettings, backupValues, ifBackups } from "./backup.mjs";
 import { secretsOf } from "./secrets.mjs";
 import { Template, valueAt } from "./template.mjs";
 
@@ -13,7 +14,9 @@ const rows = {
     if (object.metadata.namespace) template.set(object.metadata, "namespace", "toJson .Release.Namespace");
     const pod = podOf(object);
     if (pod === undefined) return;
-    for (const name of ["nodeSelector", "tolerations"]) template.setOptional(pod, name, `.Values.${name}`);
+    template.setOptional(pod, "nodeSelector", ".Values.nodeSelector");
+    if (pod.tolerations) template.append(pod, "tolerations", ".Values.tolerations");
+    else template.setOptional(pod, "tolerations", ".Values.tolerations");
     template.setOptional(pod, "imagePullSecrets", ".Values.image.pullSecrets");
   },
   workloads({ template, object, values, isScaled, shards }) {
@@ -107,22 +110,23 @@ function templateClaim(template, spec, size) {
 /**
  * Returns the templates by file name, and the default values, which result in `objects`. `ownImages` are the project's
  * own images, which a registry of the user's choice can provide. `shards` is `coracle.shards` of the system's
- * package.json.
+ * package.json. `agent` has the objects of the backup agent.
  */
-export function chartOf(objects, ownImages, shards) {
+export function chartOf(objects, ownImages, shards, agent) {
   const values = {
     image: { registry: "", tag: "", pullSecrets: [] },
     images: {},
     storageClassName: "",
     nodeSelector: {},
     tolerations: [],
+    backup: backupValues,
   };
   const scaled = objects
     .filter(({ kind }) => kind === "HorizontalPodAutoscaler")
     .map(({ spec }) => spec.scaleTargetRef.name);
   const files = {};
   // Helm creates the namespace itself (--create-namespace).
-  for (const given of objects.filter(({ kind }) => kind !== "Namespace" && kind !== "Secret")) {
+  for (const given of [...objects, ...agent].filter(({ kind }) => kind !== "Namespace" && kind !== "Secret")) {
     const template = new Template(given);
     const { object } = template;
     const context = { template, object, values, shards, isScaled: scaled.includes(object.metadata.name) };
@@ -131,8 +135,14 @@ export function chartOf(objects, ownImages, shards) {
     if (["StatefulSet", "Deployment"].includes(object.kind)) rows.workloads(context);
     rows[object.kind]?.(context);
     for (const subject of object.subjects ?? []) template.set(subject, "namespace", "toJson .Release.Namespace");
-    files[`${object.kind}-${object.metadata.name}.yaml`.toLowerCase()] = template.text();
+    const isOfAgent = agent.includes(given);
+    if (isOfAgent) agentRows[object.kind]?.(context);
+    files[`${object.kind}-${object.metadata.name}.yaml`.toLowerCase()] = isOfAgent
+      ? ifBackups(template.text())
+      : template.text();
   }
+  const agentName = agent.find(({ kind }) => kind === "Deployment").metadata.name;
+  files[`configmap-${agentName}.yaml`] = ifBackups(agentSettings(agentName));
   for (const { name, keys, text } of secretsOf(objects, objects.map(podOf).filter(Boolean))) {
     if (keys.length > 0) setDefault(values, "secrets", name, Object.fromEntries(keys.map((key) => [key, ""])));
     files[`secret-${name}.yaml`] = text;

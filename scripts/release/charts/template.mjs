@@ -34,6 +34,12 @@ export class Template {
     holder[key] = this.#mark("maybe", expression);
   }
 
+  /** Adds the items of an expression to the list `holder[key]`. */
+  append(holder, key, expression) {
+    const own = JSON.stringify(JSON.stringify(holder[key] ?? []));
+    this.set(holder, key, `toJson (concat (fromJsonArray ${own}) (${expression} | default list))`);
+  }
+
   #mark(kind, expression) {
     this.#expressions.push(expression);
     return `@${kind}${this.#expressions.length - 1}@`;
