@@ -30,6 +30,10 @@ rules:
   - apiGroups: [""]
     resources: ["pods"]
     verbs: ["get", "list", "watch"]
+  # An empty sequencer begins no new rollup while another one's volume may have one.
+  - apiGroups: [""]
+    resources: ["persistentvolumeclaims"]
+    verbs: ["list"]
   # Each labels its own pod. Whoever may patch a pod may change its image, and so read its volumes: signers' pods must
   # not be among these. Add names if you run more sequencers.
   - apiGroups: [""]

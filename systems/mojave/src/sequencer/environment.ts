@@ -1,6 +1,12 @@
 /** Finds the leader election and the peers: in Kubernetes a Lease and other pods. Elsewhere the sequencer is alone. */
 import { connectKube } from "@coracle/kube";
-import type { Candidacy, LeaderElection, PeerDirectory, ReplicatedLogOptions } from "@coracle/lease-log";
+import {
+  type Candidacy,
+  guardFirstStart,
+  type LeaderElection,
+  type PeerDirectory,
+  type ReplicatedLogOptions,
+} from "@coracle/lease-log";
 import {
   createElection,
   discover,
@@ -13,6 +19,7 @@ import {
   memoryLease,
   type Phase,
   podIdentity,
+  volumeOwners,
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 
@@ -79,7 +86,15 @@ async function inKubernetes(port: number, candidacy: CandidacyCheck, logger: Log
     logger.warn("anybody who reaches the replication port can take part, because MEMBERS_SECRET is not set", { port });
   await secret?.looked();
   const access = kubeLease(kube, { name: lease, namespace });
-  const election = createElection({ access, identity, timing: electionTimingFromEnv(), candidacy, logger });
+  const selector = env.LABEL_SELECTOR || SELECTOR;
+  const firstStart = guardFirstStart({ id, peers, volumeOwners: () => volumeOwners(kube, identity, selector) });
+  const election = createElection({
+    access,
+    identity,
+    timing: electionTimingFromEnv(),
+    candidacy: (record) => firstStart(record, candidacy(record)),
+    logger,
+  });
   const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader", followerValue: "standby", logger });
   return {
     id,

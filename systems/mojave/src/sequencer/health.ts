@@ -9,8 +9,8 @@ const READY_LAG_MS = 10_000;
 const MAX_BACKLOG = 100;
 
 const EMPTY_DISK =
-  "this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run mojave-sequencer rebuild, " +
-  "and then coracle restore mojave. Deleting the Lease instead begins a new rollup";
+  "this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run coracle restore mojave, " +
+  "or without a backup first mojave-sequencer rebuild. Deleting the Lease instead begins a new rollup";
 
 /** Why a sequencer does not take the Lease. Replaces the log's advice for an empty disk, which loses the rollup. */
 export const withAdvice = (abstention: string): string =>
