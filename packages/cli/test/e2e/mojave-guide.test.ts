@@ -44,12 +44,12 @@ describe.runIf(required)("the guide of mojave", () => {
   );
 
   it(
-    "restores a backup, which discards later changes",
+    "restores a backup as it is with --force, which discards later changes",
     async () => {
       const saved: { readonly height: number } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
       await coracle.ok(`${LEADER}\nkubectl exec -n 1sixtech $leader -- mojave-sequencer pay ${WALLET} 10`);
       await expect.poll(balance, SOON).toBe(20n * COIN);
-      const restored = await coracle.ok("coracle restore mojave --yes", { timeoutMs: TIMEOUT_MS });
+      const restored = await coracle.ok("coracle restore mojave --yes --force", { timeoutMs: TIMEOUT_MS });
       expect(restored).toContain(`The rollup goes on after block ${saved.height}.`);
       await expect.poll(balance, SOON).toBe(10n * COIN);
     },

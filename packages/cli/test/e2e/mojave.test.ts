@@ -1,12 +1,14 @@
-/** Tests `coracle up mojave`, and that the rollup continues without its leader. */
+/** Tests `coracle up mojave`, and that the rollup continues without its leader, and after it has lost all disks. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ScenarioReport } from "@coracle/drill";
-import { poll, program } from "@coracle/testing";
+import { addressOfKey, fromHex, toHex } from "@coracle/evm";
+import { hasS3Server, poll, program, startS3Server } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { runPage } from "./page.ts";
 
 const kubectl = program("kubectl");
 const TIMEOUT_MS = 300_000;
@@ -22,6 +24,22 @@ beforeAll(async () => {
   summary = JSON.parse(await coracle.ok("coracle up mojave --json", { timeoutMs: TIMEOUT_MS }));
 }, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
+
+let s3: Awaited<ReturnType<typeof startS3Server>>;
+let bucket: string;
+afterAll(() => s3?.stop());
+
+/** The schedule is replaced, so that the only backup is from before the drill's deposits and withdrawals. */
+const runRecoveryPage = (section: string) =>
+  runPage(coracle, "docs/guides/mojave-disaster-recovery.md", {
+    section,
+    env: s3.env,
+    replace: { "s3://acme-backups/prod": bucket, "0 * * * *": `0 0 1 ${((new Date().getMonth() + 6) % 12) + 1} *` },
+    before: async (command) => {
+      if (command.endsWith("mojave-sequencer custody"))
+        await expect.poll(async () => (await coracle.sh(command)).stdout, SOON).toMatch(/3 can sign now/);
+    },
+  });
 
 /** Sends a request through the nodes' Service. */
 async function ask(method: string, ...params: readonly unknown[]): Promise<unknown> {
@@ -62,6 +80,21 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
   });
 
+  it.runIf(hasS3Server)(
+    "backs up to a bucket, and warns until the signers' keys are exported",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      s3 = await startS3Server();
+      bucket = await s3.createBucket("mojave");
+      expect(await coracle.ok("coracle status mojave")).toContain("mojave-signer-2 was never exported");
+      await runRecoveryPage("Prepare");
+      expect(await coracle.ok("coracle status mojave")).not.toContain("never exported");
+      const agent = "kubectl auth can-i -n 1sixtech --as system:serviceaccount:1sixtech:mojave-backup-agent";
+      for (const what of ["get secret/mojave-signer-keys", "create pod/mojave-signer-0 --subresource exec"])
+        expect((await coracle.sh(`${agent} ${what}`)).stdout, what).toMatch(/^no/);
+    },
+  );
+
   it("keeps its guarantees when its leader is killed or deleted", { timeout: 2 * TIMEOUT_MS }, async () => {
     const line = "coracle drill mojave --fault kill,delete --seed 7 --json";
     const report: ScenarioReport = JSON.parse(await coracle.ok(line, { timeoutMs: 2 * TIMEOUT_MS }));
@@ -80,7 +113,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       await coracle.ok(`${EXEC} mojave-sequencer-deployment-0 -- mojave-sequencer custody --json`),
     );
     expect(custody).toMatchObject({ quorum: { threshold: 2 }, available: 3 });
-    const { folder } = JSON.parse(await coracle.ok("coracle backup mojave --json"));
+    const { folder } = JSON.parse(await coracle.ok(`coracle backup mojave --json --out ${coracle.home}/out`));
     expect((await readdir(folder)).sort()).toEqual(["coracle-origin", "custody", "rollup"]);
     expect(await readFile(join(folder, "custody"), "utf8")).toBe(`${custody.custody}\n`);
     const backup = await readFile(join(folder, "rollup"));
@@ -97,5 +130,32 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     const forbidden = ["get secret/mojave-signer-keys", "patch pod/mojave-signer-0", "create pods --subresource exec"];
     for (const what of [...forbidden, "create pods", "update configmap/mojave-custody"])
       expect(await may(what), what).toMatch(/^no/);
+  });
+
+  it.runIf(hasS3Server)(
+    "recovers from a backup that predates its transfers, when only Bitcoin is left",
+    { timeout: 2 * TIMEOUT_MS },
+    async () => {
+      const audit = async () => JSON.parse(await coracle.ok("coracle audit mojave --json"));
+      const { held } = await poll(audit, ({ waiting }) => waiting === 0, SOON.timeout);
+      await coracle.ok(`set -e
+      kubectl delete -n 1sixtech statefulset,deployment,pvc -l 'app!=bitcoin'
+      kubectl delete -n 1sixtech lease/sequencer-leader configmap/mojave-custody secret/mojave-signer-keys
+      kubectl delete -n 1sixtech configmap/mojave-backup-agent secret/mojave-backup-agent`);
+      await runRecoveryPage("Recover");
+      expect(await audit()).toMatchObject({ isClean: true, deposits: 2, withdrawals: 2, waiting: 0, held });
+      await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
+    },
+  );
+
+  it("saves all keys from the volumes of a stopped rollup before it deletes them", {
+    timeout: TIMEOUT_MS,
+  }, async () => {
+    const signer = await coracle.ok(`${EXEC} mojave-signer-1 -- mojave-signer export-key --with-custody`);
+    const { miner } = (await ask("eth_getBlockByNumber", "0x1", false)) as { miner: string };
+    await coracle.ok("coracle down mojave && coracle down mojave --delete-data", { timeoutMs: TIMEOUT_MS });
+    expect(await coracle.ok('cat "$CORACLE_HOME"/kept/*/mojave-signer-1.key')).toBe(signer);
+    const keys = (await coracle.ok('cat "$CORACLE_HOME"/kept/*/sequencer-*.key')).trim().split("\n");
+    expect(keys.map((key) => toHex(addressOfKey(fromHex(key))))).toContain(miner);
   });
 });
