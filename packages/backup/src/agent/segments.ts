@@ -63,14 +63,15 @@ export function nextSegment(branch: Branch, writer: string, batch: LogBatch): Ne
   const fits = last?.writer === writer && last.epoch === end.epoch && tip.segments < MAX_SPAN_SEGMENTS;
   const span = fits ? last : nextSpan(branch, writer, end.epoch);
   const newestMs = newestTime(batch.entries);
+  // Whatever their own times, entries count as later than a time at which the log was complete.
+  const minMs = batch.entries.length > 0 ? Math.max(newestMs, tip.untilMs + 1) : 0;
   // If the log goes on, its next entry may be of the same millisecond.
-  const untilMs = batch.completeAtMs === undefined ? newestMs - 1 : Math.max(newestMs, Math.floor(batch.completeAtMs));
+  const untilMs = batch.completeAtMs === undefined ? newestMs - 1 : Math.max(minMs, Math.floor(batch.completeAtMs));
   const name = {
     number: fits ? tip.segments : 0,
     afterIndex: tip.position.index,
     lastIndex: end.index,
-    // Whatever their own times, entries count as later than a time at which the log was complete.
-    untilMs: Math.max(tip.untilMs + Math.sign(batch.entries.length), untilMs),
+    untilMs: Math.max(tip.untilMs, untilMs),
     writtenMs: Math.max(tip.writtenMs, batch.hasWrites ? newestMs : 0),
   };
   return { span, name, branch: { ...branch, spans: fits ? spans : [...spans, span], tip: tipOf(span, name) } };

@@ -75,7 +75,9 @@ export class ShardArchiver {
   get range(): TimeRange | undefined {
     if (this.#context.source.readLog && !this.#hasReadLog) return undefined;
     const branch = this.#writer?.branch;
-    const bases = branch ? this.#bases.filter((base) => continues(branch, base)) : this.#bases.slice(-1);
+    const bases = branch
+      ? this.#basesWithPresentKeys().filter((base) => continues(branch, base))
+      : this.#basesWithPresentKeys().slice(-1);
     const fromMs = bases[0]?.facts.timeMs;
     return fromMs === undefined ? undefined : { fromMs, toMs: Math.max(fromMs, branch?.tip.untilMs ?? 0) };
   }
@@ -205,14 +207,16 @@ export class ShardArchiver {
     this.#bases = [];
   }
 
-  /** The newest base with the present keys that the log continues, or has yet to reach. */
+  #basesWithPresentKeys(): Base[] {
+    return this.#bases.filter(({ recipients }) => recipients.join() === this.#context.recipients.join());
+  }
+
+  /** The newest base that the log continues, or has yet to reach. */
   #currentBase(): Base | undefined {
     const branch = this.#writer?.branch;
     const fits = (base: Base) =>
       !branch || base.facts.position.index > branch.tip.position.index || continues(branch, base);
-    return this.#bases.findLast(
-      (base) => !base.isOrigin && fits(base) && base.recipients.join() === this.#context.recipients.join(),
-    );
+    return this.#basesWithPresentKeys().findLast((base) => !base.isOrigin && fits(base));
   }
 
   async #takeBaseIfDue(): Promise<void> {

@@ -46,7 +46,7 @@ export async function repeat(
       const tookMs = Math.max(0, runtime.wallMs() - startedAtMs);
       await sleep(context, outcome === "more" ? 0 : Math.max(0, everyMs - tookMs));
     } catch {
-      await sleep(context, Math.min(maxRetryMs, intervalMs * 1.5 ** failures++));
+      await sleep(context, Math.min(maxRetryMs, Math.round(intervalMs * 1.5 ** failures++)));
     }
   }
 }

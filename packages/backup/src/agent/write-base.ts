@@ -10,10 +10,12 @@ import { collect } from "../prefetch.ts";
 import type { BaseFacts } from "../source.ts";
 import { HOUR_MS } from "../units.ts";
 import type { ShardContext } from "./context.ts";
-import { within } from "./runtime.ts";
+import { sleep, within } from "./runtime.ts";
 
 /** Long, because a system may copy and check all its data before it hands over the first byte. */
 const STALL_MS = HOUR_MS;
+const RETRIES = 5;
+const RETRY_MS = 1000;
 
 /** Takes a base backup, or records an origin. It counts only once its manifest is stored, which comes last. */
 export async function writeBase(context: ShardContext, timeline: string, origin?: BaseFacts): Promise<Base> {
@@ -22,7 +24,7 @@ export async function writeBase(context: ShardContext, timeline: string, origin?
   const key = manifestKey(root, name);
   const bytes = encodeRecord(key, await writeFiles(context, baseFolder(root, name), origin));
   const manifest = decodeManifest(key, bytes);
-  await destination.put(key, bytes, signal);
+  await retried(context, () => destination.put(key, bytes, signal));
   return { ...manifest, ...name };
 }
 
@@ -41,7 +43,7 @@ async function writeFiles(context: ShardContext, folder: string, origin: BaseFac
   };
   try {
     const facts = origin ?? (await within(context, STALL_MS, take));
-    await context.confirm();
+    await retried(context, context.confirm);
     await checkStored(context, folder, files);
     const release = packageVersion("../../package.json", import.meta.url);
     const hasLog = source.readLog !== undefined;
@@ -57,6 +59,18 @@ async function writeFiles(context: ShardContext, folder: string, origin: BaseFac
     // Retention sweeps up what this leaves.
     if (keys.size > 0) await destination.delete([...keys], context.signal).catch(() => undefined);
     throw error;
+  }
+}
+
+/** A failover during the last steps should not cost the whole copy. */
+async function retried(context: ShardContext, step: () => Promise<void>): Promise<void> {
+  for (let left = RETRIES; ; left--) {
+    try {
+      return await step();
+    } catch (error) {
+      if (left > 0) await sleep(context, RETRY_MS);
+      if (left === 0 || context.signal.aborted) throw error;
+    }
   }
 }
 

@@ -75,7 +75,10 @@ async function loadBases({ destination, signal }: Access, root: string, names: r
     }
   };
   const bases = (await collect(prefetch(names, load))).flat();
-  return { bases: bases.sort((a, b) => a.facts.timeMs - b.facts.timeMs), unreadableBases };
+  return {
+    bases: bases.sort((a, b) => a.facts.timeMs - b.facts.timeMs || a.facts.position.index - b.facts.position.index),
+    unreadableBases,
+  };
 }
 
 export async function listSegments({ destination, signal }: Access, root: string, span: Span): Promise<Segment[]> {

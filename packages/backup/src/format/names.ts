@@ -6,6 +6,7 @@
  *
  * Names hold all that planning needs, so it takes few requests and no key. Parsers return undefined for a foreign name.
  */
+import assert from "node:assert/strict";
 import type { Position } from "../source.ts";
 
 export interface BaseName {
@@ -82,7 +83,11 @@ const segmentPattern = fields(NUMBER, `${NUMBER}-${NUMBER}`, TIME, TIME, "log");
 const gapPattern = fields(OWNER, TIME, "(log|clock)");
 const shardSetPattern = fields(TIME, TIME, "(\\d{1,5}-\\d{1,5}(?:_\\d{1,5}-\\d{1,5})*)");
 
-const pad = (value: number, digits: number) => String(value).padStart(digits, "0");
+function pad(value: number, digits: number): string {
+  assert(Number.isSafeInteger(value) && value >= 0, `a name with ${value} could not be read back`);
+  return String(value).padStart(digits, "0");
+}
+
 const time = (ms: number) => pad(ms, 13);
 const owner = ({ shard, timeline }: Pick<Span, "shard" | "timeline">) => `shard-${shard}.${timeline}`;
 

@@ -1,0 +1,152 @@
+/** Agents under every fault at once. `BACKUP_SEED=n` replays a seed. */
+import { Random } from "@coracle/sim";
+import { seedCount } from "@coracle/testing";
+import { expect, test } from "vitest";
+import { restorableRanges } from "../../src/catalogue/coverage.ts";
+import { loadCatalogue } from "../../src/catalogue/load.ts";
+import { planRecovery } from "../../src/catalogue/plan.ts";
+import { BackupError } from "../../src/errors.ts";
+import { HistoryReader } from "../../src/recovery/history.ts";
+import type { LogEntry } from "../../src/source.ts";
+import { replay, type ToyShard, valuesOf } from "./toy.ts";
+import { every, World } from "./world.ts";
+
+const FAILED_SEEDS = [36];
+const STEPS = 300;
+const RETENTION_MS = 40_000;
+
+/** A shard, and the logs that it had before it lost entries. */
+interface Life {
+  readonly shard: ToyShard;
+  readonly forks: { readonly log: LogEntry[]; readonly endedAtMs: number }[];
+  removedAtMs: number;
+}
+
+class Simulation {
+  readonly world = new World(2);
+  readonly #random: Random;
+  readonly #lives: Life[] = [];
+  readonly #agents: ReturnType<World["start"]>[] = [];
+  readonly #features;
+  #failureRate = 0;
+  #values = 0;
+
+  constructor(seed: number) {
+    const { world } = this;
+    const random = new Random(seed);
+    this.#random = random;
+    this.#features = { hasLogEnd: random.chance(0.7), hasOrigin: random.chance(0.3) };
+    const delay = (ms: number) => new Promise<void>((resolve) => world.clock.after(random.int(ms), resolve));
+    world.store.before = (call) => delay(call === "finishBase" ? 4000 : 30);
+    world.gate = async (request, run) => {
+      await delay(60);
+      if (!random.chance(this.#failureRate)) return run();
+      if (/^(put|delete)/.test(request) && random.chance(0.5)) world.clock.after(random.int(3000), run);
+      throw new BackupError("unavailable", "The bucket does not answer.");
+    };
+    for (const shard of world.store.shards.values()) this.#lives.push({ shard, forks: [], removedAtMs: Infinity });
+    this.#startAgent();
+  }
+
+  async step() {
+    const [random, { store }] = [this.#random, this.world];
+    await this.world.run(1 + random.int(1000));
+    // So that nothing happens in the millisecond of a read.
+    this.world.clock.jump(1);
+    const number = random.pick([...store.shards.keys()]);
+    const shard = store.shard(number);
+    if (shard.isDown) shard.isDown = random.chance(0.6);
+    else
+      for (let left = random.chance(0.02) ? 60 : random.int(3); left > 0; left--)
+        store.write(`${this.#values++}`, number);
+    if (random.chance(0.05)) Object.assign(shard, { epoch: shard.epoch + 1, isDown: true });
+    if (random.chance(0.02)) shard.trimmed = shard.log.length;
+    if (random.chance(0.02)) this.#fork(number);
+    if (random.chance(0.02)) this.#reshard(number);
+    if (random.chance(0.05)) this.#failureRate = random.pick([0, 0, 0, 0.1, 0.3, 1]);
+    if (random.chance(0.03)) this.#agents.splice(random.int(2), 1)[0]?.kill();
+    if (random.chance([0.2, 0.02, 0][this.#agents.length])) this.#startAgent();
+  }
+
+  /** Once the faults end, the whole recovery window becomes restorable, and stays so. */
+  async heal() {
+    const { world } = this;
+    this.#failureRate = 0;
+    for (const shard of world.store.shards.values()) shard.isDown = false;
+    if (this.#agents.length === 0) this.#startAgent();
+    for (const agent of this.#agents.splice(1)) agent.kill();
+    await world.write("x".repeat(90));
+    const { ranges, bases } = await world.listing();
+    expect(this.#agents[0].status()).toMatchObject({ state: "ok" });
+    expect(this.#agents[0].status().restorableAtMs).toBeLessThanOrEqual(ranges.at(-1).toMs);
+    expect(world.now() - ranges.at(-1).toMs).toBeLessThan(3000);
+    expect(world.now() - ranges.at(-1).fromMs).toBeGreaterThanOrEqual(RETENTION_MS);
+    expect(bases.filter(({ shard }) => shard === 0).length).toBeLessThan(9);
+    await world.restore();
+  }
+
+  async checkOfferedMoments() {
+    const { destination } = this.world;
+    const catalogue = await loadCatalogue({ destination }, "toy", "first");
+    const access = { destination, root: catalogue.root, identities: [], log: () => undefined };
+    for (const { fromMs, toMs } of restorableRanges(catalogue)) {
+      for (const timeMs of [fromMs, toMs, fromMs + this.#random.int(toMs - fromMs)]) {
+        const routes = planRecovery([catalogue], { toTimeMs: timeMs }, Infinity).routes.flat();
+        for (const [number, life] of this.#lives.entries()) {
+          const own = routes.filter(({ base }) => base.shard === number);
+          const states = statesAt(life, timeMs);
+          const label = `shard ${number} at ${timeMs}`;
+          if (own.length === 0 && timeMs < life.removedAtMs) expect(states, label).toContain("");
+          for (const route of own)
+            expect(states, label).toContain(
+              (await replay(new HistoryReader(access, route, { timeMs }).history)).join(),
+            );
+        }
+      }
+    }
+  }
+
+  #startAgent() {
+    const source = this.world.store.source(this.#features);
+    this.#agents.push(this.world.start({ source, schedule: every(20_000), retentionMs: RETENTION_MS }));
+  }
+
+  #fork(number: number) {
+    const { shard, forks } = this.#lives[number];
+    forks.push({ log: shard.log, endedAtMs: this.world.now() });
+    shard.log = shard.log.slice(0, Math.max(shard.trimmed, shard.log.length - this.#random.int(5)));
+    shard.epoch++;
+  }
+
+  #reshard(number: number) {
+    const { store } = this.world;
+    // A shard that comes and goes unseen is for the system's rebuild to notice.
+    if (number > 0 && this.world.keys(new RegExp(`catalogue/shard-${number}\\.`)).length > 0) {
+      store.shards.delete(number);
+      this.#lives[number].removedAtMs = this.world.now();
+    } else if (store.shards.size < 4) {
+      store.add(this.#lives.length);
+      this.#lives.push({ shard: store.shard(this.#lives.length), forks: [], removedAtMs: Infinity });
+    }
+  }
+}
+
+/** One state, unless the shard later lost entries that it had then: the archive may never have seen those. */
+function statesAt({ shard, forks }: Life, timeMs: number): string[] {
+  const logs = [shard.log, ...forks.filter(({ endedAtMs }) => endedAtMs > timeMs).map(({ log }) => log)];
+  return logs.map((log) => valuesOf(log.filter((entry) => entry.timeMs <= timeMs)).join());
+}
+
+const { BACKUP_SEED } = process.env;
+const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(20)).keys()])];
+
+test.each(seeds)("every moment that the catalogue offers restores exactly (BACKUP_SEED=%i)", async (seed) => {
+  const simulation = new Simulation(seed);
+  for (let step = 1; step <= STEPS; step++) {
+    await simulation.step();
+    if (step % 15 === 0) await simulation.checkOfferedMoments();
+  }
+  await simulation.heal();
+  await simulation.checkOfferedMoments();
+  expect(simulation.world.objects.changed).toEqual([]);
+});
