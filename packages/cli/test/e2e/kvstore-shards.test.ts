@@ -2,8 +2,9 @@
  * A store becomes shards, grows and shrinks. 127.0.0.1 is the only loopback address, since announced addresses are
  * hardest to get right there. Shards have one member each, to keep this small.
  */
+import { join } from "node:path";
 import type { ShardsReport } from "@coracle/drill";
-import { eventually, poll, program } from "@coracle/testing";
+import { eventually, makeCertificate, poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { type Installation, install } from "./installation.ts";
@@ -24,6 +25,21 @@ const redis = async (words: string): Promise<string> =>
   (await coracle.ok(`redis-cli -c -e -h 127.0.0.1 -p ${(await status()).addresses[0]?.port} ${words}`)).trim();
 
 describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
+  it("refuses writes on the last of three members, and takes them again if it is scaled to one", async () => {
+    const minimum = () => kubectl("get lease kvstore-leader -o yaml");
+    await poll(minimum, (text) => text.includes('in-sync-min: "2"'));
+    await coracle.ok("coracle switchover kvstore --to kvstore-2");
+    await kubectl("cordon node-1");
+    await kubectl("delete pod kvstore-1");
+    await kubectl("delete pod kvstore-2");
+    const put = () => coracle.sh("kubectl -n kvstore exec kvstore-0 -- kvstore put a 1 --timeout 1000");
+    await poll(put, ({ stderr }) => stderr.includes("NOREPLICAS"));
+    await kubectl("scale statefulset kvstore --replicas=1");
+    await poll(put, ({ code }) => code === 0);
+    await kubectl("uncordon node-1");
+    await coracle.ok("coracle up kvstore");
+  });
+
   it("turns replicas into shards, which clients reach from the shell and from pods", async () => {
     for (const key of ["a", "b"]) await redis(`set ${key} before`);
     const { shards } = await scale("--shards 2 --members 1");
@@ -56,5 +72,22 @@ describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
     expect(report).toMatch(/every promise held\./i);
     expect(report).toContain(" 0 contradictions");
     expect(await eventually(() => redis("get a"))).toBe("before");
+  });
+
+  it.runIf(program("openssl"))("restores a lost shard 0 from a local file, with a password and TLS", async () => {
+    const { certFile, keyFile } = makeCertificate(coracle.home, "kvstore", { altNames: "DNS:kvstore.test" });
+    await kubectl(`create secret tls kvstore-tls --cert ${certFile} --key ${keyFile}`);
+    await kubectl("create secret generic kvstore-auth --from-literal=password=secret");
+    await kubectl(`patch configmap kvstore-config -p '{"data":{"TLS_REQUIRED":"true"}}'`);
+    await kubectl("delete pod -l app=kvstore");
+    const kvstore = (pod: number, words: string) => eventually(() => kubectl(`exec kvstore-${pod} -- kvstore ${words}`));
+    await kvstore(0, "put b saved");
+    await coracle.ok("coracle scale kvstore --shards 2");
+    const { file } = JSON.parse(await coracle.ok(`coracle backup kvstore --out ${join(coracle.home, "out")} --json`));
+    await kvstore(1, "put a newer");
+    await kubectl("delete pvc data-kvstore-0 --wait=false");
+    await kubectl("delete pod kvstore-0");
+    expect(await coracle.ok(`coracle restore kvstore --shard 0 --from ${file} --yes`)).toContain("8192 lost slots");
+    expect([await kvstore(0, "read b"), await kvstore(1, "read a")]).toEqual(["saved\n", "newer\n"]);
   });
 });

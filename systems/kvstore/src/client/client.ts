@@ -207,15 +207,20 @@ const noTls = (target: Target, why: string): KvStoreError =>
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 
-const ADVICE = "Name it with --host and --port, or run this command in a pod: kubectl exec POD -- kvstore ...";
-const ANNOUNCED_ADVICE =
-  "Another member gave that address, and a port-forward does not lead there. From outside Kubernetes, use kubectl exec, " +
-  "coracle backup kvstore --out FOLDER, or coracle restore kvstore --from FILE.";
+function adviceFor({ isAnnounced, tunnel }: Target): string {
+  if (tunnel || (isAnnounced && process.env.KUBERNETES_SERVICE_HOST)) return "See: coracle status kvstore";
+  if (!isAnnounced)
+    return "Name it with --host and --port, or run this in a member's pod: kubectl exec POD -- kvstore ...";
+  return (
+    "Another member gave that address, and a port-forward does not lead there. From outside Kubernetes, use kubectl exec, " +
+    "coracle backup kvstore --out FOLDER, or coracle restore kvstore --from FILE."
+  );
+}
 
 const unreachable = (target: Target, why: string): KvStoreError =>
   new KvStoreError(
     "connection",
-    `Can't reach a kvstore at ${addressOf(target)}: ${why}. Is it running? ${target.isAnnounced ? ANNOUNCED_ADVICE : ADVICE}`,
+    `Can't reach a kvstore at ${addressOf(target)}: ${why}. Is it running? ${adviceFor(target)}`,
   );
 
 export function encodeRequest(words: readonly Word[]): Buffer {
