@@ -76,7 +76,7 @@ function outcomeText({ backup, live, bitcoin, isForced }: RestoreFacts): string 
 function dangerOf({ backup, live, bitcoin, isForced }: RestoreFacts): string | undefined {
   if (bitcoin?.obstacle) return bitcoin.obstacle;
   if (isForced && bitcoin && bitcoin.committedHeight > backup.height)
-    return `Bitcoin has commitments up to block ${bitcoin.committedHeight}. To keep those blocks, leave out --force.`;
+    return `Bitcoin has commitments up to block ${bitcoin.committedHeight}. Leave out --force to keep those blocks.`;
   if (!live) return undefined;
   if (!live.accounts)
     return live.committed > backup.batches
