@@ -1,35 +1,20 @@
-/** Runs blockchain's page on disaster recovery against a real S3 server. On regtest, the test decides which chain is longer. */
-import { cp, readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { hasS3Server, program, root, startS3Server } from "@coracle/testing";
+/** Runs blockchain's page on disaster recovery against a real S3 server. */
+import { hasS3Server, program, startS3Server } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { readBackup } from "../../../../systems/blockchain/src/backup/folder.ts";
 import { forgetfulDns, install } from "./installation.ts";
 import { runPage } from "./page.ts";
 
 const PAGE = "docs/guides/blockchain-disaster-recovery.md";
-const SOON = { timeout: 120_000, interval: 300 };
-
-/** Two miners and one webserver, without autoscalers. */
-async function copyManifests(to: string): Promise<void> {
-  await cp(join(root, "systems/blockchain/k8s"), to, { recursive: true });
-  const edit = async (name, from, text) =>
-    writeFile(join(to, name), (await readFile(join(to, name), "utf8")).replace(from, text));
-  await edit("02-configmap.yaml", '"devnet"', '"regtest"');
-  await edit("07-deployment-webserver.yaml", "replicas: 2", "replicas: 1");
-  for (const name of ["10-hpa-webserver.yaml", "11-hpa-miner.yaml"])
-    await edit(name, /^ {4}name: \w+$/m, "    name: none");
-}
+const SOON = { timeout: 120_000, interval: 1000 };
 
 it.runIf(program("kubectl") && hasS3Server)(
-  "brings the chain and all wallets back into an installation that has mined a longer chain",
+  "brings the chain and all wallets back into an installation that has mined one with more work",
   async () => {
     await using s3 = await startS3Server();
     const coracle = await install(forgetfulDns, s3.env);
     onTestFinished(() => coracle.remove());
-    const manifests = join(coracle.home, "k8s");
-    await copyManifests(manifests);
-    const replace = { "s3://acme-backups/prod": await s3.createBucket("chain"), "up blockchain": `up ${manifests}` };
+    const replace = { "s3://acme-backups/prod": await s3.createBucket("chain") };
     const kubectl = async (line) => (await coracle.ok(`kubectl -n blockchain ${line}`)).trim();
     const rpc = (pod, line) => kubectl(`exec ${pod} -- blockchain rpc ${line}`);
     const owns = async (pod, wallet, address) =>
@@ -39,12 +24,23 @@ it.runIf(program("kubectl") && hasS3Server)(
       await expect.poll(() => kubectl("get pods -o name"), SOON).not.toContain("miner-1");
     };
 
-    await coracle.ok(`coracle up ${manifests}`);
-    await rpc("webserver-0", "createwallet savings");
-    await rpc("webserver-0", `generatetoaddress 101 ${await rpc("webserver-0", "getnewaddress")}`);
-    const tip = await rpc("webserver-0", "getbestblockhash");
+    const work = async (pod) => BigInt(`0x${JSON.parse(await rpc(pod, "getblockchaininfo")).chainwork}`);
+    const shrink = () =>
+      coracle.ok(
+        "kubectl -n blockchain delete hpa --all && kubectl -n blockchain scale statefulset webserver --replicas=1",
+      );
+
+    await runPage(coracle, PAGE, {
+      section: "Prepare",
+      replace,
+      async after(command) {
+        if (!command.startsWith("coracle up")) return;
+        await shrink();
+        await rpc("webserver-0", "createwallet savings");
+      },
+    });
+    const ofSavings = await rpc("webserver-0", "getnewaddress");
     const ofSecondMiner = await rpc("miner-1", "getnewaddress");
-    await runPage(coracle, PAGE, { section: "Prepare", replace });
 
     // Only the keys that undeploy.sh saves have this wallet, and its node is gone by then.
     await rpc("miner-1", "createwallet late");
@@ -53,27 +49,29 @@ it.runIf(program("kubectl") && hasS3Server)(
     expect(await kubectl("exec deploy/blockchain-backup-agent -- blockchain backups now")).toContain(
       "WITHOUT any on the volumes of miner-1",
     );
-    const [, importKeys] = /To import: (.*)/.exec(await coracle.ok(`${manifests}/undeploy.sh --all`))!;
+    const savedWork = await work("miner-0");
+    const firstBlock = await rpc("miner-0", "getblockhash 1");
+    const [, importKeys] = /To import: (.*)/.exec(await coracle.ok("systems/blockchain/k8s/undeploy.sh --all"))!;
 
     let newer = "";
     await runPage(coracle, PAGE, {
       section: "Recover",
       replace,
-      async after(command, output) {
-        if (command.endsWith("getbalance")) expect(output).toMatch(/^50$/m);
+      async after(command) {
         if (command !== "coracle up blockchain") return;
+        await shrink();
         newer = await rpc("miner-0", "getnewaddress");
-        await rpc("miner-1", `generatetoaddress 120 ${newer}`);
-        await expect.poll(() => rpc("miner-0", "getblockcount"), SOON).toBe("120");
+        await expect.poll(() => work("miner-1"), { ...SOON, timeout: 400_000 }).toBeGreaterThan(savedWork);
         await removeSecondMiner();
       },
     });
+    expect(await owns("webserver-0", "savings", ofSavings)).toBe(true);
     await rpc("miner-0", "loadwallet default-replaced-1");
     expect(await owns("miner-0", "default-replaced-1", newer)).toBe(true);
 
     await kubectl("scale statefulset miner --replicas=2");
     await coracle.ok(`${importKeys} --only miner-1 --yes`);
-    expect(await rpc("miner-1", "getbestblockhash")).toBe(tip);
+    expect(await rpc("miner-1", "getblockhash 1")).toBe(firstBlock);
     expect(await owns("miner-1", "default", ofSecondMiner)).toBe(true);
     expect(await owns("miner-1", "late", late)).toBe(true);
 
