@@ -67,7 +67,7 @@ export async function restore(context: BackupContext, { folder, only }: RestoreO
   for (const { name } of targets.filter((member) => !isScaledAway(member))) await untilServing(context, name, tip);
   const nodes = targets.map(({ name }) => name);
   const restored = tip ? `block ${tip.height} and ${walletsText(backup)}` : `${walletsText(backup)}, and no blocks`;
-  return { ...tip, nodes, text: [`Restored ${restored} on ${nodes.join(", ")}.`, ...notes.sort()].join("\n") };
+  return { ...tip, nodes, text: [`Restored on ${nodes.join(", ")}: ${restored}.`, ...notes.sort()].join("\n") };
 }
 
 const targetsOf = ({ tip, volumes }: Backup, members: readonly Member[]): readonly Member[] =>
