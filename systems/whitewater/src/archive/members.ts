@@ -7,7 +7,7 @@ import { withTimeout } from "@coracle/base/async";
 import { connectKube, isInCluster, isPodReady, type KubeClient, resources, servesTls } from "@coracle/kube";
 import { readCa, type Target } from "../cli/client.ts";
 import { passwordOf, Session } from "../cli/session.ts";
-import { systemCode, WhitewaterError } from "../errors.ts";
+import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 
 export const MEMBER_SELECTOR = "app=whitewater";
 const PORT = 8090;
@@ -16,6 +16,7 @@ const TIMEOUT_MS = 2000;
 /** If no member succeeds, the failure with the first of these codes says most. */
 const TELLING_CODES = ["log-gap", "user-empty", "permission-denied", "not-found"];
 const ADVICE: Readonly<Record<string, string>> = {
+  timeout: "No member answers in time, as when none leads.",
   "not-found": "The members run a version without point-in-time recovery. Upgrade them.",
   "user-empty":
     "Authentication is on, and the members don't accept the secret in MEMBERS_SECRET_FILE. It must be theirs, " +
@@ -107,5 +108,5 @@ function mostTelling(failures: readonly unknown[]): unknown {
   const [cause = failures[0]] = TELLING_CODES.flatMap((code) => failures.filter((each) => systemCode(each) === code));
   if (cause === undefined) return new WhitewaterError("unreachable", "No pod of whitewater runs.");
   const advice = ADVICE[systemCode(cause) ?? ""];
-  return advice ? new WhitewaterError("refused", advice, { cause }) : cause;
+  return advice ? new WhitewaterError("refused", `${advice} (${messageOf(cause)})`, { cause }) : cause;
 }

@@ -79,6 +79,12 @@ export async function readResponse(endpoint: string, response: IncomingMessage):
 export async function open(target: Target, endpoint: string, request: HttpRequest): Promise<IncomingMessage> {
   const { session } = target;
   if (session === undefined) return send(target, endpoint, request);
+  // The members' secret may be enough, and unlike signing in, it needs no quorum.
+  if (target.secretFile !== undefined && !session.hasToken) {
+    const response = await send(target, endpoint, request);
+    if (response.statusCode !== 401) return response;
+    response.resume();
+  }
   const signIn = async (body: string): Promise<HttpResponse> => {
     try {
       return await readResponse(

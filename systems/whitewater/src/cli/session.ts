@@ -23,6 +23,10 @@ export class Session {
     this.#password = password;
   }
 
+  get hasToken(): boolean {
+    return this.#resolvedToken !== undefined;
+  }
+
   /** Resolves with undefined while authentication is off. Rejects if the password is wrong. */
   token(authenticate: Authenticate): Promise<string | undefined> {
     this.#token ??= this.#signIn(authenticate).then(

@@ -10,6 +10,7 @@ import { createBackupSystem } from "../../src/archive/system.ts";
 import { requestJson, type Target } from "../../src/cli/client.ts";
 import { restore } from "../../src/cli/restore.ts";
 import { Session } from "../../src/cli/session.ts";
+import { save } from "../../src/cli/snapshot.ts";
 import { makeCertificates } from "../certificates.ts";
 import { RawClient } from "../etcd/testing.ts";
 import { processGroup } from "../process-group.ts";
@@ -175,5 +176,11 @@ describe.runIf(program("openssl"))("the source of backups", () => {
     await writeFile(join(dir, "other"), "the secret of another cluster");
     const stranger = await systemAt(group.endpoints, { MEMBERS_SECRET_FILE: join(dir, "other") }).connect(context);
     await expect(stranger.describe(signal)).rejects.toThrow("don't accept the secret");
+  }, 120_000);
+
+  it("the last member gives its snapshot for the secret, although no user can sign in", async () => {
+    await Promise.all(group.members.slice(1).map((member) => member.kill("SIGKILL")));
+    const session = new Session("root", async () => "all");
+    expect((await save({ ...target, session }, join(dir, "last"))).revision).toBeGreaterThan(1);
   }, 120_000);
 });

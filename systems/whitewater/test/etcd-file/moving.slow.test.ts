@@ -135,7 +135,8 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
       client.close();
     };
     const check = async (port) => {
-      const as = (name, ...args) => control(port, `--user=${name}:secret`, ...args);
+      // Checking the password counts towards the dial timeout.
+      const as = (name, ...args) => control(port, "--dial-timeout=60s", `--user=${name}:secret`, ...args);
       expect(await as("ann", "get", "a", "--print-value-only")).toBe("\n");
       await expect(as("ann", "put", "a", "1")).rejects.toThrow("permission denied");
       await expect(control(port, "get", "a")).rejects.toThrow("user name is empty");
