@@ -78,6 +78,12 @@ export class WhitewaterPods {
     return ((await response.json()) as { value: string }).value;
   }
 
+  /** The values of all keys with this prefix, and the store's revision. */
+  async range(prefix: string): Promise<{ revision: number; content: Record<string, string> }> {
+    const { revision, kvs } = await (await this.#ask(`/v1/kv/${prefix}?prefix&limit=0`)).json();
+    return { revision, content: Object.fromEntries(kvs.map(({ key, value }) => [key, value])) };
+  }
+
   async #ask(path: string, ordinal = 0, init: RequestInit = {}): Promise<Response> {
     const pod = (await this.list()).find(({ metadata }) => metadata?.name === `whitewater-${ordinal}`);
     return fetch(`http://${pod?.status?.podIP}:8090${path}`, { ...init, signal: AbortSignal.timeout(15_000) });
