@@ -93,8 +93,9 @@ export class HistoryReader {
     const count = countBytes((sum) =>
       this.#access.log(`Shard ${shard}: replayed ${sum} of the log, up to ${formatTime(last.timeMs)}.`),
     );
-    // At its own time the base is the answer, also if the log after it is damaged.
-    const isBaseEnough = timeMs === facts.timeMs && timeMs < this.route.toMs;
+    // At its own time the base is the answer: the log after it may be damaged, or have entries that the members had lost
+    // by then. Only a log that ends in that very millisecond is at least as new.
+    const isBaseEnough = timeMs === facts.timeMs && timeMs !== this.route.branch?.tip.untilMs;
     for await (const batch of isBaseEnough ? [] : this.#log(this.#bounds)) {
       const cut = batch.findIndex((entry) => entry.timeMs > timeMs || entry.index > lastIndex);
       const entries = cut < 0 ? batch : batch.slice(0, cut);

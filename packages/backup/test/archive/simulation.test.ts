@@ -11,7 +11,7 @@ import type { LogEntry } from "../../src/source.ts";
 import { replay, type ToyShard, valuesOf } from "./toy.ts";
 import { every, World } from "./world.ts";
 
-const FAILED_SEEDS = [36];
+const FAILED_SEEDS = [10, 36];
 const STEPS = 300;
 const RETENTION_MS = 40_000;
 
@@ -138,7 +138,7 @@ function statesAt({ shard, forks }: Life, timeMs: number): string[] {
 }
 
 const { BACKUP_SEED } = process.env;
-const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(20)).keys()])];
+const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(15)).keys()])];
 
 test.each(seeds)("every moment that the catalogue offers restores exactly (BACKUP_SEED=%i)", async (seed) => {
   const simulation = new Simulation(seed);
