@@ -80,7 +80,8 @@ describe.runIf(program("kubectl") && program("redis-cli"))("kvstore", () => {
     await kubectl("create secret generic kvstore-auth --from-literal=password=secret");
     await kubectl(`patch configmap kvstore-config -p '{"data":{"TLS_REQUIRED":"true"}}'`);
     await kubectl("delete pod -l app=kvstore");
-    const kvstore = (pod: number, words: string) => eventually(() => kubectl(`exec kvstore-${pod} -- kvstore ${words}`));
+    const kvstore = (pod: number, words: string) =>
+      eventually(() => kubectl(`exec kvstore-${pod} -- kvstore ${words}`));
     await kvstore(0, "put b saved");
     await coracle.ok("coracle scale kvstore --shards 2");
     const { file } = JSON.parse(await coracle.ok(`coracle backup kvstore --out ${join(coracle.home, "out")} --json`));
