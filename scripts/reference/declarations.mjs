@@ -41,13 +41,21 @@ async function metricsOf(system) {
   return [...rows].map(([name, rest]) => [code(name), ...rest]);
 }
 
+async function agentMetrics() {
+  const rows = new Map();
+  const stub = recordingStub(rows);
+  const { registerMetrics } = await compiled({ home: "packages/backup", path: "agent/metrics.ts" });
+  await registerMetrics(stub, stub, stub, 0);
+  return [...rows].map(([name, rest]) => [code(name), ...rest]);
+}
+
 export async function metrics() {
   const sections = [
     "Besides these, every pod reports on its Node.js process. [Monitoring](../guides/monitoring.md) says how to collect them.",
   ];
   for (const system of SYSTEMS)
     sections.push(`## ${system}`, table(["metric", "labels", "meaning"], await metricsOf(system)));
-  return sections;
+  return [...sections, "## Backup agents", table(["metric", "labels", "meaning"], await agentMetrics())];
 }
 
 const COMMENT = String.raw`(?:/\*\*((?:(?!\*/)[^])*)\*/\s*)?`;
