@@ -9,7 +9,7 @@ import type { ClusterRef } from "../hints.ts";
 import { findLosses } from "../losses/find.ts";
 import { type Agent, askAgent, findAgent } from "./agent.ts";
 import { fetchFromAgent, runInAgent } from "./agent-command.ts";
-import { backupSystemOf, scratchFolder, withinTimeout } from "./archive.ts";
+import { backupSystemOf, type Selection, scratchFolder, withinTimeout } from "./archive.ts";
 import { findLocalBackup } from "./folders.ts";
 import { runBackupJob } from "./jobs.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
@@ -105,18 +105,26 @@ const momentIn = (url: string, timeMs: number | undefined): string =>
 const findingsOf = ({ store, summary, warnings }: FetchResult): string[] => [`Store ${store}: ${summary}`, ...warnings];
 
 async function planWithAgent(inputs: RestoreInputs): Promise<RestorePlan> {
-  const { deployment, selection, only, isForced } = inputs;
+  const { deployment, only, isForced } = inputs;
   const agent = await findAgent(deployment);
   if (!agent)
     throw new CliError(
       `${deployment.system.name} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
     );
+  const selection = await withOwnStore(agent, inputs.selection);
   // Only the module knows --only and --force.
   if ((await backupSystemOf(deployment.system)).load && only === undefined && !isForced)
-    return planInPod(inputs, agent);
+    return planInPod({ ...inputs, selection }, agent);
   return planRebuilt(inputs, urlOf(agent.settings), (context, { folder, signal }) =>
     fetchFromAgent({ ...selection, agent, context, signal }, folder),
   );
+}
+
+/** A single shard belongs with the shards that stay, also if the destination has earlier installations. */
+async function withOwnStore(agent: Agent, selection: Selection): Promise<Selection> {
+  if (selection.shard === undefined || selection.store !== undefined) return selection;
+  const store = (await askAgent(agent).catch(() => undefined))?.store;
+  return store ? { ...selection, store } : selection;
 }
 
 /** The data stays in the cluster. The restore makes its own checks, so a rehearsal is only for a user who decides. */

@@ -62,7 +62,11 @@ export async function backups(call: CommandContext, [name = ""]: readonly string
     answer.text,
     ...sectionOf("On this machine", local),
     ...sectionOf("Kept before a restore or a deletion", kept),
-    ...(system.restore ? [`To check the CronJob's newest: coracle restore ${name}${targetFlags(call)} --dry-run`] : []),
+    ...(system.restore
+      ? [
+          `Backups on the CronJob's PVC are not listed. To check the newest: coracle restore ${name}${targetFlags(call)} --dry-run`,
+        ]
+      : []),
   ];
   output.result({ system: name, ...answer, local, kept }, () => sections.join("\n\n"));
 }

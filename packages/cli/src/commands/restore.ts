@@ -1,5 +1,6 @@
 /** `coracle restore`: finds and checks the backup, shows what would be lost, asks, keeps a copy, and restores. */
 import { isPodReady } from "@coracle/kube";
+import { findAgent } from "../backups/agent.ts";
 import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from "../backups/restore-plan.ts";
 import { type RestoreFlags, restoreRequestOf } from "../backups/restore-request.ts";
 import { isConfirmed } from "../confirm.ts";
@@ -10,6 +11,7 @@ import { findDeployment } from "../find-deployment.ts";
 import { coracleCommand, quoted, targetFlags } from "../hints.ts";
 import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
+import { ignoring } from "../objects.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -25,6 +27,10 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   const deployment = await findDeployment(kube, system, { isDestructive: true });
   await requireInstalled(call, deployment);
   const inputs = { ...request, clusterRef: call, deployment, step: stepsOf(call, deployment) };
+  if (request.from === "latest" && (await findAgent(deployment).catch(ignoring("forbidden"))))
+    process.stderr.write(
+      "This does not read the backup agent's destination. For that, use --from agent or --to-time.\n",
+    );
   const plan = await planRestore(inputs);
   const target = `${scope} in namespace ${namespaceOf(deployment)}`;
   if (request.isDryRun) return showDryRun(call, inputs, plan, target);

@@ -63,6 +63,7 @@ describe.skipIf(!executablePath || !program("kubectl"))("coracle dashboard", () 
     const name = await leader();
     await page.getByRole("heading", { name: `All 3 pods are ready, and ${name} leads.` }).waitFor();
     await page.getByText("Lag").first().waitFor();
+    await page.getByText("Backups: none scheduled").waitFor();
   });
 
   it("kills the leader by click, and the crown icon moves to the new Lease holder", async () => {
