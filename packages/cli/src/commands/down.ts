@@ -57,7 +57,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
     throw error;
   }
   output.result({ ...report, deleted: names, dataDeleted: deletesData, kept }, () =>
-    [outcomeText(name, deletesData, plan), ...notes, keptText(kept)].filter(Boolean).join("\n"),
+    [outcomeText(name, namespace, deletesData, plan), ...notes, keptText(kept)].filter(Boolean).join("\n"),
   );
 }
 
@@ -116,7 +116,8 @@ async function keep(
   return [...copies, ...(await retainVolumes(call, deployment.kube, uncovered))];
 }
 
-function outcomeText(name: string, deletesData: boolean, { stored }: RemovalPlan): string {
+function outcomeText(name: string, namespace: string, deletesData: boolean, { stored }: RemovalPlan): string {
+  if (deletesData && stored.length === 0) return `${name} is down. It had no data in namespace ${namespace}.`;
   if (deletesData) return `${name} and its data are gone.`;
   if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its claims.`;
   return `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`;

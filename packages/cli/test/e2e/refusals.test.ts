@@ -174,17 +174,23 @@ metadata: {name: 1sixtech}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: signer-key-mojave-signer-0, namespace: 1sixtech}
-spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+spec: {storageClassName: absent, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 `;
 
-  it.runIf(kubectl && hasScript)("warns of the signers' keys, and on a terminal asks first", async () => {
-    const hasKey = async () => (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
-    await coracle.ok("kubectl apply -f -", { input: KEY_CLAIM });
-    const declined = await coracle.sh(`script -qec '${DOWN}' /dev/null`, { input: "no\n" });
-    expect(declined.output).toMatch(/no backup has.*export-key.*Type yes.*Nothing was deleted/s);
-    expect([declined.code, await hasKey()]).toEqual([2, true]);
-    const scripted = await coracle.sh(DOWN);
-    expect(scripted.stderr).toContain("no backup has");
-    expect([scripted.code, await hasKey()]).toEqual([0, false]);
-  });
+  it.runIf(kubectl && hasScript)(
+    "asks on a terminal, and needs --delete-keys for a key that it can't read",
+    async () => {
+      const hasKey = async () =>
+        (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
+      await coracle.ok("kubectl apply -f -", { input: KEY_CLAIM });
+      const declined = await coracle.sh(`script -qec '${DOWN}' /dev/null`, { input: "no\n" });
+      expect(declined.output).toMatch(/What would be lost.*mojave-signer-0.*Type yes.*Nothing was deleted/s);
+      expect([declined.code, await hasKey()]).toEqual([2, true]);
+      const scripted = await coracle.sh(`${DOWN} --yes --timeout 2`);
+      expect(scripted.stderr).toMatch(/could not be saved.*--delete-keys/s);
+      expect([scripted.code, await hasKey()]).toEqual([1, true]);
+      await coracle.ok(`${DOWN} --delete-keys`);
+      expect(await hasKey()).toBe(false);
+    },
+  );
 });
