@@ -172,9 +172,14 @@ kind: Namespace
 metadata: {name: 1sixtech}
 ---
 apiVersion: v1
+kind: ResourceQuota
+metadata: {name: no-pod-to-read-the-key, namespace: 1sixtech}
+spec: {hard: {pods: "0"}}
+---
+apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: signer-key-mojave-signer-0, namespace: 1sixtech}
-spec: {storageClassName: absent, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 `;
 
   it.runIf(kubectl && hasScript)(
@@ -183,10 +188,11 @@ spec: {storageClassName: absent, accessModes: [ReadWriteOnce], resources: {reque
       const hasKey = async () =>
         (await coracle.sh("kubectl get pvc -n 1sixtech signer-key-mojave-signer-0")).code === 0;
       await coracle.ok("kubectl apply -f -", { input: KEY_CLAIM });
+      await coracle.ok("kubectl wait -n 1sixtech pvc --all --for jsonpath={.status.phase}=Bound");
       const declined = await coracle.sh(`script -qec '${DOWN}' /dev/null`, { input: "no\n" });
       expect(declined.output).toMatch(/What would be lost.*mojave-signer-0.*Type yes.*Nothing was deleted/s);
       expect([declined.code, await hasKey()]).toEqual([2, true]);
-      const scripted = await coracle.sh(`${DOWN} --yes --timeout 2`);
+      const scripted = await coracle.sh(`${DOWN} --yes`);
       expect(scripted.stderr).toMatch(/could not be saved.*--delete-keys/s);
       expect([scripted.code, await hasKey()]).toEqual([1, true]);
       await coracle.ok(`${DOWN} --delete-keys`);
