@@ -1,11 +1,12 @@
 /** `coracle restore`: finds and checks the backup, shows what would be lost, asks, keeps a copy, and restores. */
-import { isPodReady } from "@coracle/kube";
+import { ifFound, isPodReady } from "@coracle/kube";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { findAgent } from "../backups/agent.ts";
 import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from "../backups/restore-plan.ts";
 import { type RestoreFlags, restoreRequestOf } from "../backups/restore-request.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { namespaceOf, podsOf } from "../deployment.ts";
+import { getCurrent, namespaceOf, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
 import { type CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { coracleCommand, quoted, targetFlags } from "../hints.ts";
@@ -90,15 +91,25 @@ async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: Re
   const losses = (plan.losses ?? []).filter(({ kind }) => kind === "keys" || !inputs.skipsBackup);
   if (plan.keepsReplaced || losses.length === 0) return { kept: [] };
   return step("Keep what is replaced", async (context) => {
-    const pods = await podsOf(deployment);
     const kept = await keepCopies(call, deployment, context, losses, {
       deletesKeys: call.options.deleteKeys === true,
-      requiresBackup: pods.length > 0 && pods.every(isPodReady),
+      requiresBackup: await isHealthy(deployment),
     });
     const folder = kept.find(({ kind }) => kind === "data")?.folder;
     if (folder === undefined) return { kept, isMissing: losses.some(({ kind }) => kind !== "keys") };
     return { kept, data: { location: folder, args: ["--from", folder] } };
   });
+}
+
+/** An interrupted restore leaves StatefulSets without replicas, while pods such as Redis or a sidecar stay ready. */
+async function isHealthy(deployment: SystemDeployment): Promise<boolean> {
+  const pods = await podsOf(deployment);
+  const sets = await Promise.all(
+    ofKind(deployment, "StatefulSet")
+      .filter(({ object }) => (object as StatefulSet).spec?.replicas !== 0)
+      .map((item) => getCurrent<StatefulSet>(deployment, item).catch(ifFound)),
+  );
+  return pods.length > 0 && pods.every(isPodReady) && sets.every((set) => set?.spec?.replicas !== 0);
 }
 
 function undoCommand(call: CommandContext, { deployment }: RestoreInputs, { args }: Replaced): string {
