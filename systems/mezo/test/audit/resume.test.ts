@@ -2,7 +2,10 @@ import { expect, it } from "vitest";
 import { resumeWithdrawals } from "../../src/audit/resume.ts";
 import { SEQUENCES_PER_SECOND } from "../../src/precompiles/assets-bridge/state.ts";
 
-it("withdrawals stay paused while payouts from before the restore may not be final", async () => {
+it.each([
+  ["the final block is older than the restore", "0x64", "Try again in 900 s"],
+  ["a payout that was mined after the restore is not final", "0x3e9", "a payout on Ethereum is not final yet"],
+])("withdrawals stay paused while %s", async (_title, timestamp, message) => {
   const zeros = [
     "blockNumber",
     "assetsLockedSequenceStart",
@@ -18,8 +21,10 @@ it("withdrawals stay paused while payouts from before the restore may not be fin
       ...Object.fromEntries(zeros.map((name) => [name, "0"])),
       assetsUnlockedSequenceStart: String(1000n * SEQUENCES_PER_SECOND),
     },
-    eth_getBlockByNumber: { number: "0x1", timestamp: "0x64", hash: `0x${"ab".repeat(32)}` },
+    eth_getLogs: [{ blockNumber: "0x2" }],
   };
-  const node = { request: async (method) => answers[method] };
-  await expect(resumeWithdrawals({ mezo: node, ethereum: node }, undefined)).rejects.toThrow("Try again in 900 s");
+  const blocks = { finalized: { number: "0x1", timestamp }, latest: { number: "0x40" } };
+  const node = { request: async (method, [tag]) => answers[method] ?? blocks[tag] };
+  const options = { mezo: node, ethereum: node, bridge: `0x${"ab".repeat(20)}` };
+  await expect(resumeWithdrawals(options, undefined)).rejects.toThrow(message);
 });
