@@ -2,7 +2,7 @@
 # Deletes the blockchain. Wallets and chains stay in their volumes for the next ./deploy.sh. --all deletes them too,
 # after it has copied the wallets to $CORACLE_HOME/kept. --all --delete-keys makes no copy.
 set -eu
-kept=${CORACLE_HOME:-$HOME/.coracle}/kept
+kept=${CORACLE_HOME:-${HOME:-.}/.coracle}/kept
 case $kept in /*) ;; *) kept=$PWD/$kept ;; esac
 cd "$(dirname "$0")"
 
@@ -73,7 +73,7 @@ save_wallets() {
     k get secret blockchain-secrets -o json --ignore-not-found >"$folder/secret.json"
     [ -s "$folder/secret.json" ] || rm "$folder/secret.json"
     sync "$folder"/* "$folder"
-    echo "The wallets are in $folder. To import: coracle restore blockchain --from $folder"
+    echo "The wallets are in $folder. To import: coracle restore blockchain --from $folder --namespace $namespace"
   fi
   trap - EXIT
 }

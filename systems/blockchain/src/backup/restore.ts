@@ -115,18 +115,27 @@ function scale({ kube, namespace }: BackupContext, set: StatefulSet, replicas: n
   return kube.patch(resources.statefulSets, nameOf(set), patch, { namespace });
 }
 
-/** Works on all at once. Rejects only when all have ended, so that no temporary pod is left. */
+/**
+ * Works on as many at once as were running: the cluster may have no room for those that are scaled away. Rejects only
+ * when these have ended, so that no temporary pod is left.
+ */
 async function onAllVolumes(
   context: BackupContext,
   members: readonly Member[],
   work: (member: Member, pod: string) => Promise<void>,
 ): Promise<void> {
-  const results = await Promise.allSettled(
-    members.map(async (member) =>
-      withVolumePod(context, await withAllClaims(context, member), (pod) => work(member, pod)),
-    ),
-  );
-  for (const result of results) if (result.status === "rejected") throw result.reason;
+  const size = Math.max(1, members.filter((member) => !isScaledAway(member)).length);
+  const queue = members.toSorted((a, b) => Number(isScaledAway(a)) - Number(isScaledAway(b)));
+  while (queue.length > 0) {
+    const results = await Promise.allSettled(
+      queue
+        .splice(0, size)
+        .map(async (member) =>
+          withVolumePod(context, await withAllClaims(context, member), (pod) => work(member, pod)),
+        ),
+    );
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+  }
 }
 
 async function addWallets(context: BackupContext, pod: string, { name }: Member, request: WalletImport) {

@@ -83,13 +83,20 @@ async function saveWallets(context: BackupContext, draft: string): Promise<reado
 /** Copies every file of every wallet volume, also those that no node uses. */
 export async function saveKeys(context: BackupContext, { folder }: { readonly folder: string }): Promise<BackupResult> {
   const members = await findMembers(context);
-  for (const claim of (await usedClaims(context)).map(nameOf).filter(isWalletClaim))
-    await copyVolume(context, holderOf(claim, members), folder, () => true);
+  const failures: string[] = [];
+  for (const claim of (await usedClaims(context)).map(nameOf).filter(isWalletClaim)) {
+    // Whoever gives up one unreadable volume must not lose the others with it.
+    await copyVolume(context, holderOf(claim, members), folder, () => true).catch((error: unknown) =>
+      failures.push(`${claim}: ${messageOf(error)}`),
+    );
+  }
   await savePassphrases(context, folder);
+  if (failures.length > 0) throw new BlockchainError("failed", failures.join("\n"));
   if (!(await readdir(folder)).some((name) => /-\d+\.wallets\.dat$/.test(name)))
     return { text: `No node has a wallet. Any other files of their wallet volumes are in ${folder}.` };
   const wallets = walletsText(await readBackup(folder));
-  return { text: `${folder} has ${wallets}. To import: coracle restore blockchain --from ${folder}` };
+  const command = `coracle restore blockchain --from ${folder} --namespace ${context.namespace}`;
+  return { text: `${folder} has ${wallets}. To import: ${command}` };
 }
 
 /** A PVC without a member, such as the shared one of an older installation, is mounted in the place of a member's. */
