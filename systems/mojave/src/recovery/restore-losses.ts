@@ -16,7 +16,7 @@ import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
 import { type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
-import { requireWholeRollup } from "./restore.ts";
+import { FIRST_POD, requireWholeRollup } from "./restore.ts";
 
 export interface RestoreFacts {
   readonly backup: {
@@ -51,7 +51,15 @@ export function restoreLosses(facts: RestoreFacts): readonly Loss[] {
     kind: "data",
     text: danger ? presentText(facts) : `${presentText(facts)} ${outcomeText(facts)}`,
   };
-  return danger ? [data, { kind: "unsafe", text: `${danger} ${FORCE_ADVICE}` }] : [data];
+  const losses = [data, ...keyLosses(facts)];
+  return danger ? [...losses, { kind: "unsafe", text: `${danger} ${FORCE_ADVICE}` }] : losses;
+}
+
+/** The first sequencer's volume keeps the keys that a backup lacks (`replaceByBackup`). The others are deleted. */
+function keyLosses({ backup, live }: RestoreFacts): readonly Loss[] {
+  const account = live?.accounts?.findLast((each) => !backup.accounts.includes(each));
+  if (!live || !account || live.id === FIRST_POD) return [];
+  return [{ kind: "keys", text: `${live.id} may have the only copy of the key of ${account}, which may hold coins.` }];
 }
 
 function presentText({ backup, live }: RestoreFacts): string {

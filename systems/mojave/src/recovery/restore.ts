@@ -9,21 +9,24 @@ import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { PassThrough } from "node:stream";
-import { type BackupContext, claimOf, type RestoreOptions, volumePodOf, waitFor } from "@coracle/backup";
+import { type BackupContext, claimOf, type RestoreOptions, readOutput, volumePodOf, waitFor } from "@coracle/backup";
 import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { FORCE_ADVICE } from "../backup/compare.ts";
 import { CONTAINER, LEASE, SEQUENCERS } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import { openBackup } from "./check.ts";
-import { remove, withPod } from "./cluster.ts";
+import { lastNumber } from "../records/names.ts";
+import { recordedLedger } from "../settlement/status.ts";
+import { type CheckedBackup, openBackup } from "./check.ts";
+import { liveStatus, remove, withPod } from "./cluster.ts";
 import { restoreCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
-const FIRST_POD = `${SEQUENCERS}-0`;
+export const FIRST_POD = `${SEQUENCERS}-0`;
 const NOT_COMPARED =
   "Blocks that came after the backup are gone.\nIt was not compared with Bitcoin: run coracle audit mojave. If Bitcoin has later blocks, signers stop once these are replaced. Then delete their PVCs signer-datadir-*, and their pods.";
 
@@ -54,7 +57,8 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
       "refused",
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
-  const { file, custody } = await openBackup(options.folder, context.log);
+  const { file, custody, ...backup } = await openBackup(options.folder, context.log);
+  const needsCatchUp = !options.isForced && (await mayLackCommitments(context, backup));
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
@@ -64,7 +68,10 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     await Promise.all(workloads.map((workload) => stop(context, workload)));
     await context.kube.create(claims, claimOf(statefulSet), { namespace: context.namespace }).catch(ignoreExisting);
     const pod = restorePodOf(context, statefulSet, options);
-    lastBlock = await withPod(context, pod, (name) => restoreVolume(context, name, file, disk));
+    lastBlock = await withPod(context, pod, async (name) => {
+      if (needsCatchUp) await requireCatchUp(context, name);
+      return restoreVolume(context, name, file, disk);
+    });
     await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);
@@ -142,6 +149,23 @@ function restorePodOf({ timeoutMs = 300_000 }: BackupContext, set: StatefulSet, 
   ];
   const containers = (pod.spec?.containers ?? []).map((each) => ({ ...each, env: [...(each.env ?? []), ...added] }));
   return { ...pod, spec: { ...pod.spec, containers } };
+}
+
+/** Only a sequencer that has got at least as far as the backup can say that no later batch is committed. */
+async function mayLackCommitments(context: BackupContext, { height, records }: CheckedBackup): Promise<boolean> {
+  if (!recordedLedger(records)) return false;
+  const live = await liveStatus(context);
+  return !live || live.height < height || live.committed > lastNumber(records, "batch");
+}
+
+/** Rejects if the pod has the image of an earlier release, which would restore the backup as it is. */
+async function requireCatchUp(context: BackupContext, name: string): Promise<void> {
+  const command = ["mojave-sequencer", "restore", "--help"];
+  if ((await readOutput(context, { name, container: CONTAINER }, command)).stdout.includes("--catch-up")) return;
+  throw new MojaveError(
+    "refused",
+    `Bitcoin may have later blocks, and the sequencers' release can't add them to a backup. Upgrade them first. ${FORCE_ADVICE}`,
+  );
 }
 
 /** Writes the backup to the first sequencer's volume, which the pod of this name has. */

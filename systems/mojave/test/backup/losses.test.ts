@@ -2,8 +2,9 @@ import { expect, it } from "vitest";
 import { findLosses } from "../../src/recovery/losses.ts";
 import { restoreLosses } from "../../src/recovery/restore-losses.ts";
 
+const [FIRST, SECOND] = [0, 1].map((ordinal) => `mojave-sequencer-deployment-${ordinal}`);
 const backup = { height: 40, accounts: ["a"], batches: 2, payouts: 1 };
-const live = { height: 91, accounts: ["a"], committed: 5, payouts: 4 };
+const live = { id: FIRST, height: 91, accounts: ["a"], committed: 5, payouts: 4 };
 const bitcoin = { committedHeight: 80, rotations: 0 };
 const kindsOf = (losses) => losses.map(({ kind }) => kind).join();
 
@@ -15,6 +16,8 @@ it("a restore names both heights, the payouts since, and the blocks that come ba
 it.each([
   ["after all disks are lost", { live: undefined }, "data"],
   ["over another rollup", { live: { ...live, accounts: ["b", "c"] } }, "data"],
+  ["while only the second sequencer answers", { live: { ...live, id: SECOND } }, "data"],
+  ["over a key that only the second sequencer has", { live: { ...live, id: SECOND, accounts: ["b"] } }, "data,keys"],
   ["that Bitcoin contradicts", { bitcoin: { ...bitcoin, obstacle: "No." } }, "data,unsafe"],
   ["that is forced past commitments", { isForced: true }, "data,unsafe"],
   ["that undoes a rotation which Bitcoin lacks", { live: { ...live, accounts: ["a", "b"] } }, "data,unsafe"],
@@ -23,8 +26,6 @@ it.each([
 ])("the kinds of losses of a restore %s", (_, facts, kinds) => {
   expect(kindsOf(restoreLosses({ backup, live, bitcoin, ...facts }))).toBe(kinds);
 });
-
-const [FIRST, SECOND] = [0, 1].map((ordinal) => `mojave-sequencer-deployment-${ordinal}`);
 
 function cluster({ inSync = [FIRST, SECOND], ready = [FIRST, SECOND], pruned = "" }) {
   const status = { conditions: [{ type: "Ready", status: "True" }], containerStatuses: [{ state: { running: {} } }] };

@@ -15,8 +15,10 @@ import {
 } from "../../src/backup/context.ts";
 import { taprootOf } from "../../src/bitcoin/keys.ts";
 import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { restore } from "../../src/recovery/restore.ts";
 import { podsOf } from "../../src/recovery/workloads.ts";
+import { encodeLedger } from "../../src/settlement/ledger.ts";
 import { damaged, MARKS, smallBackup } from "../support/backup.ts";
 import { tempDir } from "../support/temporary.ts";
 
@@ -59,6 +61,9 @@ function cluster(isSlow = true) {
     otherChainAt: "",
     /** If set, the nodes are not ready, and report this. */
     checks: undefined,
+    /** What the sequencers serve at /status, and the help of their `restore`. */
+    live: undefined,
+    help: "",
     replicas,
     objects,
     vaults: {},
@@ -99,8 +104,10 @@ function cluster(isSlow = true) {
     },
     delete: async ({ plural }, name) => objects.delete(`${plural}/${name}`),
   };
-  const pipe = async ({ name }, [program], { output }) => {
+  const pipe = async ({ name }, [program, ...args], { output }) => {
     if (world.checks && /^mojave-node-\d/.test(name)) output.write(JSON.stringify({ height: 4, checks: world.checks }));
+    else if (args.includes("--help")) output.write(world.help);
+    else if (world.live && args.at(-1).includes("/status")) output.write(JSON.stringify(world.live));
     else if (program === "node") {
       world.seen.push(name);
       output.write(name === world.otherChainAt ? "0xcd" : HASH);
@@ -132,6 +139,20 @@ it("a restore of a damaged backup stops nothing", async () => {
   const world = cluster();
   await expect(world.restore()).rejects.toThrow("Nothing was changed");
   expect(world.logged).toEqual(["checking the backup"]);
+});
+
+it("an image that can't add Bitcoin's blocks restores only if a sequencer rules out later commitments", async () => {
+  const locator = [{ height: 1, hash: "ab" }];
+  const ledger = encodeLedger({ chain: "main", confirmations: 6, locator, coins: [], minedTransactions: [] });
+  const file = join(folder, "settled");
+  writeFileSync(file, await smallBackup(`${file}-source`, [[recordNames.settlement, ledger]]));
+  for (const live of [undefined, { height: 1, committed: 0 }, { height: 9, committed: 1 }]) {
+    const world = Object.assign(cluster(false), { live });
+    await expect(world.restore(file)).rejects.toThrow("Upgrade them first");
+    expect(world.replicas()).toEqual([2, 3, 1]);
+  }
+  for (const state of [{ live: { height: 9, committed: 0 } }, { help: "--catch-up <boolean>" }])
+    expect(await Object.assign(cluster(false), state).restore(file)).toMatchObject({ height: 7 });
 });
 
 it("a restore takes a single file", async () => {
