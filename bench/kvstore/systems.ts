@@ -12,7 +12,7 @@ import { callRedis, DURABLE, startRedis } from "../parts/redis.ts";
 export const HOST = "127.0.0.1";
 const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
 /** What a pod gets with the manifest's memory limit of 1 GiB. */
-const HEAP_FLAG = "--max-old-space-size=512";
+export const HEAP_FLAG = "--max-old-space-size=512";
 
 export interface System {
   readonly name: "Valkey" | "kvstore sync" | "kvstore async" | "bare Node.js" | "bare group";
