@@ -1,4 +1,5 @@
 import { isDrillError, scaleShards, waitUntilNone } from "@coracle/drill";
+import { letArchiveCatchUp } from "../backups/catch-up.ts";
 import { connect } from "../connect.ts";
 import { ofKind, podsOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
@@ -33,7 +34,11 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
     const request = { shards, membersPerShard: members || undefined };
     const title = `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`;
     const report = await runStep(title, (log) =>
-      scaleShards({ ...target, wait: waitAndLog(timeoutMs, log) }, rule, request),
+      scaleShards(
+        { ...target, wait: waitAndLog(timeoutMs, log), beforeRemoval: () => letArchiveCatchUp(deployment, log) },
+        rule,
+        request,
+      ),
     );
     output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${targetFlags(call)}`);
   } catch (error) {

@@ -17,6 +17,8 @@ export interface ScaleContext {
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
   /** Polls `pendingReason` until it returns no more reason to wait. Rejects on a timeout. */
   wait(pendingReason: PendingReason): Promise<void>;
+  /** Called once the slots have left the shards whose pods are about to be removed. */
+  beforeRemoval?(): Promise<void>;
 }
 
 export interface ScaleRequest {
@@ -53,6 +55,7 @@ export async function scaleShards(
   await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
   await context.wait(() => laggingMember(context, rule, members, shards));
   await waitForSlotMigration(context, rule, (report) => reshardingPending(report, shards, replicas));
+  if (before.layout !== null && workload.replicas > replicas) await context.beforeRemoval?.();
   await workload.scaleTo(replicas);
   await waitFor(
     `the pods above ${statefulSet}-${replicas - 1} to end`,
