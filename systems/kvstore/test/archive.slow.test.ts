@@ -6,7 +6,10 @@ import { type LogEntry, restoreBackup, verifyBackups } from "@coracle/backup/arc
 import { eventually, tempDir, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ContentDigest } from "../src/archive/content.ts";
+import { backupSystemAt } from "../src/archive/system.ts";
 import { stageRestore } from "../src/cli/replace.ts";
+import { Client, callOnce } from "../src/client/client.ts";
+import { ProcessGroup } from "../src/testing/process-group.ts";
 import { moment, startArchive, stringsIn, systemOf } from "./support/archive.ts";
 import { Group } from "./support/group.ts";
 import { callOn, connectTo, ShardedStore } from "./support/shards.ts";
@@ -44,6 +47,44 @@ describe("without shards", () => {
     expect([await archive.stringsAt(beforeMs), await archive.stringsAt()]).toEqual([["n=1"], ["n=2"]]);
     const { checks } = await verifyBackups(archive.system, archive.options);
     expect(new Set(checks.map(({ outcome }) => outcome))).toEqual(new Set(["passed"]));
+  });
+
+  it("leaves a frozen primary for its successor, and gets no answer from it when it wakes up", async () => {
+    await using group = new ProcessGroup({ dir: await newFolder(), leaseMs: 15_000 });
+    for (const id of ["a", "b", "c"]) await group.start(id);
+    await until(async () => (await group.status())?.inSync.length === 3, "three members in sync");
+    const frozen = await group.holder();
+    const targetOf = ({ port }) => ({ host: "127.0.0.1", port, timeoutMs: 30_000 });
+    let seed = frozen;
+    await using source = await backupSystemAt(() => targetOf(seed)).connect(await newContext());
+    await using stale = await Client.open(targetOf(frozen));
+    const last = (await source.readLog(0, ORIGIN, signal)).entries.at(-1);
+
+    frozen.child.kill("SIGSTOP");
+    seed = await eventually(
+      () => group.holder(),
+      (holder) => holder && holder !== frozen,
+    );
+    await eventually(() => callOnce(targetOf(seed), "SET", "key", "value"));
+    expect(await source.readLog(0, last, signal)).toMatchObject({ hasWrites: true });
+    const answer = stale.call("ARCHIVE", "LOG", String(last.index + 1), "1");
+    frozen.child.kill("SIGCONT");
+    await expect(answer).rejects.toThrow(/MOVED|CLUSTERDOWN|TRYAGAIN|connection/);
+  });
+
+  it("changes nothing if a restore is interrupted while it sends", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    const primary = await store.primary(0);
+    await callOn(primary, "SET", "key", "old");
+    await using archive = await startArchive(store);
+    const toTimeMs = await moment();
+    await callOn(primary, "SET", "key", "new");
+    await archive.flush();
+    const interrupt = new AbortController();
+    const log = (line: string) => line.startsWith("Sending") && interrupt.abort();
+    const restoring = restoreBackup(archive.system, { ...archive.options, toTimeMs, log, signal: interrupt.signal });
+    await expect(restoring).rejects.toThrow("Nothing was changed");
+    expect(String(await callOn(primary, "GET", "key"))).toBe("new");
   });
 
   it("replays a restore that was half sent at the base backup", async () => {

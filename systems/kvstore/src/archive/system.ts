@@ -1,5 +1,5 @@
 /** kvstore's part in scheduled backups and point-in-time recovery. `@coracle/backup` does the rest. */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { BackupSystem } from "@coracle/backup/archive";
 import { restore } from "../cli/restore.ts";
 import { withProgress } from "../cli/restore-progress.ts";
@@ -40,7 +40,8 @@ export const backupSystemAt = (seed: Seed): BackupSystem => ({
     if (!isDryRun) log("Sending the keys to kvstore.");
     // A safety copy in this pod would be deleted with the scratch folder. What is replaced stays in the archive.
     const options = { target, path: folder, from: "latest", replace: true, shard, isDryRun, safetyDir: false } as const;
-    return describeRestore(await withProgress(log, (progress) => restore({ ...options, progress })));
+    const result = await withProgress(log, (progress) => restore({ ...options, progress }), signal);
+    return describeRestore({ ...result, file: basename(result.file) });
   },
 });
 

@@ -8,12 +8,19 @@ export class RestoreProgress {
   step = "reading and checking the backup";
   #sentBytes = 0;
   #sending = 0;
+  readonly #signal: AbortSignal | undefined;
+
+  /** Once the signal is aborted, no further part is sent. */
+  constructor(signal?: AbortSignal) {
+    this.#signal = signal;
+  }
 
   /** Wraps `send`, to count what it sends. Several shards may be sending at once. */
   counted(send: ReplaceOptions["send"]): ReplaceOptions["send"] {
     return async (sendPart, maxBytes) => {
       this.#sending++;
       await send((word, words) => {
+        this.#signal?.throwIfAborted();
         for (const { length } of words) this.#sentBytes += length;
         this.step = `sending the keys, ${Math.floor(this.#sentBytes / MIB)} MiB so far`;
         return sendPart(word, words);
@@ -27,8 +34,9 @@ export class RestoreProgress {
 export async function withProgress<T>(
   write: (line: string) => void,
   run: (progress: RestoreProgress) => Promise<T>,
+  signal?: AbortSignal,
 ): Promise<T> {
-  const progress = new RestoreProgress();
+  const progress = new RestoreProgress(signal);
   const timer = setInterval(() => write(`progress: ${progress.step}`), REPORT_EVERY_MS);
   try {
     return await run(progress);
