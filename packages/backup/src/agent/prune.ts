@@ -1,8 +1,7 @@
 /** Deletes what retention has expired. The catalogue's objects go first, so that a crash leaves only unlisted data. */
-import type { Access } from "../catalogue/load.ts";
+import { type Access, isAbsent } from "../catalogue/load.ts";
 import type { Expired } from "../catalogue/retention.ts";
 import type { Catalogue } from "../catalogue/types.ts";
-import { isBackupError } from "../errors.ts";
 import {
   baseFolder,
   eventsFolder,
@@ -14,7 +13,6 @@ import {
   spanId,
   spanKey,
 } from "../format/names.ts";
-import { collect } from "../prefetch.ts";
 import { DAY_MS } from "../units.ts";
 
 /** Until then, files without a manifest may belong to a base backup that another process is taking. */
@@ -57,17 +55,6 @@ async function sweepSpans(access: Access, { root, branches }: Catalogue, cutoffM
     const span = parseSpan(name);
     if (!span || listed.has(spanId(span)) || span.fromMs >= cutoffMs) continue;
     if (await isAbsent(access, spanKey(root, span))) await deleteFolder(access, spanFolder(root, span));
-  }
-}
-
-/** The object may have been written since the catalogue was read. */
-async function isAbsent({ destination, signal }: Access, key: string): Promise<boolean> {
-  try {
-    await collect(destination.get(key, signal));
-    return false;
-  } catch (error) {
-    if (isBackupError(error, "missing")) return true;
-    throw error;
   }
 }
 

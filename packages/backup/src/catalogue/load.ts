@@ -88,3 +88,14 @@ export async function listSegments({ destination, signal }: Access, root: string
     return name ? { ...name, ...object, epoch: span.epoch } : [];
   });
 }
+
+/** The object may have been written since the catalogue was read. */
+export async function isAbsent({ destination, signal }: Access, key: string): Promise<boolean> {
+  try {
+    await collect(destination.get(key, signal));
+    return false;
+  } catch (error) {
+    if (isBackupError(error, "missing")) return true;
+    throw error;
+  }
+}

@@ -2,14 +2,13 @@
 import { type Route, routesOf } from "../catalogue/coverage.ts";
 import { type Access, loadCatalogues } from "../catalogue/load.ts";
 import { type Plan, planRecovery, type RecoveryTarget } from "../catalogue/plan.ts";
-import { contains } from "../catalogue/ranges.ts";
 import { BackupError } from "../errors.ts";
-import { manifestKey, parseBaseName } from "../format/names.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
 import { fillFolder } from "./folder.ts";
 import { checkKey, type HistoryAccess, HistoryReader } from "./history.ts";
+import { checkNoUnlistedLog, findUnlistedBases } from "./unlisted.ts";
 
 export interface ArchiveOptions extends Access, RecoveryTarget, ScratchOptions {
   /** age private keys, for encrypted backups. */
@@ -45,6 +44,7 @@ export async function prepareRecovery(system: BackupSystem, options: ArchiveOpti
   if (catalogues.length === 0)
     throw new BackupError("missing", `There are no backups of ${system.name} at ${destination.url}.`);
   const plan = planRecovery(catalogues, options, Date.now());
+  if (options.toTimeMs === undefined) await checkNoUnlistedLog(plan, options);
   for (const [{ base }] of plan.routes) await checkKey(base, identities);
   return { system, options, plan, access: { destination, signal, identities, log, root: plan.catalogue.root } };
 }
@@ -94,7 +94,7 @@ export async function fetchBackup(
 ): Promise<FetchResult> {
   const recovery = await prepareRecovery(system, options);
   const { plan, access } = recovery;
-  const warnings = [...plan.warnings, ...(await findUnlistedBases(recovery))];
+  const warnings = [...plan.warnings, ...(await findUnlistedBases(plan, options))];
   let routes = plan.routes.map(([best]) => best);
   access.log(`Rebuilding store ${plan.catalogue.store} as of ${formatTime(plan.timeMs)}.`);
   for (;;) {
@@ -110,17 +110,6 @@ export async function fetchBackup(
       routes = routes.map((route) => (route === error.route ? older : route));
     }
   }
-}
-
-/** A lost manifest looks like an unfinished backup. Either way, the operator may have expected that backup. */
-async function findUnlistedBases({ plan: { catalogue, timeMs }, options }: Recovery): Promise<string[]> {
-  const missed = { fromMs: timeMs + 1, toMs: options.toTimeMs ?? Infinity };
-  const names = await options.destination.folders(`${catalogue.root}bases/`, options.signal);
-  return names
-    .flatMap((name) => parseBaseName(name) ?? [])
-    .filter((base) => contains(missed, base.startedAtMs) && !catalogue.bases.some(({ id }) => id === base.id))
-    .slice(-1)
-    .map((base) => `A later backup is unfinished, or its manifest ${manifestKey(catalogue.root, base)} is missing.`);
 }
 
 function olderRoute({ catalogue, routes }: Plan, error: RouteError): Route {

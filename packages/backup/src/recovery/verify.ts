@@ -9,6 +9,7 @@ import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
 import { type ArchiveOptions, checked, prepareRecovery, type Recovery, rebuild } from "./fetch.ts";
 import { checkKey, HistoryReader } from "./history.ts";
+import { findUnlistedBases } from "./unlisted.ts";
 
 export interface VerifyCheck {
   /** Null for a check of the whole store. */
@@ -35,6 +36,8 @@ export async function verifyBackups(system: BackupSystem, options: ArchiveOption
   const checks = catalogue.unreadableBases.map(
     ({ shard, error }): VerifyCheck => ({ shard, outcome: "failed", text: error.message }),
   );
+  for (const text of await findUnlistedBases(recovery.plan, options))
+    checks.push({ shard: null, outcome: "skipped", text });
   for (const [route] of routes.filter(([{ base }]) => base.shard === (options.shard ?? base.shard))) {
     checks.push(await checkBase(recovery, route));
     if (route.base.hasLog) checks.push(await checkReplay(recovery, route.base));

@@ -78,20 +78,24 @@ describe("the newest moment", () => {
     const world = await archived(false);
     const key = world.keys(/\.base$/)[1];
     world.objects.delete(key);
-    expect((await restoreBackup(world.store.system, { destination: world.destination })).text).toContain(key);
+    for (const run of [restoreBackup, verifyBackups])
+      expect((await run(world.store.system, { destination: world.destination })).text).toContain(key);
   });
 
-  test("a span that is missing from the catalogue does not silently shorten the log", async () => {
+  test.each([
+    [-2, "a"],
+    [-1, "ab"],
+  ])("span %i missing from the catalogue does not silently shorten the log", async (at, before) => {
     const world = new World();
     world.start();
     for (const value of "abc") {
       await world.write(value);
       world.store.shard().epoch++;
     }
-    world.objects.delete(world.keys(/\.span$/).at(-2));
+    world.objects.delete(world.keys(/\.span$/).at(at));
     const error = await failure(world.restore());
     expect(error.code).toBe("missing");
-    expect(await world.restore({ toTimeMs: advisedTime(error) })).toBe("a");
+    expect(await world.restore({ toTimeMs: advisedTime(error) })).toBe(before);
   });
 
   test("a shard that has long been dead does not silently roll the others back", async () => {
