@@ -4,6 +4,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
+import type { ProvenRequest } from "../http/request-proof.ts";
 import { type HttpResponse, responseError } from "./http-response.ts";
 import type { Session } from "./session.ts";
 
@@ -112,7 +113,7 @@ async function send(
   { method = "GET", path, body }: HttpRequest,
   token?: string,
 ): Promise<IncomingMessage> {
-  const proof = await proofOf(target, method, path);
+  const proof = await proofOf(target, { method, path, body });
   const tls = tlsOf(target);
   const url = urlOf(endpoint, tls !== undefined);
   const startRequest = url.protocol === "https:" ? httpsRequest : httpRequest;
@@ -148,10 +149,10 @@ async function send(
   });
 }
 
-async function proofOf({ secretFile }: Target, method: string, path: string): Promise<Record<string, string>> {
+async function proofOf({ secretFile }: Target, request: ProvenRequest): Promise<Record<string, string>> {
   if (secretFile === undefined) return {};
   const { proofHeader, secretsIn } = await import("../http/request-proof.ts");
-  return proofHeader(secretsIn(secretFile), { method, path }, Date.now());
+  return proofHeader(secretsIn(secretFile), request, Date.now());
 }
 
 function tlsOf({ ca, caFile }: Target): ConnectionOptions | undefined {

@@ -2,6 +2,7 @@
 import { access, constants, mkdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
+import { isatty } from "node:tty";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import type { Target } from "./client.ts";
 
@@ -15,8 +16,21 @@ export const KEEP_OPTIONS = [
   ["--no-backup", "don't save the store before all keys go"],
 ] as const;
 
-/** Resolves with the file, which it also names on standard error. */
-export async function keepReplaced(target: Target, { backupDir }: KeepOptions): Promise<string> {
+/** The user may not take snapshots, or no folder can be written to. Trying again would not help. */
+const NEVER_POSSIBLE = new Set<string | undefined>([
+  "permission-denied",
+  "EROFS",
+  "EACCES",
+  "EPERM",
+  "ENOENT",
+  "ENOTDIR",
+]);
+
+/**
+ * Resolves with the file, which it also names on standard error. A script that has not asked for a copy, and can never
+ * have one, goes on with a warning: earlier versions took none.
+ */
+export async function keepReplaced(target: Target, { backupDir }: KeepOptions): Promise<string | undefined> {
   const folder = backupDir ?? (await defaultFolder());
   const file = resolve(folder, `whitewater-replaced-${new Date().toISOString().replaceAll(/[-:.]/g, "")}.db`);
   try {
@@ -24,6 +38,10 @@ export async function keepReplaced(target: Target, { backupDir }: KeepOptions): 
     await (await import("./snapshot.ts")).save(target, file);
   } catch (cause) {
     if (systemCode(cause) === "unreachable") throw cause;
+    if (backupDir === undefined && !isatty(0) && NEVER_POSSIBLE.has(systemCode(cause))) {
+      process.stderr.write(`Going on without a copy of the present keys: ${messageOf(cause)}\n`);
+      return undefined;
+    }
     const advice = "Name another folder with --backup-dir, or do without a copy with --no-backup.";
     throw new WhitewaterError("refused", `The present keys can't be saved first: ${messageOf(cause)}. ${advice}`, {
       cause,

@@ -57,7 +57,7 @@ export interface RestoreSettings {
   /** Reads the whole file and asks the cluster, but sends nothing. */
   readonly isDryRun?: boolean | undefined;
   /** Called before the upload if the store was ever written to. Saves it, and resolves with the file. */
-  readonly keepReplaced?: (() => Promise<string>) | undefined;
+  readonly keepReplaced?: (() => Promise<string | undefined>) | undefined;
   /** Gets a line for each step, and for each 16 MiB that the members have taken. */
   readonly log?: ((line: string) => void) | undefined;
 }

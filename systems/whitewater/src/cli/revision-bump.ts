@@ -15,12 +15,17 @@ export type RevisionBump = number | "auto";
 
 /** Leaves room for 10^14 writes. */
 const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1e14;
+/** For a clock that is behind the backup's revision, because it is wrong or was so at an earlier restore. */
+const FALLBACK_BUMP = 1e9;
 
 export function bumpedTotals(totals: Draft<Totals>, bump: RevisionBump, nowMs: number): Draft<Totals> {
   const { revision: before = 1 } = totals;
   // A watch that is up to date waits for the next revision, so that one must be compacted too.
-  const revision = bump === "auto" ? Math.max(before + 2, nowMs * 1000) : before + bump;
-  if (revision > MAX_REVISION)
-    throw new WhitewaterError("usage", `--bump-revision would raise the revision above ${MAX_REVISION}.`);
+  const automatic = nowMs * 1000 >= before + 2 ? nowMs * 1000 : before + FALLBACK_BUMP;
+  const revision = bump === "auto" ? automatic : before + bump;
+  if (revision > MAX_REVISION) {
+    const cause = bump === "auto" ? `The clock, which says ${new Date(nowMs).toISOString()},` : "--bump-revision";
+    throw new WhitewaterError("usage", `${cause} would raise the revision above ${MAX_REVISION}.`);
+  }
   return { ...totals, revision, compactRevision: revision, hasBeenCompacted: true };
 }

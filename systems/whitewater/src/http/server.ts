@@ -11,7 +11,7 @@ import { isAllowed } from "./allowed-names.ts";
 import { type RouteRequest, readBody } from "./call.ts";
 import { contextForCaller, type HttpContext } from "./context.ts";
 import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
-import { hasProof } from "./request-proof.ts";
+import { provenCall } from "./request-proof.ts";
 import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
 import { findRoute, type Route } from "./routes.ts";
 import { trackSockets } from "./sockets.ts";
@@ -177,9 +177,9 @@ class Listener implements HttpServer {
     const run = async () => {
       if (route.isForPeers && !call.isPeer) return notAPeer();
       const token = tokenIn((name) => [request.headers[name]].flat()[0]);
-      const isMember = route.takesProof && context.secrets && hasProof(context.secrets, call, Date.now());
-      const caller = isMember ? "member" : { token, commonName: undefined, address: call.address };
-      return route.run(await contextForCaller(context, route.access, caller), call);
+      const proven = route.takesProof && context.secrets && provenCall(context.secrets, call, Date.now());
+      const caller = proven ? "member" : { token, commonName: undefined, address: call.address };
+      return route.run(await contextForCaller(context, route.access, caller), proven || call);
     };
     await write(response, await run().catch(errorResponse));
     // Discard a body that nobody has read, or it would be taken for the next request.
