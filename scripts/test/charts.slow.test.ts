@@ -54,6 +54,7 @@ describe.runIf(helm)("the Helm chart of", () => {
     const found = byName(await rendered(system, "shop", "--set", values));
     const agent = `${system}-backup-agent`;
     expect(found[`ConfigMap ${agent}`].data).toEqual({ BACKUP_URL: "file:///nfs", BACKUP_RECIPIENTS: "age1a,age1b" });
+    expect(found[`ConfigMap ${agent}`].metadata.annotations).toEqual({ "coracle.dev/backup-claim": "nas" });
     const { volumes, containers, tolerations } = found[`Deployment ${agent}`].spec.template.spec;
     expect(volumes).toContainEqual({ name: "destination", persistentVolumeClaim: { claimName: "nas" } });
     expect(containers[0].volumeMounts).toContainEqual({ name: "destination", mountPath: "/nfs" });

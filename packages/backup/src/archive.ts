@@ -13,6 +13,7 @@ export type { Chunks, Destination, StoredObject } from "./destination/types.ts";
 export { isDestinationUrl, parseDestination } from "./destination/url.ts";
 export { generateKeyFile, parseIdentities, parseRecipients } from "./encryption.ts";
 export { type FolderBackups, folderBackupSystem } from "./folder-system.ts";
+export { countBytes } from "./progress.ts";
 export { type ArchiveOptions, type FetchResult, fetchBackup } from "./recovery/fetch.ts";
 export { type RestoreBackupOptions, type RestoreResult, restoreBackup } from "./recovery/restore.ts";
 export { unpackBackup } from "./recovery/stream.ts";

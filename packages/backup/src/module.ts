@@ -14,7 +14,7 @@ export interface BackupContext {
   pipe(
     pod: { readonly name: string; readonly container: string },
     command: readonly string[],
-    streams: { readonly input?: Readable; readonly output: Writable },
+    streams: { readonly input?: Readable; readonly output: Writable; readonly onStderr?: (chunk: Buffer) => void },
   ): Promise<{
     readonly code: number;
     readonly stderr: string;

@@ -1,6 +1,7 @@
 /** Builds the command line from the table of commands. */
 import { packageVersion } from "@coracle/base/cli";
 import { Command } from "commander";
+import { removeAbandonedScratch } from "./backups/scratch.ts";
 import { commands } from "./commands/commands.ts";
 import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { coracleHome } from "./home.ts";
@@ -56,6 +57,8 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
     const context = options.context as string | undefined;
     const namespace = namespaceOption(options.namespace) ?? (context === undefined ? shellNamespace() : undefined);
     const output = createOutput(options.json === true);
-    await definition.run({ home: coracleHome(), context, namespace, options, output }, args);
+    const home = coracleHome();
+    await removeAbandonedScratch(home);
+    await definition.run({ home, context, namespace, options, output }, args);
   });
 }

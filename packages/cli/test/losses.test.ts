@@ -1,8 +1,10 @@
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { KubeError } from "@coracle/kube";
 import { expect, it } from "vitest";
 import { findLosses } from "../src/losses/find.ts";
 import { keepCopies } from "../src/losses/keep.ts";
+import { retainVolumes } from "../src/losses/retain.ts";
 import { tempDir } from "./temp-dir.ts";
 
 const context = { namespace: "shop" };
@@ -36,4 +38,17 @@ it("only --delete-keys goes on if the keys can't be saved", async () => {
   const { keep } = await serviceWith(failing("saveKeys"));
   await expect(keep({ skipsBackup: true })).rejects.toThrow(/no pod.*Nothing was changed.*--delete-keys/s);
   expect(await keep({ deletesKeys: true })).toEqual([]);
+});
+
+it("a volume with the last copy stops a user who may not patch it, unless it is retained already", async () => {
+  const claim = { namespace: "shop", object: { metadata: { name: "data" }, spec: { volumeName: "v" } } };
+  const retain = (persistentVolumeReclaimPolicy: string) => {
+    const kube = {
+      patch: () => Promise.reject(new KubeError("forbidden", "no")),
+      get: async () => ({ spec: { persistentVolumeReclaimPolicy } }),
+    };
+    return retainVolumes({ home: { dir: tempDir() }, context: "c" }, kube, [claim], { isLastCopy: true });
+  };
+  await expect(retain("Delete")).rejects.toThrow(/nothing was deleted.*--no-backup/);
+  expect(await retain("Retain")).toMatchObject([{ kind: "volumes" }]);
 });

@@ -29,6 +29,11 @@ kind: ConfigMap
 metadata:
   name: ${name}
   namespace: {{ toJson .Release.Namespace }}
+  {{- with .Values.backup.existingClaim }}
+  annotations:
+    # coracle down spares this PVC, and coracle up mounts it again.
+    coracle.dev/backup-claim: {{ quote . }}
+  {{- end }}
 data:
   BACKUP_URL: {{ toJson .Values.backup.url }}
   {{- with .Values.backup.schedule }}

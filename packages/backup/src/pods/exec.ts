@@ -22,6 +22,8 @@ export interface PodExec {
   readonly input?: Readable | undefined;
   /** Is ended with the command. */
   readonly output: Writable;
+  /** Gets stderr as it comes. The result has it too. */
+  readonly onStderr?: ((chunk: Buffer) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -56,7 +58,10 @@ export async function execWithStreams(
     const data = message.subarray(1);
     if (data.length === 0 || status !== "") return;
     if (message[0] === CHANNEL.stdout && !output.write(data)) socket.pause();
-    if (message[0] === CHANNEL.stderr) stderr = Buffer.concat([stderr, data]).subarray(-MAX_STDERR_BYTES);
+    if (message[0] === CHANNEL.stderr) {
+      stderr = Buffer.concat([stderr, data]).subarray(-MAX_STDERR_BYTES);
+      exec.onStderr?.(data);
+    }
     if (message[0] !== CHANNEL.status) return;
     status = data.toString();
     socket.terminate();

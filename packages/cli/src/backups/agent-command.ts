@@ -2,12 +2,15 @@
 import { createInterface } from "node:readline";
 import { PassThrough, type Readable } from "node:stream";
 import type { BackupContext } from "@coracle/backup";
-import { type FetchResult, unpackBackup } from "@coracle/backup/archive";
+import { countBytes, type FetchResult, unpackBackup } from "@coracle/backup/archive";
 import { nameOf } from "@coracle/kube";
 import { CliError } from "../errors.ts";
 import { type Agent, readyPodOf } from "./agent.ts";
 import type { Selection } from "./archive.ts";
 import { asSeenHere, urlOf } from "./settings.ts";
+
+/** The exit code if the container or the connection has ended. */
+const KILLED = 137;
 
 export interface AgentCall extends Selection {
   readonly agent: Agent;
@@ -18,32 +21,50 @@ export interface AgentCall extends Selection {
 /** Logs the progress, and resolves with the result. That of a failed verification counts as a result. */
 export async function runInAgent<T>(call: AgentCall, ...args: readonly string[]): Promise<T> {
   const { output, failure } = await start(call, [...args, "--json"]);
-  let result: object | undefined;
-  for await (const each of createInterface({ input: output })) {
-    const line = asSeenHere(call.agent.settings, each);
-    if (/^\{.*\}$/.test(line)) result = JSON.parse(line);
-    else call.context.log(line);
-  }
+  const result = await readReport(call, output);
   const error = await failure;
   if (result === undefined) throw error ?? new CliError("The backup agent gave no result.");
-  if ("error" in result) throw new CliError((result.error as Error).message);
+  if (result.error) throw new CliError(result.error.message);
   return result as T;
 }
 
-/** The agent rebuilds the backup, and it is copied into `folder`. */
+/** The agent rebuilds the backup, and it is copied into `folder`. Its report comes on stderr. */
 export async function fetchFromAgent(call: AgentCall, folder: string): Promise<FetchResult> {
-  const { output, failure } = await start(call, ["fetch", "--out", "-"]);
+  const stderr = new PassThrough();
+  const { output, failure } = await start(call, ["fetch", "--out", "-", "--json"], stderr);
+  const report = readReport(call, stderr).catch(() => undefined);
   try {
-    return await unpackBackup(output.iterator({ destroyOnReturn: false }), folder).finally(() => output.resume());
+    return await unpackBackup(withProgress(call, output), folder).finally(() => output.resume());
   } catch (error) {
     // If the command failed, a truncated stream is only the symptom.
-    throw (await failure) ?? error;
+    const reported = (await report)?.error;
+    throw reported ? new CliError(reported.message) : ((await failure) ?? error);
   }
+}
+
+async function* withProgress({ context }: AgentCall, output: Readable): AsyncGenerator<Buffer> {
+  const count = countBytes((sum) => context.log(`copying from the agent, ${sum} so far`));
+  for await (const chunk of output.iterator({ destroyOnReturn: false })) {
+    count(chunk.length);
+    yield chunk;
+  }
+}
+
+/** Logs the lines before the result, which is a line of JSON. */
+async function readReport({ agent, context }: AgentCall, input: Readable) {
+  let result: { readonly error?: { readonly message: string } } | undefined;
+  for await (const each of createInterface({ input })) {
+    const line = asSeenHere(agent.settings, each);
+    if (/^\{.*\}$/.test(line)) result = JSON.parse(line);
+    else if (result === undefined) context.log(line);
+  }
+  return result;
 }
 
 async function start(
   { agent, context, signal, ...selection }: AgentCall,
   args: readonly string[],
+  errorOutput?: PassThrough,
 ): Promise<{ output: Readable; failure: Promise<Error | undefined> }> {
   const pod = await readyPodOf(agent).catch((cause: Error) => {
     const advice = `Its backups can be read without it: --from '${urlOf(agent.settings)}'`;
@@ -55,8 +76,16 @@ async function start(
   const output = new PassThrough();
   const command = [agent.deployment.system.program as string, "backups", ...args, ...flagsOf(selection)];
   const failure = context
-    .pipe({ name: nameOf(pod), container: "agent" }, command, { input, output })
+    .pipe({ name: nameOf(pod), container: "agent" }, command, {
+      input,
+      output,
+      onStderr: (chunk) => errorOutput?.write(chunk),
+    })
     .then(({ code, stderr }) => {
+      if (code === KILLED)
+        return new CliError(
+          `The outcome of backups ${args[0]} in ${nameOf(pod)} is unknown. It was killed, for example for lack of memory or disk, or the connection broke and it may go on.`,
+        );
       const reason = asSeenHere(agent.settings, stderr.trim());
       return code === 0
         ? undefined
@@ -66,6 +95,7 @@ async function start(
     .finally(() => {
       input.end();
       output.end();
+      errorOutput?.end();
     });
   return { output, failure };
 }

@@ -1,13 +1,8 @@
 /** Reads a destination from this machine, without a cluster. */
-import { rmSync } from "node:fs";
-import { mkdir, mkdtemp } from "node:fs/promises";
-import { constants } from "node:os";
-import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type BackupSystem, parseIdentities } from "@coracle/backup/archive";
 import { readText } from "@coracle/base/text";
 import { CliError, usageError } from "../errors.ts";
-import type { Home } from "../home.ts";
 import { timeoutOption } from "../options.ts";
 import type { System } from "../systems.ts";
 
@@ -57,19 +52,4 @@ export async function withinTimeout<T>(
     if (!signal.aborted) throw cause;
     throw new CliError(`The step did not end within ${timeoutMs / 1000} s (--timeout). ${outcome}`, { cause });
   });
-}
-
-const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-
-/**
- * A private folder that is removed when the command ends, also by a signal: it holds decrypted data. It is in the home
- * folder, since /tmp is often too small.
- */
-export async function scratchFolder({ dir }: Pick<Home, "dir">): Promise<string> {
-  const parent = join(dir, "scratch");
-  await mkdir(parent, { recursive: true, mode: 0o700 });
-  const folder = await mkdtemp(join(parent, "restore-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
-  for (const signal of STOP_SIGNALS) process.on(signal, () => process.exit(128 + constants.signals[signal]));
-  return folder;
 }

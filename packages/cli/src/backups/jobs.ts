@@ -4,9 +4,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { BackupContext } from "@coracle/backup";
 import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
+import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
 import { CliError } from "../errors.ts";
 import { ignoring, readLog, trueCondition } from "../objects.ts";
 import type { System } from "../systems.ts";
+import { whyNotReady } from "../why-not-ready.ts";
 
 export const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");
@@ -18,27 +20,66 @@ const PROGRESS = /^progress: (.*)\n?/gm;
 
 /** How long a job stays if the command that made it was interrupted. */
 const TTL_SECONDS = 600;
+/** Replaces the CronJob's deadline, which would kill a large restore. It equals the largest `--timeout`. */
+const DEADLINE_SECONDS = 86_400;
+/** Images have no shell, and that of an earlier release has no command for this. */
+const LIST_FILES = `console.log(JSON.stringify(require("node:fs").readdirSync(process.argv[1]).sort()))`;
 
 type BackupTask = { readonly verb: "backup" } | { readonly verb: "restore"; readonly from: string };
 
-/** `flags` are added to the program's arguments. */
-export async function runBackupJob(context: BackupContext, system: System, task: BackupTask, flags: readonly string[]) {
-  const { kube, namespace, timeoutMs = 600_000 } = context;
-  const rule = system.restore as NonNullable<System["restore"]>;
-  const cronJob = await kube.get(cronJobs, rule.cronJob, { namespace });
-  const job = jobFrom(cronJob, task.verb, (own) => [
-    ...(task.verb === "backup" ? own : [...rule.args, "--from", task.from]),
-    ...flags,
-  ]);
-  const name = nameOf(await kube.create(jobs, job, { namespace }));
-  context.log(`job/${name}`);
-  const log = await outcomeOf(context, name, timeoutMs).finally(() =>
-    deleteFinished(context, rule.cronJob, name).catch((error: Error) =>
-      context.log(`job/${name} stays: ${error.message}`),
-    ),
-  );
+type RestoreRule = NonNullable<System["restore"]>;
+
+/**
+ * `flags` are added to the program's arguments. The context's timeout is for the pod to start. After that, the data takes
+ * as long as it needs, unless there is a `limitMs`.
+ */
+export async function runBackupJob(
+  context: BackupContext,
+  system: System,
+  task: BackupTask,
+  flags: readonly string[],
+  limitMs?: number,
+) {
+  const rule = system.restore as RestoreRule;
+  const change: ContainerChange = ({ args: own = [] }) => {
+    const args = [...(task.verb === "backup" ? own : [...rule.args, "--from", task.from]), ...flags];
+    return args.length > 0 ? { args } : {};
+  };
+  const log = await runJob(context, rule, task.verb, change, limitMs);
   const title = task.verb === "backup" ? `Back up ${system.name}` : `Restore ${system.name} from ${task.from}`;
   return { system: system.name, title, ...task, log, text: log };
+}
+
+/** The names of kvstore's backups on the CronJob's PVC, which only a pod can read. They are not checked. */
+export async function listByJob(context: BackupContext, rule: RestoreRule): Promise<string[]> {
+  const change: ContainerChange = ({ volumeMounts }, { volumes }) => {
+    const volume = volumes?.find(({ persistentVolumeClaim }) => persistentVolumeClaim);
+    const mount = volumeMounts?.find(({ name }) => name === volume?.name);
+    if (!mount) throw new CliError(`cronjob/${rule.cronJob} mounts no PVC.`);
+    return { command: ["node", "-e", LIST_FILES], args: [mount.mountPath] };
+  };
+  const log = await runJob(context, rule, "list", change, context.timeoutMs);
+  const [line] = /^\[.*\]$/m.exec(log) ?? [];
+  if (!line) throw new CliError(`The job printed no list. ${log}`);
+  return (JSON.parse(line) as string[]).filter((name) => name.endsWith(".kvbackup"));
+}
+
+type ContainerChange = (container: Container, pod: PodSpec) => Partial<Container>;
+
+async function runJob(
+  context: BackupContext,
+  { cronJob }: RestoreRule,
+  verb: string,
+  change: ContainerChange,
+  limitMs = Infinity,
+): Promise<string> {
+  const { kube, namespace, log } = context;
+  const job = jobFrom(await kube.get(cronJobs, cronJob, { namespace }), verb, change);
+  const name = nameOf(await kube.create(jobs, job, { namespace }));
+  log(`job/${name}`);
+  return outcomeOf(context, name, limitMs).finally(() =>
+    deleteFinished(context, cronJob, name).catch((error: Error) => log(`job/${name} stays: ${error.message}`)),
+  );
 }
 
 /** Even a finished pod keeps its PVC from being deleted. Jobs without a TTL were left by an earlier release. */
@@ -54,12 +95,11 @@ async function deleteFinished({ kube, namespace }: BackupContext, cronJob: strin
 }
 
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */
-function jobFrom({ metadata, spec }: CronJob, verb: string, argsOf: (own: readonly string[]) => string[]): Job {
+function jobFrom({ metadata, spec }: CronJob, verb: string, change: ContainerChange): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;
   const [container, ...others] = pod?.containers ?? [];
   if (!pod || !container) throw new CliError(`cronjob/${metadata?.name} has no container.`);
-  const args = argsOf(container.args ?? []);
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -67,13 +107,14 @@ function jobFrom({ metadata, spec }: CronJob, verb: string, argsOf: (own: readon
     spec: {
       ...rest,
       backoffLimit: 0,
+      activeDeadlineSeconds: DEADLINE_SECONDS,
       ttlSecondsAfterFinished: TTL_SECONDS,
       template: {
         metadata: { labels: { ...template?.metadata?.labels } },
         spec: {
           ...pod,
           restartPolicy: "Never",
-          containers: [{ ...container, ...(args.length > 0 && { args }) }, ...others],
+          containers: [{ ...container, ...change(container, pod) }, ...others],
         },
       },
     },
@@ -81,8 +122,10 @@ function jobFrom({ metadata, spec }: CronJob, verb: string, argsOf: (own: readon
 }
 
 /** Resolves with the job's output. Rejects with the output if the job failed. */
-async function outcomeOf({ kube, namespace, log }: BackupContext, name: string, timeoutMs: number): Promise<string> {
-  const deadline = performance.now() + timeoutMs;
+async function outcomeOf(context: BackupContext, name: string, limitMs: number): Promise<string> {
+  const { kube, namespace, log, timeoutMs = 600_000 } = context;
+  const startedAt = performance.now();
+  let hasStarted = false;
   const output = async (): Promise<string> => (await logOf(kube, namespace, name)).replace(PROGRESS, "").trim();
   let shown: string | undefined;
   for (let polls = 0; ; polls++) {
@@ -90,9 +133,14 @@ async function outcomeOf({ kube, namespace, log }: BackupContext, name: string, 
     if (trueCondition(job, "Complete")) return output();
     const failed = trueCondition(job, "Failed");
     if (failed) throw new CliError(`job/${name} failed: ${failed.message ?? failed.reason}\n${await output()}`);
-    if (performance.now() > deadline)
+    const waitedMs = performance.now() - startedAt;
+    if (!hasStarted && waitedMs > timeoutMs) {
+      await requireStarted(context, name, timeoutMs);
+      hasStarted = true;
+    }
+    if (waitedMs > limitMs)
       throw new CliError(
-        `job/${name} did not end within ${timeoutMs / 1000} s. It goes on: kubectl logs -n ${namespace} job/${name}`,
+        `job/${name} did not end within ${limitMs / 1000} s. It goes on: kubectl logs -n ${namespace} job/${name}`,
       );
     if (polls % POLLS_PER_READ === 0) {
       const latest = [...(await logOf(kube, namespace, name).catch(() => "")).matchAll(PROGRESS)].at(-1)?.[1];
@@ -101,6 +149,15 @@ async function outcomeOf({ kube, namespace, log }: BackupContext, name: string, 
     }
     await delay(POLL_MS);
   }
+}
+
+/** Deletes a job that has not begun. It could otherwise replace the data hours later, when nobody expects that. */
+async function requireStarted({ kube, namespace }: BackupContext, job: string, timeoutMs: number): Promise<void> {
+  const [pod] = (await kube.list(resources.pods, { namespace, labelSelector: `job-name=${job}` })).items;
+  if (pod && pod.status?.phase !== "Pending") return;
+  await kube.delete(jobs, job, { namespace, propagation: "Background" });
+  const reason = pod ? `its pod ${whyNotReady(pod) ?? "is pending"}` : "it has no pod";
+  throw new CliError(`job/${job} did not start within ${timeoutMs / 1000} s, and is deleted: ${reason}`);
 }
 
 async function logOf(kube: KubeClient, namespace: string, job: string): Promise<string> {

@@ -9,10 +9,11 @@ import type { ClusterRef } from "../hints.ts";
 import { findLosses } from "../losses/find.ts";
 import { type Agent, askAgent, findAgent } from "./agent.ts";
 import { fetchFromAgent, runInAgent } from "./agent-command.ts";
-import { backupSystemOf, type Selection, scratchFolder, withinTimeout } from "./archive.ts";
+import { backupSystemOf, type Selection, withinTimeout } from "./archive.ts";
 import { findLocalBackup } from "./folders.ts";
 import { runBackupJob } from "./jobs.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
+import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
 
 /** Runs part of a command under a title, below which its progress is shown. */
@@ -170,7 +171,8 @@ async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
     ...(isForced ? ["--force"] : []),
     ...(isDryRun ? ["--dry-run"] : []),
   ];
-  const runJob = (context: BackupContext) => runBackupJob(context, deployment.system, { verb: "restore", from }, flags);
+  const runJob = (context: BackupContext) =>
+    runBackupJob(context, deployment.system, { verb: "restore", from }, flags, inputs.timeoutMs);
   return {
     name: from,
     keepsReplaced: true,

@@ -4,7 +4,7 @@ import type { CommandDefinition, CommandOption } from "./types.ts";
 
 const timeout: CommandOption = {
   flags: "--timeout <seconds>",
-  description: "how long each step may take (default 600 for pods and Jobs, and no limit for a destination)",
+  description: "how long each step may take (default 600 for pods to start, and no limit for copying data)",
 };
 const store: CommandOption = {
   flags: "--store <id>",

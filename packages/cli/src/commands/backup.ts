@@ -50,8 +50,8 @@ async function save(call: CommandContext, system: System, context: BackupContext
   const { out, keys } = call.options;
   const allowMissingSlots = call.options.allowMissingSlots === true;
   const module = system.restore && out === undefined ? undefined : await backupModuleOf(system);
-  if (!module)
-    return runBackupJob(context, system, { verb: "backup" }, allowMissingSlots ? ["--allow-missing-slots"] : []);
+  const flags = allowMissingSlots ? ["--allow-missing-slots"] : [];
+  if (!module) return runBackupJob(context, system, { verb: "backup" }, flags, transferTimeout(call.options.timeout));
   const parent = typeof out === "string" ? resolve(out) : backupsDir(call.home);
   const saved = await module.save(context, { parent, withKeys: keys !== false, allowMissingSlots });
   await recordOrigin(parent, saved, await originOf(call, context.namespace));

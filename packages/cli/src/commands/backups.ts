@@ -11,22 +11,18 @@ import { defined } from "@coracle/base";
 import { columns } from "@coracle/base/cli";
 import { findAgent } from "../backups/agent.ts";
 import { runInAgent } from "../backups/agent-command.ts";
-import {
-  backupSystemOf,
-  readIdentities,
-  type Selection,
-  scratchFolder,
-  transferTimeout,
-  withinTimeout,
-} from "../backups/archive.ts";
+import { backupSystemOf, readIdentities, type Selection, transferTimeout, withinTimeout } from "../backups/archive.ts";
 import { backupsDir, backupsIn, type LocalBackup } from "../backups/folders.ts";
+import { listByJob } from "../backups/jobs.ts";
+import { scratchFolder } from "../backups/scratch.ts";
 import { urlOf } from "../backups/settings.ts";
 import { connect } from "../connect.ts";
 import { runningDaemon } from "../daemon-record.ts";
 import { namespaceOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { targetFlags } from "../hints.ts";
+import { ignoring } from "../objects.ts";
+import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, stepsOf } from "./backup-steps.ts";
@@ -48,8 +44,8 @@ export async function backups(call: CommandContext, [name = ""]: readonly string
   const system = await findSystemWithBackups(name);
   if (backupKey !== undefined && verb === "list")
     throw usageError("--backup-key is for --verify. Listing backups needs no key.");
-  if (from !== "agent" && targetFlags(call) !== "")
-    throw usageError(`--from reads the destination without a cluster, so leave out${targetFlags(call)}.`);
+  if (from !== "agent" && (options.context ?? options.namespace) !== undefined)
+    throw usageError("--from reads the destination without a cluster, so leave out --context and --namespace.");
   const selection = defined({ store, identities: await readIdentities(backupKey) });
   const answer = await withinTimeout(transferTimeout(options.timeout), (signal) => {
     const query: Query = { ...selection, verb, signal };
@@ -58,17 +54,36 @@ export async function backups(call: CommandContext, [name = ""]: readonly string
   if ("isOk" in answer && !answer.isOk) process.exitCode = 1;
   if (verb === "verify" || options.from !== undefined) return output.result(answer, () => answer.text);
   const [local, kept] = [await backupsIn(backupsDir(home), system), await backupsIn(join(home.dir, "kept"), system)];
+  const volume = await readVolume(call, system).catch((error: Error) => ({ problem: error.message }));
   const sections = [
     answer.text,
+    ...(volume ? [volumeText(volume)] : []),
     ...sectionOf("On this machine", local),
     ...sectionOf("Kept before a restore or a deletion", kept),
-    ...(system.restore
-      ? [
-          `Backups on the CronJob's PVC are not listed. To check the newest: coracle restore ${name}${targetFlags(call)} --dry-run`,
-        ]
-      : []),
   ];
-  output.result({ system: name, ...answer, local, kept }, () => sections.join("\n\n"));
+  output.result({ system: name, ...answer, volume, local, kept }, () => sections.join("\n\n"));
+}
+
+type VolumeListing = { readonly names: readonly string[] } | { readonly problem: string };
+
+/** Undefined without a CronJob. The wait is short, because the rest of the listing may be needed urgently. */
+async function readVolume(call: CommandContext, system: System): Promise<VolumeListing | undefined> {
+  const { restore, bin } = system;
+  if (!restore || (call.context === undefined && !(await runningDaemon(call.home)))) return undefined;
+  if (bin === undefined) return { problem: `only ${system.name} itself knows their names.` };
+  using kube = await connect(call);
+  const step = stepsOf(call, await findDeployment(kube, system));
+  const timeoutMs = timeoutOption(call.options.timeout, 30);
+  const names = await step("Read the CronJob's PVC", (context) =>
+    listByJob({ ...context, timeoutMs }, restore).catch(ignoring("not-found")),
+  );
+  return names && { names };
+}
+
+function volumeText(volume: VolumeListing): string {
+  if ("problem" in volume) return `The backups on the CronJob's PVC can't be listed: ${volume.problem}`;
+  if (volume.names.length === 0) return "The CronJob's PVC has no backups.";
+  return ["On the CronJob's PVC", ...volume.names].join("\n  ");
 }
 
 function sectionOf(title: string, folders: readonly LocalBackup[]): string[] {

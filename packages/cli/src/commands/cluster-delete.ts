@@ -17,7 +17,9 @@ export async function clusterDelete({ home, output, options }: CommandContext): 
   }
   const kept = await deleteCluster(home, keepOptions);
   output.result({ deleted: true, kept }, () =>
-    `The cluster, its objects and its volumes are gone.\n${keptText(kept)}`.trim(),
+    kept.length === 0
+      ? "The cluster, its objects and its volumes are gone."
+      : `The cluster is deleted.\n${keptText(kept)}`,
   );
 }
 

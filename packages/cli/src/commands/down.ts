@@ -1,10 +1,11 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
 import type { BackupContext, Loss } from "@coracle/backup";
+import { isPodReady } from "@coracle/kube";
 import { backupContextOf, withLog } from "../backup-context.ts";
 import { removeAgent } from "../backups/install.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { itemName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
+import { itemName, namespaceOf, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
 import { existingGeneratedObjects } from "../generated-manifests.ts";
 import { findLosses, genericLosses, lossesText, refuseUnsafe } from "../losses/find.ts";
@@ -57,7 +58,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
     throw error;
   }
   output.result({ ...report, deleted: names, dataDeleted: deletesData, kept }, () =>
-    [outcomeText(name, namespace, deletesData, plan), ...notes, keptText(kept)].filter(Boolean).join("\n"),
+    [outcomeText(name, namespace, deletesData, plan, kept), ...notes, keptText(kept)].filter(Boolean).join("\n"),
   );
 }
 
@@ -104,20 +105,33 @@ async function keep(
 ): Promise<readonly Kept[]> {
   const options = keepOptionsOf(call.options);
   const skipsBackup = options.skipsBackup === true || deployment.system.backup === undefined;
-  const copies = await keepCopies(call, deployment, context, losses, { ...options, skipsBackup });
+  const copies = await keepCopies(call, deployment, context, losses, {
+    ...options,
+    skipsBackup,
+    allowMissingSlots: false,
+  });
   if (options.skipsBackup) return copies;
   const isSaved = copies.some(({ kind }) => kind === "data");
+  // A member that is down may be ahead of the one that was backed up.
+  const isCovered = isSaved && (await podsOf(deployment)).every(isPodReady);
   const ofCronJobs = ofKind(deployment, "CronJob").flatMap(usedBy);
   const uncovered = stored
-    .filter((item) => !isSaved || (isClaim(item) && ofCronJobs.includes(itemName(item))))
+    .filter((item) => !isCovered || (isClaim(item) && ofCronJobs.includes(itemName(item))))
     .filter(({ object }) => object.kind !== "Secret" || !options.deletesKeys)
     // A volume from the manifests goes with them, by its own reclaim policy.
     .filter((item) => !toDelete.map(itemName).includes(`persistentvolume/${volumeOf(item)}`));
-  return [...copies, ...(await retainVolumes(call, deployment.kube, uncovered))];
+  return [...copies, ...(await retainVolumes(call, deployment.kube, uncovered, { isLastCopy: !isSaved }))];
 }
 
-function outcomeText(name: string, namespace: string, deletesData: boolean, { stored }: RemovalPlan): string {
+function outcomeText(
+  name: string,
+  namespace: string,
+  deletesData: boolean,
+  { stored }: RemovalPlan,
+  kept: readonly Kept[],
+): string {
   if (deletesData && stored.length === 0) return `${name} is down. It had no data in namespace ${namespace}.`;
+  if (deletesData && kept.length > 0) return `${name} is deleted, except for what follows.`;
   if (deletesData) return `${name} and its data are gone.`;
   if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its claims.`;
   return `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`;

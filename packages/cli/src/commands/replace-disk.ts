@@ -88,7 +88,8 @@ async function keep(
   if (options.skipsBackup) return keys;
   const { items } = await inventoryOf(context.kube, context.namespace);
   const stored = items.filter((item) => isClaim(item) && claims.includes(nameOf(item.object)));
-  return [...keys, ...(await retainVolumes(call, context.kube, stored))];
+  const isLastCopy = losses.some(({ kind }) => kind !== "keys");
+  return [...keys, ...(await retainVolumes(call, context.kube, stored, { isLastCopy }))];
 }
 
 async function replace(context: BackupContext, { pod, claims }: Disk): Promise<void> {

@@ -1,7 +1,7 @@
 /** Makes a destructive command undoable: saves what `findLosses` has found, before it goes. */
 import { readdir, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import type { BackupContext, Loss } from "@coracle/backup";
+import type { BackupContext, Loss, SaveOptions } from "@coracle/backup";
 import { syncPath } from "@coracle/base/files";
 import { backupModuleOf } from "../backup-context.ts";
 import type { SystemDeployment } from "../deployment.ts";
@@ -24,6 +24,8 @@ export interface KeepOptions {
   readonly deletesKeys?: boolean;
   /** Rejects if the data can't be saved. By default that is a warning, since the system may be broken. */
   readonly requiresBackup?: boolean;
+  /** Whether a copy that lacks a shard will do. Default: true, since a restore may be what brings that shard back. */
+  readonly allowMissingSlots?: boolean;
 }
 
 export const keepOptionsOf = (options: Readonly<Record<string, unknown>>): KeepOptions => ({
@@ -37,7 +39,7 @@ export async function keepCopies(
   deployment: SystemDeployment,
   context: BackupContext,
   losses: readonly Loss[],
-  { skipsBackup, deletesKeys, requiresBackup }: KeepOptions = {},
+  { skipsBackup, deletesKeys, requiresBackup, allowMissingSlots = true }: KeepOptions = {},
 ): Promise<readonly Kept[]> {
   const { name } = deployment.system;
   const kept: Kept[] = [];
@@ -50,7 +52,7 @@ export async function keepCopies(
   }
   try {
     if (!skipsBackup && losses.some(({ kind }) => kind !== "keys"))
-      kept.push(await keepData(clusterRef, deployment, context, !deletesKeys));
+      kept.push(await keepData(clusterRef, deployment, context, { withKeys: !deletesKeys, allowMissingSlots }));
   } catch (cause) {
     const problem = `The present data of ${name} could not be backed up: ${(cause as Error).message}`;
     if (requiresBackup)
@@ -82,12 +84,12 @@ async function keepData(
   clusterRef: ClusterRef,
   { system }: SystemDeployment,
   context: BackupContext,
-  withKeys: boolean,
+  options: Omit<SaveOptions, "parent">,
 ): Promise<Kept> {
   const module = await backupModuleOf(system);
   if (!module) throw new CliError("it has no backup module");
   const parent = await openKeptDir(clusterRef.home);
-  const saved = await module.save(context, { parent, withKeys, allowMissingSlots: true });
+  const saved = await module.save(context, { ...options, parent });
   if (!("folder" in saved) || typeof saved.folder !== "string")
     return { kind: "data", folder: parent, text: saved.text };
   const folder = resolve(parent, saved.folder);

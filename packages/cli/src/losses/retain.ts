@@ -4,6 +4,7 @@ import { replaceFile } from "@coracle/base/files";
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import type { DeployedObject } from "../deployment.ts";
+import { CliError } from "../errors.ts";
 import { type ClusterRef, kubectlCommand, quoted } from "../hints.ts";
 import { ignoring, persistentVolumes } from "../objects.ts";
 import type { Kept } from "./keep.ts";
@@ -18,23 +19,27 @@ export const volumeOf = ({ object }: DeployedObject): string | undefined =>
 
 /**
  * `stored` has the PVCs, and the Secrets and ConfigMaps that their data needs. All are written to a file that brings
- * them back. A user who may not change volumes gets a warning.
+ * them back. If the user may not change a volume, that is a warning, but with `isLastCopy` it rejects.
  */
 export async function retainVolumes(
   clusterRef: ClusterRef,
   kube: KubeClient,
   stored: readonly DeployedObject[],
+  { isLastCopy }: { readonly isLastCopy: boolean },
 ): Promise<Kept[]> {
   const retained: DeployedObject[] = [];
   for (const item of stored) {
     const volume = volumeOf(item);
     if (volume === undefined) continue;
-    if (await kube.patch(persistentVolumes, volume, policy("Retain")).catch(ignoring("forbidden", "not-found")))
-      retained.push(item);
-    else
-      process.stderr.write(
-        `The volume of ${nameOf(item.object)} is not retained: it is gone, or you may not patch it.\n`,
+    const outcome = await retain(kube, volume).catch(ignoring("not-found"));
+    if (outcome === "retained") retained.push(item);
+    if (outcome !== "forbidden") continue;
+    const problem = `The volume of ${nameOf(item.object)} can't be retained: you may not patch persistentvolume/${volume}.`;
+    if (isLastCopy)
+      throw new CliError(
+        `${problem}\nIt may have the last copy, so nothing was deleted. To go on without a copy, add --no-backup`,
       );
+    process.stderr.write(`${problem}\n`);
   }
   if (!retained[0]) return [];
   const folder = await createKeptFolder(clusterRef.home, `volumes-${retained[0].namespace}`);
@@ -50,6 +55,13 @@ export async function retainVolumes(
   ].join("\n");
   await replaceFile(join(folder, "README"), `${text}\n`);
   return [{ kind: "volumes", folder, text }];
+}
+
+async function retain(kube: KubeClient, volume: string): Promise<"retained" | "forbidden"> {
+  const current =
+    (await kube.patch(persistentVolumes, volume, policy("Retain")).catch(ignoring("forbidden"))) ??
+    (await kube.get(persistentVolumes, volume).catch(ignoring("forbidden")));
+  return current?.spec?.persistentVolumeReclaimPolicy === "Retain" ? "retained" : "forbidden";
 }
 
 function listOf(stored: readonly DeployedObject[]): string {

@@ -56,7 +56,7 @@ async function planWithoutData({ kube, items }: SystemDeployment, namespace: str
 async function planWithData(deployment: SystemDeployment, namespace: string): Promise<RemovalPlan> {
   const { kube, items } = deployment;
   const inventory = await inventoryOf(kube, namespace);
-  const destination = await destinationClaimOf(deployment);
+  const destination = await destinationClaimOf(deployment).catch(ignoring("forbidden"));
   const isDestination = (item: DeployedObject): boolean => isClaim(item) && nameOf(item.object) === destination;
   const found = inventory.items.filter((item) => !isOfAgent(deployment, item));
   const own = found.filter((item) => isOwn(deployment, item) && !isDestination(item));

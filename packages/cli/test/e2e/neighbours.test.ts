@@ -25,6 +25,7 @@ describe.runIf(program("kubectl"))("kvstore in the namespaces kvstore and shop",
       `cp $KUBECONFIG ${coracle.home}/shop; ${inShop} kubectl config set-context coracle --namespace shop`,
     );
     await coracle.ok(`${inShop} coracle backup kvstore --context coracle`);
+    expect(await coracle.ok("coracle backups kvstore -n shop")).toMatch(/CronJob's PVC\n {2}kvstore-.*kvbackup/);
     for (const namespace of ["kvstore", "shop"]) await client(namespace, "put owner later");
     await coracle.ok(`${inShop} coracle restore kvstore --context coracle --yes`);
     expect([await read("kvstore"), await read("shop")]).toEqual(["later", "shop"]);

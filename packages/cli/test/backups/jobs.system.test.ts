@@ -1,5 +1,9 @@
-import { expect, it } from "vitest";
-import { runBackupJob } from "../../src/backups/jobs.ts";
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it, vi } from "vitest";
+import { listByJob, runBackupJob } from "../../src/backups/jobs.ts";
+import { tempDir } from "../temp-dir.ts";
 
 const system = { name: "kvstore", restore: { cronJob: "c", args: ["restore", "/backup"] } };
 const spec = { jobTemplate: { spec: { template: { spec: { containers: [{ args: ["backup", "/backup"] }] } } } } };
@@ -42,4 +46,44 @@ it("shows a job's progress, leaves that out of its result, and deletes only fini
   });
   expect(shown).toEqual(["job/j", "sending"]);
   expect(deleted).toEqual(["j", "left-over"]);
+});
+
+it.each([
+  ["Running", undefined, /7 keys/, 0],
+  ["Running", 0, /It goes on/, 0],
+  ["Pending", undefined, /did not start/, 1],
+])("after the timeout, a job that is %s with the limit %s gives %s", async (phase, limitMs, outcome, deletions) => {
+  const answers = [{ spec }, {}, { status: complete }];
+  const kube = {
+    get: async () => answers.shift(),
+    create: async () => ({ metadata: { name: "j" } }),
+    list: async () => ({ items: [{ status: { phase } }] }),
+    delete: vi.fn(),
+    logs: async () => [Buffer.from("7 keys")],
+  };
+  const run = runBackupJob({ kube, log() {}, timeoutMs: 0 }, system, { verb: "restore", from: "a" }, [], limitMs);
+  expect(await run.then(({ text }) => text, String)).toMatch(outcome);
+  expect(kube.delete).toHaveBeenCalledTimes(deletions);
+});
+
+it("lists the complete backups on the CronJob's PVC", async () => {
+  const mountPath = tempDir();
+  for (const name of ["a.kvbackup", "a.kvbackup.sha256", "b.kvbackup.partial"])
+    writeFileSync(join(mountPath, name), "");
+  const pod = {
+    containers: [{ volumeMounts: [{ name: "b", mountPath }] }],
+    volumes: [{ name: "b", persistentVolumeClaim: {} }],
+  };
+  const printed = [];
+  const kube = {
+    get: async () => ({ spec: { jobTemplate: { spec: { template: { spec: pod } } } }, status: complete }),
+    async create(_, job) {
+      const [{ command, args }] = job.spec.template.spec.containers;
+      printed.push(execFileSync(process.execPath, [...command.slice(1), ...args]));
+      return job;
+    },
+    list: async () => ({ items: [{}] }),
+    logs: async () => printed,
+  };
+  expect(await listByJob({ kube, log() {} }, system.restore)).toEqual(["a.kvbackup"]);
 });
