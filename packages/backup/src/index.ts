@@ -10,6 +10,7 @@ export type {
   BackupResult,
   DestructiveAction,
   Loss,
+  Restart,
   RestoreOptions,
   SaveOptions,
 } from "./module.ts";

@@ -67,12 +67,22 @@ export interface Loss {
   readonly text: string;
 }
 
+/** Members whose data is lost must start empty before they can take a restore. */
+export interface Restart {
+  readonly losses: readonly Loss[];
+  /** May delete PVCs, so check the backup first. */
+  run(context: BackupContext): Promise<void>;
+}
+
 export interface BackupModule {
   /** Creates the backup as a folder in `parent`; see `saveFolder`. */
   save(context: BackupContext, options: SaveOptions): Promise<BackupResult>;
   restore(context: BackupContext, options: RestoreOptions): Promise<BackupResult>;
-  /** Before a restore that runs inside the cluster: waits for the pods, and restarts members whose data is lost. */
-  prepareRestore?(context: BackupContext, options: Pick<RestoreOptions, "shard" | "isForced">): Promise<void>;
+  /** Before a restore that runs inside the cluster: waits for the pods, and changes nothing. Undefined if they can take it. */
+  planRestart?(
+    context: BackupContext,
+    options: Pick<RestoreOptions, "shard" | "isForced">,
+  ): Promise<Restart | undefined>;
   /**
    * What would be lost? Changes nothing, and answers also if pods are down or gone: what it can't see counts as lost. For
    * a restore, it rejects if the backup fails its checks.

@@ -6,9 +6,8 @@ import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { type BackupContext, type BackupModule, type Loss, type RestoreOptions, saveFolder } from "@coracle/backup";
 import { backup, describeBackup } from "./cli/backup.ts";
-import { checkBackup, findBackup } from "./cli/backup-file.ts";
-import { checkDumps } from "./cli/from-redis.ts";
-import { restore as restoreFile } from "./cli/restore.ts";
+import { findBackup } from "./cli/backup-file.ts";
+import { checkSource, restore as restoreFile } from "./cli/restore.ts";
 import { withProgress } from "./cli/restore-progress.ts";
 import { describeRestore } from "./cli/restore-report.ts";
 import type { RestoreScope } from "./cli/shards/restore-plan.ts";
@@ -18,7 +17,6 @@ import { lossesOfDeletingAll, lossesOfDeletingPods } from "./operator/deletion.t
 import { findLostShards, lossesOfReviving, reviveLostShards } from "./operator/lost-shards.ts";
 import { findShards, readyPods } from "./operator/store-pods.ts";
 import { withTunnel } from "./operator/tunnel.ts";
-import { isDump } from "./rdb/files.ts";
 import { humanBytes } from "./server/info/fields.ts";
 
 export { backupSystem } from "./archive/system.ts";
@@ -45,10 +43,15 @@ export const save: BackupModule["save"] = async (context, { parent, allowMissing
 };
 
 /** A ready pod knows its primary. So a healthy store's restore in a Job needs no right to port-forwards or Secrets. */
-export const prepareRestore: NonNullable<BackupModule["prepareRestore"]> = async (context, scope) => {
+export const planRestart: NonNullable<BackupModule["planRestart"]> = async (context, scope) => {
   const [shards, ready] = await Promise.all([findShards(context), readyPods(context)]);
-  if (shards.every(({ members }) => members.some((pod) => ready.includes(pod)))) return;
-  await withTunnel(context, (target) => reviveLostShards(context, target, scope));
+  if (shards.every(({ members }) => members.some((pod) => ready.includes(pod)))) return undefined;
+  const lost = await withTunnel(context, (target) => findLostShards(context, target, scope));
+  if (lost.length === 0) return undefined;
+  return {
+    losses: lossesOfReviving(lost),
+    run: (later) => withTunnel(later, (target) => reviveLostShards(later, target, scope)),
+  };
 };
 
 /** Keeps no copy of what it replaces, and may delete PVCs before it reads the file. Call `findLosses` first. */
@@ -76,8 +79,7 @@ async function lossesOfRestore(
   const lost = await findLostShards(context, target, options);
   if (lost.length > 0) {
     // A dry run needs every primary.
-    if (await isDump(path)) await checkDumps([path]);
-    else await checkBackup(path, { allowsOneShard: shard !== undefined });
+    await checkSource({ path, from: "latest", shard });
     const intact = (await findShards(context)).filter(
       (each) => each.shard === (shard ?? each.shard) && !lost.some((one) => one.shard === each.shard),
     );

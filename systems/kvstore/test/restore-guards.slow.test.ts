@@ -1,11 +1,11 @@
 /** What keeps a backup, a restore or a drill from losing keys. */
-import { readdir } from "node:fs/promises";
+import { readdir, truncate } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { eventually, until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { listBackups } from "../src/cli/backup-file.ts";
-import { restore } from "../src/cli/restore.ts";
+import { checkSource, restore } from "../src/cli/restore.ts";
 import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { RestoreProgress } from "../src/cli/restore-progress.ts";
 import { describeRestore } from "../src/cli/restore-report.ts";
@@ -60,6 +60,15 @@ it.each(["kvstore", "rdb"] as const)(
     expect((await restore(options)).verified).toBe(10);
   },
 );
+
+it.each(["kvstore", "rdb"] as const)("a backup (%s) can be checked without a store", async (format) => {
+  const { dir, path } = await backUpAndFlush(format);
+  const source = { path: dir, from: basename(path) };
+  expect(await checkSource(source)).toEqual({ file: path, keys: 10 });
+  await expect(checkSource({ ...source, from: "typo" })).rejects.toThrow("has no backup typo");
+  await truncate(path, 100);
+  await expect(checkSource(source)).rejects.toThrow("cut short");
+});
 
 it("a restore waits until the store takes writes", async () => {
   const options = await backUpAndFlush();

@@ -1,6 +1,6 @@
 /** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
 import { basename, join } from "node:path";
-import type { BackupContext, BackupModule, BackupResult, Loss } from "@coracle/backup";
+import type { BackupContext, BackupModule, BackupResult, Loss, Restart } from "@coracle/backup";
 import { type FetchResult, fetchBackup, openDestination, type RestoreResult } from "@coracle/backup/archive";
 import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
@@ -16,8 +16,8 @@ import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
 import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
 
-/** Runs part of a command under a title, below which its progress is shown. */
-export type RunStep = <T>(title: string, run: (context: BackupContext) => Promise<T>) => Promise<T>;
+/** Runs part of a command under a title, below which its progress is shown. Without one, only the progress is. */
+export type RunStep = <T>(title: string | undefined, run: (context: BackupContext) => Promise<T>) => Promise<T>;
 
 export interface RestoreInputs extends RestoreRequest {
   readonly clusterRef: ClusterRef;
@@ -113,9 +113,9 @@ async function planWithAgent(inputs: RestoreInputs): Promise<RestorePlan> {
       `${deployment.system.name} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
     );
   const selection = await withOwnStore(agent, inputs.selection);
-  // Only the module knows --only and --force.
-  if ((await backupSystemOf(deployment.system)).load && only === undefined && !isForced)
-    return planInPod({ ...inputs, selection }, agent);
+  // Only the module knows --only and --force, and can restart members between the backup's check and its load.
+  const mayLoadInPod = (await backupSystemOf(deployment.system)).load && only === undefined && !isForced;
+  if (mayLoadInPod && !(await planRestart(inputs))) return planInPod({ ...inputs, selection }, agent);
   return planRebuilt(inputs, urlOf(agent.settings), (context, { folder, signal }) =>
     fetchFromAgent({ ...selection, agent, context, signal }, folder),
   );
@@ -148,7 +148,6 @@ async function planInPod(inputs: RestoreInputs, agent: Agent): Promise<RestorePl
     losses: [{ kind: "data", text: `All that ${scope} holds now is replaced.` }],
     keepsReplaced,
     async run(context) {
-      await prepare(inputs, context);
       const args = ["restore", "--yes", ...(keepsReplaced ? [] : ["--no-backup"])];
       const load = (signal: AbortSignal) =>
         runInAgent<RestoreResult>({ ...selection, agent, context, signal }, ...args);
@@ -169,16 +168,19 @@ async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
   const flags = [
     ...(selection.shard === undefined ? [] : ["--shard", String(selection.shard)]),
     ...(isForced ? ["--force"] : []),
-    ...(isDryRun ? ["--dry-run"] : []),
   ];
-  const runJob = (context: BackupContext) =>
-    runBackupJob(context, deployment.system, { verb: "restore", from }, flags, inputs.timeoutMs);
+  const runJob = (context: BackupContext, ...more: string[]) =>
+    runBackupJob(context, deployment.system, { verb: "restore", from }, [...flags, ...more], inputs.timeoutMs);
+  const restart = await planRestart(inputs);
+  // A dry run needs every primary.
+  const check = (context: BackupContext) => runJob(context, restart ? "--check" : "--dry-run");
   return {
     name: from,
     keepsReplaced: true,
-    findings: isDryRun ? [(await step(CHECK_TITLE, runJob)).text] : [],
+    findings: isDryRun || restart ? [(await step(CHECK_TITLE, check)).text] : [],
+    ...(restart && restart.losses.length > 0 && { losses: restart.losses }),
     async run(context) {
-      await prepare(inputs, context);
+      await restart?.run(context);
       const result = await runJob(context);
       const [, file] = /^What was there before: (.+)$/m.exec(result.text) ?? [];
       return { result, ...(file && { replaced: { location: "the backup volume", args: ["--from", basename(file)] } }) };
@@ -186,6 +188,7 @@ async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
   };
 }
 
-async function prepare({ deployment, selection, isForced }: RestoreInputs, context: BackupContext): Promise<void> {
-  await (await backupModuleOf(deployment.system))?.prepareRestore?.(context, { shard: selection.shard, isForced });
+async function planRestart({ deployment, step, selection, isForced }: RestoreInputs): Promise<Restart | undefined> {
+  const module = await backupModuleOf(deployment.system);
+  return step(undefined, async (context) => module?.planRestart?.(context, { shard: selection.shard, isForced }));
 }

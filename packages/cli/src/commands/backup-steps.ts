@@ -36,6 +36,9 @@ export async function requireInstalled(clusterRef: ClusterRef, deployment: Syste
 
 export function stepsOf(call: CommandContext, deployment: SystemDeployment): RunStep {
   const timeoutMs = timeoutOption(call.options.timeout, 600);
-  return (title, run) =>
-    runStep(title, async (log) => run(await backupContextOf(call, deployment, { log, timeoutMs })));
+  return (title, run) => {
+    const runWith = async (log: (line: string) => void) =>
+      run(await backupContextOf(call, deployment, { log, timeoutMs }));
+    return title === undefined ? runWith((line) => process.stderr.write(`${line}\n`)) : runStep(title, runWith);
+  };
 }

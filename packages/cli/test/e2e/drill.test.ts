@@ -216,7 +216,8 @@ describe("coracle backup and restore kvstore", () => {
     await kvstore("put a kept");
     const names = (await readdir(await volume())).filter((name) => /^kvstore-.*kvbackup$/.test(name)).sort();
     const file = await open(join(await volume(), names.at(-1) as string), "r+");
-    await file.write(Buffer.from("?"), 0, 1, 60);
+    // In the header: what is at a later offset depends on the keys that other tests have left.
+    await file.write(Buffer.from("?"), 0, 1, 12);
     await file.close();
     const refused = await coracle.sh(`coracle restore kvstore --from ${names.at(-1)} --yes`);
     expect(refused.code).toBe(1);

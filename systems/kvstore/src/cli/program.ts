@@ -5,7 +5,7 @@ import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "..
 import { VERSION } from "../server/version.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { withProgress } from "./restore-progress.ts";
-import { describeRestore } from "./restore-report.ts";
+import { describeChecked, describeRestore } from "./restore-report.ts";
 import { readLayout } from "./shards/layout.ts";
 
 interface GlobalOptions extends TlsFlags {
@@ -149,6 +149,7 @@ interface RestoreFlags extends SourceTlsFlags {
   readonly skipUnsupported?: boolean;
   readonly dataDir?: string;
   readonly shard?: number;
+  readonly check?: boolean;
   readonly dryRun?: boolean;
   readonly force?: boolean;
   readonly wait?: number;
@@ -173,6 +174,7 @@ function addRestore(command: Command): void {
       "replace all present keys at the end, in one step per shard; a copy of them is saved beside the backup",
     )
     .option("--shard <n>", "restore only this shard, with the slots that it owns or has lost", parseWhole)
+    .option("--check", "only check the backup, which needs no store")
     .option("--dry-run", "make all checks and say what would be replaced, but change nothing in the store")
     .option("--force", "go on although keys will be evicted or may be missing")
     .option(
@@ -197,6 +199,10 @@ function addRestore(command: Command): void {
         waitMs,
         ...scope,
       };
+      if (flags.check) {
+        const facts = await (await import("./restore.ts")).checkSource(source);
+        return print(flags.json ? JSON.stringify(facts) : describeChecked(facts));
+      }
       const result = await withProgress(
         (line) => void process.stderr.write(`${line}\n`),
         async (progress) =>

@@ -30,8 +30,11 @@ export function describeRestore(result: RestoreResult): string {
   return [...lines, leftOut, ...risks, ...notes].filter(Boolean).join("\n");
 }
 
+export const describeChecked = ({ file, keys }: SourceFacts): string =>
+  `${file}: ${keys} keys in it, and it passes its checks`;
+
 const plannedLines = ({ file, keys, keysBefore, shard, lostSlots = 0 }: RestoreResult) => [
-  `${file}: ${keys} keys in it, and it passes its checks`,
+  describeChecked({ file, keys }),
   `It would replace the ${keysBefore} keys of ${shard === undefined ? "the store" : `shard ${shard}`}. Nothing was changed.`,
   lostSlots > 0 && `${lostSlots} lost slots would be served again.`,
 ];

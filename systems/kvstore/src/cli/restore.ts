@@ -11,7 +11,7 @@ import { RestoreProgress } from "./restore-progress.ts";
 import { describeRestore, type RestoreOutcome, type RestoreResult } from "./restore-report.ts";
 import { evictionRisks, missingSlotsRisks, refuseRisks } from "./restore-risks.ts";
 import { countKeysOf, type PausedShard, replaceInShards, resumeWriters, withMovesPaused } from "./restore-shards.ts";
-import { backupSource, dumpsSource, type RestoreSource } from "./restore-source.ts";
+import { backupSource, dumpsSource, type RestoreSource, type SourceFacts } from "./restore-source.ts";
 import { onceAvailable } from "./restore-wait.ts";
 import { allSettledOrThrow, readLayout } from "./shards/layout.ts";
 import type { RestoreScope } from "./shards/restore-plan.ts";
@@ -57,6 +57,16 @@ export async function restore(given: RestoreOptions): Promise<RestoreResult> {
   // An old copy that can't be removed must not make the restore look failed.
   if (result.replaced) await pruneSafetyCopies(result.replaced, result.file).catch(() => {});
   return result;
+}
+
+/** The checks that need no store. */
+export async function checkSource(options: Omit<RestoreOptions, "target" | "replace">): Promise<SourceFacts> {
+  const { path, from, shard, skipsUnsupported } = options;
+  const dumps = await findDumps(options);
+  const { file, keys } = dumps
+    ? { ...(await checkDumps(dumps, { skipsUnsupported })), file: dumps.join(", ") }
+    : await checkBackup(await findBackup(path, from), { allowsOneShard: shard !== undefined });
+  return { file, keys };
 }
 
 async function openSource(options: Resolved): Promise<RestoreSource> {

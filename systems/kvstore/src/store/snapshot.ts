@@ -260,7 +260,11 @@ async function* payloads(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
     bufferedBytes = rest.length;
   }
   if (bufferedBytes > 0)
-    throw badSnapshot(hasSeenFrame ? "it is cut short" : "it is of another kind, or cut short before its first part");
+    throw badSnapshot(
+      hasSeenFrame
+        ? "it is cut short, or the length of a part is damaged"
+        : "it is of another kind, or cut short before its first part",
+    );
 }
 
 /** The length of the first frame, or of its prefix while that is incomplete. */
