@@ -14,8 +14,9 @@ export type {
   RestoreOptions,
   SaveOptions,
 } from "./module.ts";
-export { type ApiServerAccess, execWithStreams, type PodExec } from "./pods/exec.ts";
+export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./pods/exec.ts";
 export { copyOutput, readOutput } from "./pods/output.ts";
+export { linkAside, moveAside, removeFolder, unlinkAside } from "./pods/set-aside.ts";
 export { claimOf, volumePodOf } from "./pods/volume-pod.ts";
 export { untilRunning, waitFor } from "./pods/wait.ts";
 export { saveFolder } from "./save-folder.ts";

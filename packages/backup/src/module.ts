@@ -31,6 +31,8 @@ export interface BackupContext {
 /** `--json` prints the whole object; without it, only `text` is printed. */
 export interface BackupResult {
   readonly text: string;
+  /** After a restore with `isUnsaved`: where the former data is, each as `POD:PATH`. Undefined if it was not kept. */
+  readonly setAside?: readonly string[];
 }
 
 export interface SaveOptions {
@@ -49,6 +51,8 @@ export interface RestoreOptions {
   readonly shard?: number | undefined;
   /** The operator has accepted the losses of the kind `unsafe`. */
   readonly isForced?: boolean;
+  /** The present data could not be saved, so the module should keep it on its volumes. */
+  readonly isUnsaved?: boolean;
 }
 
 /** What a command is about to do. `pods` lose their volumes; without it, the whole system does, with its Secrets. */

@@ -33,7 +33,7 @@ const MAX_STDERR_BYTES = 1 << 20;
 /** Load balancers drop connections that are idle for a minute, and a restore can be silent for longer. */
 const PING_MS = 15_000;
 /** What a shell reports for a process that SIGKILL has ended. */
-const KILLED = 137;
+export const KILLED = 137;
 
 /** Rejects if the command can't be started, or a stream fails. If the container or the connection ends, `code` is 137. */
 export async function execWithStreams(

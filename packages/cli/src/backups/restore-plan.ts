@@ -40,7 +40,10 @@ export interface RestorePlan {
   readonly losses?: readonly Loss[];
   /** Whether `run` keeps what it replaces, so that no copy is needed on this machine. */
   readonly keepsReplaced?: boolean;
-  run(context: BackupContext): Promise<{ readonly result: BackupResult; readonly replaced?: Replaced }>;
+  run(
+    context: BackupContext,
+    present: { readonly isUnsaved: boolean },
+  ): Promise<{ readonly result: BackupResult; readonly replaced?: Replaced }>;
 }
 
 const CHECK_TITLE = "Check the backup";
@@ -68,7 +71,7 @@ async function planFolder(inputs: RestoreInputs, folder: string): Promise<Restor
     name: folder,
     findings: [],
     losses: await step(CHECK_TITLE, (context) => findLosses(deployment, context, { kind: "restore", ...options })),
-    run: async (context) => ({ result: await module.restore(context, options) }),
+    run: async (context, present) => ({ result: await module.restore(context, { ...options, ...present }) }),
   };
 }
 
@@ -97,7 +100,7 @@ async function planRebuilt(inputs: RestoreInputs, url: string, fetch: Fetch): Pr
     ...plan,
     name: momentIn(url, timeMs),
     findings: findingsOf(fetched),
-    run: async (context) => ({ result: { store, timeMs, ...(await plan.run(context)).result } }),
+    run: async (context, present) => ({ result: { store, timeMs, ...(await plan.run(context, present)).result } }),
   };
 }
 

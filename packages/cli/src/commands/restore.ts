@@ -43,9 +43,11 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   };
   await confirm(`Replace all data of ${target} by the backup ${plan.name}?`);
   const copies = await keepPresent(call, inputs, plan);
-  if (copies.isMissing) await confirm("Go on without a copy of the present data?");
+  if (copies.isMissing) await confirm("Go on without a backup of the present data?");
   const { result, replaced = copies.data } = await inputs
-    .step(`Restore ${target} from ${plan.name}`, plan.run)
+    .step(`Restore ${target} from ${plan.name}`, (context) =>
+      plan.run(context, { isUnsaved: copies.isMissing === true }),
+    )
     .catch((error: Error) => {
       for (const { folder } of copies.kept) error.message += `\nA copy from before the restore is in ${folder}`;
       throw error;
@@ -56,9 +58,18 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
     result.text,
     ...copies.kept.filter(({ kind }) => kind === "keys").map(({ text }) => text),
     ...(replaced ? [`What was replaced is in ${replaced.location}. To undo: ${undo}`] : []),
-    ...(copies.isMissing ? ["What was replaced could not be saved, so this restore can't be undone."] : []),
+    ...(copies.isMissing ? unsavedLines(result.setAside) : []),
   ];
   call.output.result({ ...result, losses: plan.losses, kept: copies.kept, undo: undo ?? null }, () => lines.join("\n"));
+}
+
+function unsavedLines(setAside: readonly string[] | undefined): readonly string[] {
+  if (!setAside) return ["What was replaced could not be saved, so this restore can't be undone."];
+  if (setAside.length === 0) return [];
+  return [
+    "What was replaced could not be backed up, so it stays on the volumes until you delete it:",
+    ...setAside.map((location) => `  ${location}`),
+  ];
 }
 
 const previewOf = ({ findings, losses }: RestorePlan): string[] => [

@@ -11,7 +11,7 @@ import { readText } from "@coracle/base/text";
 import { type ChainStream, type ChainTip, readChain } from "../copies/chain-stream.ts";
 import type { WalletRecord } from "../wallet/file/document.ts";
 import { decodeWallets } from "../wallet/file/format.ts";
-import { answersIn } from "../web/idempotency.ts";
+import { areAnswersDamaged } from "../web/idempotency.ts";
 import { type Passphrases, passphrasesIn } from "./passphrases.ts";
 import { ANSWERS, WALLETS } from "./wallet-volumes.ts";
 
@@ -69,7 +69,9 @@ export const checkBlocks = (folder: string, scratch: string, log: (line: string)
 export function walletsText({ volumes, skipped }: Pick<Backup, "volumes" | "skipped">): string {
   const count = volumes.reduce((sum, { wallets }) => sum + wallets.length, 0);
   const gap = skipped.length > 0 ? `, WITHOUT any on the volumes of ${skipped.join(", ")} (scaled away)` : "";
-  return `${count} ${count === 1 ? "wallet" : "wallets"}${gap}`;
+  const damaged = volumes.filter(({ answers }) => answers !== undefined && areAnswersDamaged(answers));
+  const damage = damaged.length > 0 ? `, and a DAMAGED ${ANSWERS} of ${damaged.map(({ pod }) => pod).join(", ")}` : "";
+  return `${count} ${count === 1 ? "wallet" : "wallets"}${gap}${damage}`;
 }
 
 async function withChain<T>(folder: string, work: (copy: ChainStream) => Promise<T>): Promise<T> {
@@ -98,8 +100,8 @@ async function checkContents(folder: string, names: readonly string[]): Promise<
 async function readVolume(folder: string, pod: string, names: readonly string[]): Promise<SavedWallets> {
   const walletFile = `${pod}.${WALLETS}`;
   const answersFile = `${pod}.${ANSWERS}`;
-  const answers = names.includes(answersFile) ? await readText(join(folder, answersFile)) : undefined;
-  if (answers !== undefined) answersIn(answers, answersFile);
+  // An unreadable file counts as a damaged one, which must not hold back the wallets.
+  const answers = names.includes(answersFile) ? await readText(join(folder, answersFile)).catch(() => "") : undefined;
   return { pod, ...decodeWallets(await readText(join(folder, walletFile)), walletFile), answers };
 }
 

@@ -10,7 +10,7 @@ import {
 import { nameOf } from "@coracle/kube";
 import { chainsOf, isBehind, type MemberChain, rpcIn } from "./chains.ts";
 import { checkBlocks, readBackup } from "./folder.ts";
-import { findMembers, isRunning, isWalletClaim, type Member, usedClaims } from "./members.ts";
+import { findMembers, isRunning, isWalletClaim, type Member, refuseMixedChains, usedClaims } from "./members.ts";
 import { hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
 
 export async function findLosses(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]> {
@@ -22,7 +22,9 @@ async function lossesOfRestore(context: BackupContext, options: RestoreOptions):
   if (options.shard !== undefined) throw new BackupError("bad-setting", "blockchain has no shards.");
   const { network, tip } = await readBackup(options.folder, options.only);
   if (tip) await checkBlocks(options.folder, tmpdir(), context.log);
-  const [best] = await chainsOf(context, await findMembers(context));
+  const members = await findMembers(context);
+  if (!tip) refuseMixedChains(members);
+  const [best] = await chainsOf(context, members);
   if (best && best.network !== network)
     throw new BackupError(
       "refused",

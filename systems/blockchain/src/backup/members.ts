@@ -10,6 +10,8 @@ import { BlockchainError } from "../errors.ts";
 export const CONTAINER = "blockchain-node";
 /** On a StatefulSet that a restore has stopped: its replicas before. A second attempt needs them. */
 export const REPLICAS_ANNOTATION = "coracle.dev/replicas-before-restore";
+/** Beside it, if that restore replaces the chain. */
+export const CHAIN_ANNOTATION = "coracle.dev/restoring-chain";
 
 export interface Member {
   /** The name of its pod. */
@@ -23,6 +25,19 @@ export interface Member {
 
 export const replicasOf = ({ metadata, spec }: StatefulSet): number =>
   spec?.replicas || Number(metadata?.annotations?.[REPLICAS_ANNOTATION] ?? 0);
+
+/** Whether an interrupted restore may have left the volumes with different chains. */
+export const mayHaveMixedChains = (members: readonly Member[]): boolean =>
+  members.some(({ set }) => set.spec?.replicas === 0 && set.metadata?.annotations?.[CHAIN_ANNOTATION] !== undefined);
+
+/** A restore of wallets starts their nodes, and the longest of the chains would win. */
+export function refuseMixedChains(members: readonly Member[]): void {
+  if (!mayHaveMixedChains(members)) return;
+  throw new BlockchainError(
+    "refused",
+    "A restore of the chain was interrupted, so the nodes may have different chains. Nothing was changed. First finish it: restore a whole backup, without --only.",
+  );
+}
 
 export const isScaledAway = ({ set, ordinal }: Member): boolean => ordinal >= replicasOf(set);
 

@@ -3,6 +3,7 @@
  * the restore. All nodes therefore stop, and every volume gets the backup's chain, also those of nodes that are scaled
  * away. Wallets are only ever added to.
  */
+import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -17,11 +18,14 @@ import { encodeWallets } from "../wallet/file/format.ts";
 import { rpcIn } from "./chains.ts";
 import { type Backup, FILES, readBackup, walletsText } from "./folder.ts";
 import {
+  CHAIN_ANNOTATION,
   CONTAINER,
   findMembers,
   isScaledAway,
   type Member,
+  mayHaveMixedChains,
   REPLICAS_ANNOTATION,
+  refuseMixedChains,
   replicasOf,
   requireSuccess,
   runIn,
@@ -37,24 +41,28 @@ export interface Restored extends Partial<ChainTip>, BackupResult {
 }
 
 /** With `only`, or from a folder of saved keys, it restores wallets and leaves the chain alone. */
-export async function restore(context: BackupContext, { folder, only }: RestoreOptions): Promise<Restored> {
+export async function restore(
+  context: BackupContext,
+  { folder, only, isUnsaved = false }: RestoreOptions,
+): Promise<Restored> {
   const backup = await readBackup(folder, only);
   const { tip } = backup;
   const before = await findMembers(context);
+  if (!tip) refuseMixedChains(before);
   const sets = [...new Set(targetsOf(backup, before).map(({ set }) => set))];
   if (sets.length === 0) throw new BlockchainError("not-found", "There is no node. First run: coracle up blockchain");
   const notes = [...(await keepPassphrases(context, backup.passphrases))];
-  // An earlier attempt may have left the volumes with different chains.
-  let mayDiffer = sets.some((set) => set.spec?.replicas === 0 && replicasOf(set) > 0);
+  const setAside: string[] = [];
+  let mayDiffer = mayHaveMixedChains(before);
   let targets: readonly Member[];
   try {
-    const members = await stop(context, sets);
+    const members = await stop(context, sets, tip !== undefined);
     targets = targetsOf(backup, members);
     await onAllVolumes(context, targets, async (member, pod) => {
       notes.push(...(await addWallets(context, pod, member, importFor(member, backup, members))));
       if (!tip) return;
       mayDiffer = true;
-      await loadChain(context, pod, member, join(folder, FILES.chain));
+      setAside.push(...(await loadChain(context, pod, member, join(folder, FILES.chain), isUnsaved)));
     });
   } catch (cause) {
     if (!mayDiffer) await start(context, sets);
@@ -67,7 +75,12 @@ export async function restore(context: BackupContext, { folder, only }: RestoreO
   for (const { name } of targets.filter((member) => !isScaledAway(member))) await untilServing(context, name, tip);
   const nodes = targets.map(({ name }) => name);
   const restored = tip ? `block ${tip.height} and ${walletsText(backup)}` : `${walletsText(backup)}, and no blocks`;
-  return { ...tip, nodes, text: [`Restored on ${nodes.join(", ")}: ${restored}.`, ...notes.sort()].join("\n") };
+  return {
+    ...tip,
+    nodes,
+    ...(isUnsaved && { setAside: setAside.sort() }),
+    text: [`Restored on ${nodes.join(", ")}: ${restored}.`, ...notes.sort()].join("\n"),
+  };
 }
 
 const targetsOf = ({ tip, volumes }: Backup, members: readonly Member[]): readonly Member[] =>
@@ -92,10 +105,18 @@ function importFor(member: Member, { network, tip, volumes }: Backup, members: r
 }
 
 /** Autoscalers leave a set alone at 0. Resolves with the members, to which they may have added until then. */
-async function stop(context: BackupContext, sets: readonly StatefulSet[]): Promise<readonly Member[]> {
+async function stop(
+  context: BackupContext,
+  sets: readonly StatefulSet[],
+  replacesChain: boolean,
+): Promise<readonly Member[]> {
   const { kube, namespace } = context;
   context.log(`stopping ${sets.map(nameOf).join(" and ")}`);
-  for (const set of sets) await scale(context, set, 0, String(replicasOf(set)));
+  for (const set of sets)
+    await scale(context, set, 0, {
+      [REPLICAS_ANNOTATION]: String(replicasOf(set)),
+      [CHAIN_ANNOTATION]: replacesChain ? "true" : null,
+    });
   const { items } = await kube.list(resources.pods, { namespace });
   for (const pod of items) {
     const isLeftOver = pod.metadata?.labels?.app === VOLUME_POD_APP;
@@ -107,11 +128,17 @@ async function stop(context: BackupContext, sets: readonly StatefulSet[]): Promi
 }
 
 async function start(context: BackupContext, sets: readonly StatefulSet[]): Promise<void> {
-  for (const set of sets) await scale(context, set, replicasOf(set), null);
+  for (const set of sets)
+    await scale(context, set, replicasOf(set), { [REPLICAS_ANNOTATION]: null, [CHAIN_ANNOTATION]: null });
 }
 
-function scale({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number, before: string | null) {
-  const patch = { metadata: { annotations: { [REPLICAS_ANNOTATION]: before } }, spec: { replicas } };
+function scale(
+  { kube, namespace }: BackupContext,
+  set: StatefulSet,
+  replicas: number,
+  annotations: Record<string, string | null>,
+) {
+  const patch = { metadata: { annotations }, spec: { replicas } };
   return kube.patch(resources.statefulSets, nameOf(set), patch, { namespace });
 }
 
@@ -144,11 +171,20 @@ async function addWallets(context: BackupContext, pod: string, { name }: Member,
   return printed === "" ? [] : printed.split("\n").map((note) => `${name}: ${note}.`);
 }
 
-async function loadChain(context: BackupContext, pod: string, { name }: Member, file: string): Promise<void> {
+/** Resolves with where the volume keeps former chains. */
+async function loadChain(context: BackupContext, pod: string, { name }: Member, file: string, isUnsaved: boolean) {
+  const command = ["blockchain", "restore", ...(isUnsaved ? ["--keep"] : [])];
   const streams = { input: createReadStream(file), output: new PassThrough() };
-  createInterface({ input: streams.output }).on("line", (line) => context.log(`${name}: ${line}`));
+  const setAside: string[] = [];
+  const lines = createInterface({ input: streams.output }).on("line", (line) => {
+    context.log(`${name}: ${line}`);
+    if (line.startsWith("kept ")) setAside.push(line.replace("kept ", `${name}:`));
+  });
   try {
-    requireSuccess(name, await context.pipe({ name: pod, container: CONTAINER }, ["blockchain", "restore"], streams));
+    const piping = context.pipe({ name: pod, container: CONTAINER }, command, streams);
+    const [ended] = await Promise.all([piping.finally(() => streams.output.end()), once(lines, "close")]);
+    requireSuccess(name, ended);
+    return setAside;
   } finally {
     streams.input.destroy();
   }

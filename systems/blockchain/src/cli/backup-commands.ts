@@ -20,10 +20,11 @@ export function addBackupCommands(program: Command, call: RpcCall): void {
   program
     .command("restore")
     .description("replace the chain of the stopped node in TREE_DIR by a backup from standard input")
-    .action(async () => {
+    .option("--keep", "keep the old chain until you delete it, and not only until the next restore")
+    .action(async ({ keep = false }: { readonly keep?: boolean }) => {
       if (program.getOptionValueSource("dataDir") === "cli")
         throw new BlockchainError("config", "Name the node's folder with TREE_DIR, as for the node itself.");
-      await restore().finally(() => process.stdin.destroy());
+      await restore(keep).finally(() => process.stdin.destroy());
     });
   program.command("import-wallets", { hidden: true }).action(() => addWallets().finally(() => process.stdin.destroy()));
 }
@@ -33,13 +34,13 @@ async function nodeSettings() {
   return loadConfig(SETTINGS, { argv: [] });
 }
 
-async function restore(): Promise<void> {
+async function restore(keepsOld: boolean): Promise<void> {
   const [{ readChain }, { replaceChain }] = await Promise.all([
     import("../copies/chain-stream.ts"),
     import("../copies/load-chain.ts"),
   ]);
   const copy = await readChain(process.stdin);
-  await replaceChain(await nodeSettings(), copy, print);
+  for (const dir of await replaceChain(await nodeSettings(), copy, print, { keepsOld })) print(`kept ${dir}`);
   print(`restored ${copy.tip.height} blocks`);
 }
 

@@ -1,6 +1,6 @@
 /** Builds a chain's database from a copy. Every block is validated as if a peer had sent it. */
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { renameDurably } from "@coracle/base/files";
 import { Quarantine } from "@coracle/base/integrity";
@@ -31,8 +31,16 @@ export async function checkChain(copy: ChainStream, scratch: string, log: Log): 
   await build(optionsOf(settings), dir, copy, log).finally(() => rm(dir, { recursive: true, force: true }));
 }
 
-/** Replaces a stopped node's chain, once the whole copy is validated. The old one stays as `chain.replaced`. */
-export async function replaceChain(settings: NodeSettings, copy: ChainStream, log: Log): Promise<void> {
+/**
+ * Replaces a stopped node's chain, once the whole copy is validated. The old one stays as `chain.replaced` until the next
+ * restore, or with `keepsOld` as `chain.kept-TIME` for good. Resolves with all folders of the latter kind.
+ */
+export async function replaceChain(
+  settings: NodeSettings,
+  copy: ChainStream,
+  log: Log,
+  { keepsOld = false } = {},
+): Promise<readonly string[]> {
   if (copy.tip.network !== settings.network)
     throw refusedCopy(`it is of the network ${copy.tip.network}, and this node is on ${settings.network}`);
   const options = optionsOf(settings);
@@ -43,7 +51,10 @@ export async function replaceChain(settings: NodeSettings, copy: ChainStream, lo
   try {
     await rm(draft, { recursive: true, force: true });
     await build(options, draft, copy, log);
+    const chain = join(dir, chainFolderOf(options));
+    if (keepsOld && existsSync(chain)) await renameDurably(chain, `${chain}.kept-${Date.now()}`);
     await install(draft, dir, chainFolderOf(options));
+    return (await readdir(dir)).map((name) => join(dir, name)).filter((path) => path.startsWith(`${chain}.kept-`));
   } finally {
     await rm(draft, { recursive: true, force: true }).finally(unlock);
   }

@@ -178,19 +178,32 @@ async function readAnswers(path: string, logger: Logger): Promise<readonly Store
 }
 
 /** Throws if the text of the file is damaged. */
-export function answersIn(text: string, path: string): readonly StoredResponse[] {
+function answersIn(text: string, path: string): readonly StoredResponse[] {
   const { format, answers } = parseCheckedJson(text, path);
   if (format === 1 && Array.isArray(answers)) return answers as readonly StoredResponse[];
   throw new BlockchainError("malformed", `${path} has another format`);
 }
 
+export function areAnswersDamaged(text: string): boolean {
+  try {
+    answersIn(text, "the answers");
+    return false;
+  } catch {
+    return true;
+  }
+}
+
 const writeAnswers = (path: string, answers: readonly StoredResponse[]): Promise<void> =>
   replaceFile(path, `${checkedJson({ format: 1, answers })}\n`);
 
-/** Adds a backup's answers to a stopped node's file. A damaged file stays, since it may have had later answers. */
+/**
+ * Adds a backup's answers to a stopped node's file. A damaged file stays, since it may have had later answers. A node
+ * without answers gets even a damaged file, so that it refuses repeated requests instead of paying twice.
+ */
 export async function importAnswers(path: string, saved: string): Promise<void> {
   const present = await readAnswers(path, silentLogger);
   if (!present) return;
+  if (areAnswersDamaged(saved)) return present.length > 0 ? undefined : replaceFile(path, saved);
   const byKey = new Map([...answersIn(saved, path), ...present].map((answer) => [answer.key, answer]));
   await writeAnswers(path, [...byKey.values()]);
 }

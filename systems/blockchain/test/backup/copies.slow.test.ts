@@ -1,9 +1,12 @@
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { loadConfig } from "@coracle/pod";
 import { expect, it } from "vitest";
+import { readBackup, walletsText } from "../../src/backup/folder.ts";
+import { CHAIN_ANNOTATION, CONTAINER, REPLICAS_ANNOTATION } from "../../src/backup/members.ts";
+import { restore } from "../../src/backup/restore.ts";
 import { readChain, streamChain } from "../../src/copies/chain-stream.ts";
 import { importWallets } from "../../src/copies/import-wallets.ts";
 import { replaceChain } from "../../src/copies/load-chain.ts";
@@ -23,7 +26,8 @@ async function stoppedNode(blocks, env = {}) {
     dir,
     settings,
     wallets: await readFile(paths.WALLET_FILE, "utf8"),
-    restore: async (bytes) => replaceChain(settings, await readChain(Readable.from([bytes])), () => undefined),
+    restore: async (bytes, options = {}) =>
+      replaceChain(settings, await readChain(Readable.from([bytes])), () => undefined, options),
     start: () => openWholeNode([], { dir, env }),
   };
 }
@@ -64,4 +68,41 @@ it("a damaged wallet file is kept beside the restored one, and the answers to re
   expect(await readdir(join(dir, "wallets"))).toContainEqual(expect.stringContaining("wallets.dat.damaged-"));
   expect(await readFile(join(dir, "wallets/idempotency-keys.json"), "utf8")).toContain("order-7");
   expect(await (await start()).call("getbalances")).toMatchObject({ mine: { immature: 50 } });
+});
+
+it("a chain that was kept outlasts later restores, and can be put back", async () => {
+  const { copy } = await stoppedNode(2);
+  const node = await stoppedNode(5);
+  const [kept] = await node.restore(copy, { keepsOld: true });
+  await (await node.start()).stop();
+  expect(await node.restore(copy)).toEqual([kept]);
+  await (await node.start()).stop();
+  const chain = kept.replace(/\.kept-\d+$/, "");
+  await rm(chain, { recursive: true });
+  await rename(kept, chain);
+  expect((await node.start()).chain.tip.height).toBe(5);
+});
+
+it("damaged answers are reported, hold back no wallet, and replace no intact ones", async () => {
+  const { wallets, settings, dir } = await stoppedNode(1);
+  await writeFile(join(dir, "miner-0.wallets.dat"), wallets);
+  await writeFile(join(dir, "miner-0.idempotency-keys.json"), "{");
+  expect(walletsText(await readBackup(dir))).toBe("1 wallet, and a DAMAGED idempotency-keys.json of miner-0");
+  const file = join(dir, "wallets/idempotency-keys.json");
+  await importWallets(settings, { wallets, answers: "{" });
+  expect(await readFile(file, "utf8")).toBe("{");
+  await writeFile(file, JSON.stringify({ format: 1, answers: [{ key: "order-7" }] }));
+  await importWallets(settings, { wallets, answers: "{" });
+  expect(await readFile(file, "utf8")).toContain("order-7");
+});
+
+it("wallets alone are not restored while a restore of the chain is unfinished", async () => {
+  const { wallets, dir } = await stoppedNode(1);
+  await writeFile(join(dir, "miner-0.wallets.dat"), wallets);
+  const set = {
+    metadata: { name: "miner", annotations: { [REPLICAS_ANNOTATION]: "1", [CHAIN_ANNOTATION]: "true" } },
+    spec: { replicas: 0, template: { spec: { containers: [{ name: CONTAINER }] } } },
+  };
+  const kube = { list: async ({ plural }) => ({ items: plural === "statefulsets" ? [set] : [] }) };
+  await expect(restore({ kube }, { folder: dir, only: "miner-0" })).rejects.toThrow("was interrupted");
 });

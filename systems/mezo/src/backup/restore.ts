@@ -10,24 +10,46 @@
  */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { type BackupContext, claimOf, readOutput, untilRunning, volumePodOf, waitFor } from "@coracle/backup";
+import { Readable } from "node:stream";
+import {
+  type BackupContext,
+  type BackupResult,
+  claimOf,
+  KILLED,
+  linkAside,
+  type RestoreOptions,
+  readOutput,
+  unlinkAside,
+  untilRunning,
+  volumePodOf,
+  waitFor,
+} from "@coracle/backup";
+import { checkedJson } from "@coracle/base/integrity";
 import { ifFound, ignoreExisting, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
 import { hasBridge, type LastBlock } from "../genesis/consensus-start.ts";
 import type { RestoredCopy } from "../node/copies.ts";
-import { FILES, HOME, RESTORE_POD_APP, selectedSets } from "./context.ts";
+import { CONTAINER, FILES, HOME, RESTORE_POD_APP, type SavedObjects, selectedSets } from "./context.ts";
 import { writeRecord } from "./ethereum-record.ts";
 import { genesisAmong, readSavedObjects } from "./folder.ts";
 import { applyObjects, beginRevision, putObjects } from "./objects.ts";
 import { readObjects } from "./save.ts";
 
-export interface Restored extends Pick<LastBlock, "height" | "hash"> {
+export interface Restored extends Pick<LastBlock, "height" | "hash">, BackupResult {
   readonly validators: readonly string[];
   readonly hasPausedWithdrawals: boolean;
-  readonly text: string;
 }
+
+interface VolumeRestore {
+  readonly file: string;
+  readonly ethereum: EthereumIdentity | undefined;
+  readonly isUnsaved: boolean;
+  readonly before: SavedObjects | undefined;
+}
+
+type RestoredVolume = RestoredCopy & { readonly setAside: readonly string[] };
 
 const PAUSED =
   "Withdrawals are paused. To audit the bridge and resume them, the pool's owner runs: mezod resume-withdrawals";
@@ -38,20 +60,20 @@ const NO_RECORD = "The backup has no record of the chain's Ethereum. Check that 
 /** `only` names the pod of a single validator to restore, while the others continue. */
 export async function restore(
   context: BackupContext,
-  { folder, only }: { readonly folder: string; readonly only: string | undefined },
+  { folder, only, isUnsaved = false }: RestoreOptions,
 ): Promise<Restored> {
   const objects = await readSavedObjects(folder);
   const sets = await selectedSets(context, only);
   // The current objects, to put back if the restore fails. Undefined for one validator, or if the ConfigMaps are lost.
   const before = only === undefined ? await readObjects(context, true).catch(ifFound) : undefined;
-  const blocks: RestoredCopy[] = [];
+  const blocks: RestoredVolume[] = [];
   const changed = new Set<StatefulSet>();
   const notes: string[] = [];
   try {
     if (only === undefined) notes.push(...(await putObjects(context, objects)));
     await Promise.all(sets.map((set) => stop(context, set)));
     if (only === undefined) await restartSidecars(context);
-    const source = { file: join(folder, FILES.chain), ethereum: objects.ethereum };
+    const source = { file: join(folder, FILES.chain), ethereum: objects.ethereum, isUnsaved, before };
     for (const set of sets) blocks.push(await restoreVolume(context, set, source, changed));
   } catch (error) {
     if (only === undefined && changed.size > 0) throw partialRestoreError(error, changed.size, sets.length);
@@ -80,6 +102,7 @@ export async function restore(
     hash: last.hash,
     hasPausedWithdrawals: isPaused,
     validators: sets.map(nameOf),
+    ...(isUnsaved && { setAside: blocks.flatMap(({ setAside }) => setAside) }),
     text: [`${sets.map(nameOf).join(", ")}: block ${last.height}. ${outcome}`, ...notes].join("\n"),
   };
 }
@@ -140,9 +163,9 @@ const podExists = async ({ kube, namespace }: BackupContext, name: string): Prom
 async function restoreVolume(
   context: BackupContext,
   set: StatefulSet,
-  { file, ethereum }: { readonly file: string; readonly ethereum: EthereumIdentity | undefined },
+  { file, ethereum, isUnsaved, before }: VolumeRestore,
   changed: Set<StatefulSet>,
-): Promise<RestoredCopy> {
+): Promise<RestoredVolume> {
   const { kube, namespace } = context;
   const restorer = volumePodOf(set, RESTORE_POD_APP);
   const name = nameOf(restorer);
@@ -153,16 +176,32 @@ async function restoreVolume(
     await untilRunning(context, name);
     context.log(`restoring ${nameOf(set)}`);
     const command = ["mezod", "restore", "--home", HOME];
+    const chain = { pod: { name, container }, dir: `${HOME}/data/evm` };
+    const kept = isUnsaved ? await linkAside(context, chain) : undefined;
     changed.add(set);
     const { code, stdout, stderr } = await readOutput(context, { name, container }, command, createReadStream(file));
+    if (code === KILLED)
+      throw new MezoError("invalid", `The restore of ${nameOf(set)} was killed, or lost its connection.`);
     if (code !== 0) {
+      if (kept?.created) await unlinkAside(context, chain, kept.created);
       changed.delete(set);
       throw new MezoError("invalid", `${nameOf(set)} has what it had: ${stderr.trim()}`);
     }
     if (ethereum) await writeRecord(context, name, ethereum);
-    return JSON.parse(stdout) as RestoredCopy;
+    if (kept?.created && before) await keepConfigMaps(context, name, kept.created, before);
+    const setAside = (kept?.all ?? []).map((dir) => `${nameOf(set)}-0:${dir}`);
+    for (const location of setAside) context.log(`former data is kept in ${location}`);
+    return { ...(JSON.parse(stdout) as RestoredCopy), setAside };
   } finally {
     await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
     await waitFor(context, `${name} to end`, async () => !(await podExists(context, name)));
   }
+}
+
+/** A chain can be restored only with its genesis, which the backup's has replaced. */
+async function keepConfigMaps(context: BackupContext, name: string, dir: string, { configMaps }: SavedObjects) {
+  const bytes = Buffer.from(checkedJson({ configMaps, secrets: [] }));
+  const command = ["sh", "-c", 'head -c "$1" > "$0" && sync "$0"', `${dir}/${FILES.objects}`, String(bytes.length)];
+  const { code, stderr } = await readOutput(context, { name, container: CONTAINER }, command, Readable.from([bytes]));
+  if (code !== 0) context.log(`the former genesis could not be kept in ${dir}: ${stderr.trim()}`);
 }

@@ -116,6 +116,21 @@ it("restore leaves the validators stopped if it can't tell whether the first one
   expect(["mezo-node-0-0", "mezo-node-1-0"].map(isReady)).toEqual([true, true]);
 });
 
+it("restore keeps an unsaved chain and its genesis on each volume", async () => {
+  await backup();
+  const { context } = clusterThat(() => true);
+  const programs: string[] = [];
+  const pipe = async (pod, command, streams) => {
+    programs.push(command[0]);
+    if (command[0] !== "node") return context.pipe(pod, command, streams);
+    streams.output.write(JSON.stringify({ created: "/evm.kept-1", all: ["/evm.kept-1"] }));
+    return { code: 0, stderr: "" };
+  };
+  const { setAside } = await restore({ ...context, pipe }, { folder, only: undefined, isUnsaved: true });
+  expect(setAside).toEqual(["mezo-node-0-0:/evm.kept-1", "mezo-node-1-0:/evm.kept-1"]);
+  expect(programs).toEqual(["node", "mezod", "sh", "node", "mezod", "sh"]);
+});
+
 const KEYSTORE = "mezo-node-0-keystore";
 const keystoreOf = (key, name = KEYSTORE) => ({ metadata: { name, labels: { app: "mezo" } }, data: { key } });
 const entryOf = (number) => `${number}:0x${"ab".repeat(20)}:5`;

@@ -3,11 +3,12 @@
  * a restored chain that has all committed blocks has every paid withdrawal, and one that lacks some may pay twice.
  */
 import { type Address, areEqual, type Hash, toChecksumAddress } from "@coracle/evm";
-import type { Bitcoin } from "../bitcoin/client.ts";
+import { type Bitcoin, TEST_CHAINS } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { heightAt } from "../bitcoin/follow.ts";
 import { accountAt, extendsHistory, generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
+import { lastNumber } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type CommitterLedger, heightOf } from "../settlement/ledger.ts";
 import { CommitmentReader, type MinedCommitment, withoutReplaced } from "../settlement/reader.ts";
@@ -47,7 +48,6 @@ export interface Commitments {
 export const FORCE_ADVICE =
   "--force restores the backup as it is, and coins that were withdrawn since can then be withdrawn again.";
 
-const TEST_CHAINS = ["regtest", "devnet"];
 /** Allows for the times of Bitcoin's blocks, and for a sequencer's clock. */
 const MARGIN_SECONDS = 86_400;
 
@@ -76,6 +76,17 @@ export async function findCommitments(node: Bitcoin, backup: ComparedBackup): Pr
     : new CommitmentReader(bitcoin, rollup, fromHeight);
   await reader.update();
   return { reader, fromHeight, isChainReset };
+}
+
+/** Says so if a sequencer has seen the commitment to a batch that neither the Bitcoin node nor the backup has. */
+export function missingCommitment(
+  { reader, isChainReset }: Commitments,
+  { records }: ComparedBackup,
+  committedBatch = 0,
+): string | undefined {
+  if (isChainReset || committedBatch <= lastNumber(records, "batch")) return undefined;
+  if (reader.commitments().some(({ batch }) => batch.number >= committedBatch)) return undefined;
+  return `it lacks the commitment to batch ${committedBatch}, which a sequencer has seen`;
 }
 
 async function isReset(bitcoin: Bitcoin, { locator }: CommitterLedger): Promise<boolean> {

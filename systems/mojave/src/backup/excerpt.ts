@@ -27,6 +27,8 @@ export interface ComparisonRequest {
   readonly firstAccount: string;
   /** The account of the key in the sequencers' Secret, which a running pod may not have yet. */
   readonly givenAccount: string | undefined;
+  /** The last batch that a running sequencer has seen on Bitcoin. */
+  readonly committedBatch: number;
   readonly records: readonly (readonly [name: string, value: string])[];
 }
 

@@ -48,6 +48,11 @@ const SATOSHIS_PER_BTC = 1e8;
 const MAX_BLOCKS_BEHIND = 6;
 /** The main network has a block every ten minutes, and a block's time is right within two hours. */
 const MAX_TIP_AGE_MS = 6 * 3_600_000;
+/** About one gap in 400 between blocks is longer. */
+const MAX_FRESH_TIP_MINUTES = 60;
+
+/** A single node mines these, whenever it likes. */
+export const TEST_CHAINS = ["regtest", "devnet"];
 
 interface ChainInfo {
   readonly chain: string;
@@ -101,6 +106,24 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
 export async function newestBlockTime(address: BitcoinAddress, signal: AbortSignal): Promise<number | undefined> {
   const info = (await rpcOf(address)("getblockchaininfo", [], signal).catch(() => undefined)) as ChainInfo | undefined;
   return typeof info?.time === "number" ? info.time * 1000 : undefined;
+}
+
+/**
+ * Why the node may lack the network's newest blocks; undefined if nothing suggests so. Stricter than `tip`: lag only
+ * delays a running rollup, but hides paid withdrawals from a restore.
+ */
+export async function findLag(address: BitcoinAddress): Promise<string | undefined> {
+  const call = rpcOf(address);
+  const { chain, blocks, headers, time } = (await call("getblockchaininfo", [])) as ChainInfo;
+  if (headers > blocks) return `it has ${blocks} of ${headers} blocks`;
+  if (TEST_CHAINS.includes(chain)) return undefined;
+  const minutes = Math.floor((Date.now() / 1000 - time) / 60);
+  if (minutes > MAX_FRESH_TIP_MINUTES) return `its newest block is ${minutes} minutes old`;
+  const peers = await call("getconnectioncount", []).catch((error: unknown) => {
+    // Providers, and nodes with rpcwhitelist, may refuse this method.
+    if (!(error instanceof BitcoinError) || error.code === "unreachable") throw error;
+  });
+  return peers === 0 ? "it has no peers" : undefined;
 }
 
 /** `initialblockdownload` never turns true again once it is false, so check the headers and the tip's age too. */

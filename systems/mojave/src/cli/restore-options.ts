@@ -14,6 +14,14 @@ export const RESTORE_OPTIONS = {
     help: "add the blocks that were committed to Bitcoin after the backup, or else restore nothing",
     default: false,
   }),
+  committedBatch: setting.integer({
+    placeholder: "<number>",
+    env: "RESTORE_COMMITTED_BATCH",
+    help: "a batch that is known to be on Bitcoin; --catch-up waits until the Bitcoin node has it",
+    default: 0,
+    min: 0,
+    max: Number.MAX_SAFE_INTEGER,
+  }),
   timeout: setting.integer({
     placeholder: "<seconds>",
     env: "RESTORE_TIMEOUT",

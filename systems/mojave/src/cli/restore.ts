@@ -1,19 +1,24 @@
 /** `mojave-sequencer restore` and `compare-backup`. The last line that each prints is its result, in JSON. */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { pause } from "@coracle/base/async";
 import { addressOfKey, fromHex, toHex } from "@coracle/evm";
-import { type ComparedBackup, compare, FORCE_ADVICE, findCommitments } from "../backup/compare.ts";
+import { type ComparedBackup, compare, FORCE_ADVICE, findCommitments, missingCommitment } from "../backup/compare.ts";
 import { type RestoreOptions, replaceByBackup, restoreBackup } from "../backup/copy.ts";
 import { type ComparisonRequest, decodeExcerpt } from "../backup/excerpt.ts";
 import { decodeBatch } from "../batch/batch.ts";
 import { bitcoinAddress, requireBitcoinAddress } from "../bitcoin/access.ts";
-import { type Bitcoin, connectBitcoin } from "../bitcoin/client.ts";
+import { type Bitcoin, connectBitcoin, findLag } from "../bitcoin/client.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { catchUp, hasReachedBitcoin } from "../rebuild/catch-up.ts";
+import { withProgress } from "../rebuild/progress.ts";
 import type { Records } from "../records/records.ts";
 import type { RestoreSettings } from "./restore-options.ts";
+
+/** A node that has only just heard of a block has it after this time. */
+const BLOCK_FETCH_MS = 5000;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -35,7 +40,15 @@ export async function runRestore(settings: RestoreSettings): Promise<void> {
     const bitcoin = await bitcoinFor(settings, records);
     const key = configuredKey(undefined, process.env);
     caughtUp = await catchUp(
-      { network, bitcoin, key, timeoutMs: settings.timeout * 1000, log: print },
+      {
+        network,
+        bitcoin,
+        key,
+        committedBatch: settings.committedBatch,
+        findLag: () => findLag(requireBitcoinAddress(settings)),
+        timeoutMs: settings.timeout * 1000,
+        log: print,
+      },
       node,
       records,
     ).catch(refuse);
@@ -78,8 +91,12 @@ export async function runComparison(settings: RestoreSettings): Promise<void> {
     records,
     hashAt: (height) => batches.find(({ last }) => last === height)?.hash,
   };
-  const { reader } = await findCommitments(connectBitcoin(requireBitcoinAddress(settings)), backup);
+  const address = requireBitcoinAddress(settings);
+  const nodeLag = (await findLag(address)) && (await pause(BLOCK_FETCH_MS).then(() => findLag(address)));
+  const found = await findCommitments(withProgress(connectBitcoin(address), print), backup);
+  const lag = nodeLag ?? missingCommitment(found, backup, request.committedBatch);
   const key = configuredKey(undefined, process.env);
   const given = [...(key ? [addressOfKey(key)] : []), ...(request.givenAccount ? [fromHex(request.givenAccount)] : [])];
-  print(JSON.stringify(compare(reader, backup, given)));
+  const obstacle = lag && `The Bitcoin node may be behind: ${lag}. Let it catch up, or set BITCOIN_URL to another.`;
+  print(JSON.stringify({ ...compare(found.reader, backup, given), ...(obstacle && { obstacle }) }));
 }

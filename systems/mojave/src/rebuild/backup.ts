@@ -32,6 +32,7 @@ import { onSameChain } from "../settlement/same-chain.ts";
 import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
 import { adoptKeyHistory } from "./keys.ts";
+import { throttled } from "./progress.ts";
 
 /** Maximum number of passes over Bitcoin. Dead sequencers have left only a few commitments still to be mined. */
 const MAX_ROUNDS = 3;
@@ -130,7 +131,9 @@ async function catchUp(
     return withoutReplaced(reader.commitments()).commitments;
   };
   const startHeight = chain.head.number;
+  const report = throttled(log);
   const added = ({ mints }: BlockData) => {
+    report(`rebuilt block ${chain.head.number} of ${commitments.at(-1)?.batch.last}`);
     const { key, keyHistory } = sealingOf(keys);
     const seal = sealBlock(chain.headHash, network.chainId, key, keyHistory);
     records.write([

@@ -1,7 +1,13 @@
 /** Brings a restored backup up to the rollup's last commitment on Bitcoin, before it replaces anything. */
 import { waitFor } from "@coracle/backup";
 import { addressOfKey, type Bytes, type ChainNode } from "@coracle/evm";
-import { type Commitments, type ComparedBackup, compare, findCommitments } from "../backup/compare.ts";
+import {
+  type Commitments,
+  type ComparedBackup,
+  compare,
+  findCommitments,
+  missingCommitment,
+} from "../backup/compare.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import { extendsHistory } from "../leader/key-history.ts";
@@ -12,11 +18,16 @@ import type { RecordStore, Records } from "../records/records.ts";
 import { knowsLastCommitment, recordedLedger } from "../settlement/status.ts";
 import { rebuild } from "./backup.ts";
 import { adoptKeyHistory } from "./keys.ts";
+import { withProgress } from "./progress.ts";
 
 export interface CatchUpOptions {
   readonly network: Network;
   /** Undefined if the sequencers have no Bitcoin node. */
   readonly bitcoin: Bitcoin | undefined;
+  /** Says why that node may lack the newest blocks. */
+  readonly findLag?: () => Promise<string | undefined>;
+  /** The last batch that a sequencer has seen on Bitcoin. */
+  readonly committedBatch?: number;
   /** The operator's key. It is used only if Bitcoin has a rotation that the backup lacks. */
   readonly key?: Bytes | undefined;
   /** How long to wait for the Bitcoin node, and for commitments in its mempool. */
@@ -32,7 +43,8 @@ export const hasReachedBitcoin = (records: Records): boolean =>
 
 /** Resolves with sentences for the operator. Rejects unless the chain then has all blocks that Bitcoin has. */
 export async function catchUp(options: CatchUpOptions, node: ChainNode, records: RecordStore): Promise<string> {
-  const { network, bitcoin, key, log } = options;
+  const { network, key, log } = options;
+  const bitcoin = options.bitcoin && withProgress(options.bitcoin, log);
   const { head, reader: blocks } = node.chain;
   const [firstAccount] = accountsIn(records);
   if (!bitcoin && hasReachedBitcoin(records))
@@ -71,7 +83,13 @@ async function minedCommitments(
   let awaited = "";
   const isMined = async () => {
     found ??= await findCommitments(bitcoin, backup);
+    const nodeLag = await options.findLag?.();
     await found.reader.update();
+    const lag = nodeLag ?? missingCommitment(found, backup, options.committedBatch);
+    if (lag) {
+      awaited = `the Bitcoin node to catch up (${lag})`;
+      return false;
+    }
     awaited = "Bitcoin to mine the last commitment (--timeout waits longer)";
     const txid = found.reader.lastTxid;
     return !txid || !(await bitcoin.isSpent({ txid, index: 0 })) || knowsLastCommitment(backup.records, bitcoin);

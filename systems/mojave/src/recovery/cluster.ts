@@ -1,5 +1,9 @@
 /** Looks at the sequencers, volumes and Secrets of a rollup that may be partly down. */
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { PassThrough, type Readable } from "node:stream";
 import { type BackupContext, readOutput, untilRunning, waitFor } from "@coracle/backup";
+import { type Address, toChecksumAddress } from "@coracle/evm";
 import { ifFound, isPodReady, type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { CONTAINER } from "../backup/context.ts";
@@ -43,6 +47,23 @@ export async function liveStatus(context: BackupContext): Promise<LiveStatus | u
     if (status?.height) return status;
   }
   return undefined;
+}
+
+/** The last batch that a sequencer of the rollup with this first account has seen on Bitcoin; 0 if none says. */
+export const committedBatchOf = (live: LiveStatus | undefined, firstAccount: Address | undefined): number =>
+  firstAccount && live?.accounts?.[0] === toChecksumAddress(firstAccount) ? live.committed : 0;
+
+/** Runs a command of the sequencer that prints its progress, and then its result in JSON. */
+export async function runWithProgress(context: BackupContext, name: string, args: readonly string[], input: Readable) {
+  const output = new PassThrough();
+  let result = "";
+  const lines = createInterface({ input: output }).on("line", (line) => {
+    if (line.startsWith("{")) result = line;
+    else context.log(line);
+  });
+  const piping = context.pipe({ name, container: CONTAINER }, ["mojave-sequencer", ...args], { input, output });
+  const [{ code, stderr }] = await Promise.all([piping.finally(() => output.end()), once(lines, "close")]);
+  return { code, stderr, result };
 }
 
 /** The names of a StatefulSet's pods that have this volume, whether or not they exist. A pending PVC has none yet. */

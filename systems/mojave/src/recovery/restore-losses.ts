@@ -3,11 +3,11 @@
  * Bitcoin. The restore itself compares again, and executes the blocks (`rebuild/catch-up.ts`).
  */
 import { Readable } from "node:stream";
-import { type BackupContext, type Loss, type RestoreOptions, readOutput } from "@coracle/backup";
+import type { BackupContext, Loss, RestoreOptions } from "@coracle/backup";
 import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
 import { nameOf } from "@coracle/kube";
 import { type Comparison, FORCE_ADVICE } from "../backup/compare.ts";
-import { CONTAINER, SEQUENCER_SECRET } from "../backup/context.ts";
+import { SEQUENCER_SECRET } from "../backup/context.ts";
 import { type ComparisonRequest, encodeExcerpt } from "../backup/excerpt.ts";
 import { messageOf } from "../errors.ts";
 import { accountsIn } from "../leader/rotation.ts";
@@ -15,7 +15,14 @@ import { configuredKey } from "../options/private-key.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
-import { type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
+import {
+  committedBatchOf,
+  type LiveStatus,
+  liveStatus,
+  runningPods,
+  runWithProgress,
+  secretValues,
+} from "./cluster.ts";
 import { FIRST_POD, requireWholeRollup } from "./restore.ts";
 
 export interface RestoreFacts {
@@ -41,7 +48,8 @@ export async function findRestoreLosses(context: BackupContext, options: Restore
     batches: Number(lastNumber(records, "batch")),
     payouts: Number(lastNumber(records, "payout")),
   };
-  const [live, bitcoin] = await Promise.all([liveStatus(context), askBitcoin(context, checked)]);
+  const live = await liveStatus(context);
+  const bitcoin = await askBitcoin(context, checked, live);
   return restoreLosses({ backup, live, bitcoin, isForced: options.isForced === true });
 }
 
@@ -55,7 +63,7 @@ export function restoreLosses(facts: RestoreFacts): readonly Loss[] {
   return danger ? [...losses, { kind: "unsafe", text: `${danger} ${FORCE_ADVICE}` }] : losses;
 }
 
-/** The first sequencer's volume keeps the keys that a backup lacks (`replaceByBackup`). The others are deleted. */
+/** The first sequencer's volume keeps the keys that a backup lacks (`replaceByBackup`). The others may be deleted. */
 function keyLosses({ backup, live }: RestoreFacts): readonly Loss[] {
   const account = live?.accounts?.findLast((each) => !backup.accounts.includes(each));
   if (!live || !account || live.id === FIRST_POD) return [];
@@ -97,7 +105,11 @@ function dangerOf({ backup, live, bitcoin, isForced }: RestoreFacts): string | u
 }
 
 /** Asks in a sequencer's pod, which has the Bitcoin node's address and password. It need not be ready. */
-async function askBitcoin(context: BackupContext, { height, records }: CheckedBackup): Promise<Comparison | undefined> {
+async function askBitcoin(
+  context: BackupContext,
+  { height, records }: CheckedBackup,
+  live: LiveStatus | undefined,
+): Promise<Comparison | undefined> {
   const [pod] = await runningPods(context);
   const [firstAccount] = accountsIn(records);
   if (!pod || !firstAccount || !recordedLedger(records)) return undefined;
@@ -108,12 +120,12 @@ async function askBitcoin(context: BackupContext, { height, records }: CheckedBa
       height,
       firstAccount: toHex(firstAccount),
       givenAccount: key && toHex(addressOfKey(key)),
+      committedBatch: committedBatchOf(live, firstAccount),
       records: encodeExcerpt(records),
     };
     const input = Readable.from([Buffer.from(`${JSON.stringify(request)}\n`)]);
-    const target = { name: nameOf(pod), container: CONTAINER };
-    const { code, stdout, stderr } = await readOutput(context, target, ["mojave-sequencer", "compare-backup"], input);
-    if (code === 0) return JSON.parse(stdout);
+    const { code, result, stderr } = await runWithProgress(context, nameOf(pod), ["compare-backup"], input);
+    if (code === 0) return JSON.parse(result);
     context.log(`Bitcoin could not be asked: ${stderr.trim()}`);
   } catch (error) {
     context.log(`Bitcoin could not be asked: ${messageOf(error)}`);

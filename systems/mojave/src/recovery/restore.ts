@@ -5,24 +5,34 @@
  * the Lease, and copy from it. Any earlier, an empty sequencer that finds no Lease would begin a new rollup.
  */
 
-import { once } from "node:events";
 import { createReadStream } from "node:fs";
-import { createInterface } from "node:readline";
-import { PassThrough } from "node:stream";
-import { type BackupContext, claimOf, type RestoreOptions, readOutput, volumePodOf, waitFor } from "@coracle/backup";
-import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
+import {
+  type BackupContext,
+  type BackupResult,
+  claimOf,
+  KILLED,
+  linkAside,
+  type RestoreOptions,
+  readOutput,
+  unlinkAside,
+  volumePodOf,
+  waitFor,
+} from "@coracle/backup";
+import { ifFound, ignoreExisting, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { FORCE_ADVICE } from "../backup/compare.ts";
 import { CONTAINER, LEASE, SEQUENCERS } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { accountsIn } from "../leader/rotation.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
-import { liveStatus, remove, withPod } from "./cluster.ts";
+import { committedBatchOf, type LiveStatus, liveStatus, remove, runWithProgress, withPod } from "./cluster.ts";
 import { restoreCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
+import { datadirIn, emptyVolumes, RESTORE_POD_APP } from "./volumes.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
@@ -30,9 +40,8 @@ export const FIRST_POD = `${SEQUENCERS}-0`;
 const NOT_COMPARED =
   "Blocks that came after the backup are gone.\nIt was not compared with Bitcoin: run coracle audit mojave. If Bitcoin has later blocks, signers stop once these are replaced. Then delete their PVCs signer-datadir-*, and their pods.";
 
-export interface Restored {
+export interface Restored extends BackupResult {
   readonly height: number;
-  readonly text: string;
 }
 
 /** Whether the first sequencer's volume may already have been overwritten. */
@@ -58,21 +67,31 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
       `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
     );
   const { file, custody, ...backup } = await openBackup(options.folder, context.log);
-  const needsCatchUp = !options.isForced && (await mayLackCommitments(context, backup));
+  const { isForced, isUnsaved = false } = options;
+  const live = await liveStatus(context);
+  const needsCatchUp = !isForced && mayLackCommitments(live, backup);
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
   const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
+  const setAside: string[] = [];
   let lastBlock: LastBlock;
   let advice: readonly string[];
   try {
     await Promise.all(workloads.map((workload) => stop(context, workload)));
     await context.kube.create(claims, claimOf(statefulSet), { namespace: context.namespace }).catch(ignoreExisting);
-    const pod = restorePodOf(context, statefulSet, options);
+    const pod = restorePodOf(context, statefulSet, options, committedBatchOf(live, accountsIn(backup.records)[0]));
     lastBlock = await withPod(context, pod, async (name) => {
       if (needsCatchUp) await requireCatchUp(context, name);
-      return restoreVolume(context, name, file, disk);
+      const kept = isUnsaved ? await linkAside(context, datadirIn(name)) : undefined;
+      setAside.push(...(kept?.all ?? []).map((dir) => `${FIRST_POD}:${dir}`));
+      return restoreVolume(context, name, file, disk).catch(async (error: unknown) => {
+        if (kept?.created && !disk.mayBeReplaced) await unlinkAside(context, datadirIn(name), kept.created);
+        throw error;
+      });
     });
-    await Promise.all(workloads.map(({ object }) => removeClaims(context, object as StatefulSet)));
+    for (const { object } of workloads)
+      setAside.push(...(await emptyVolumes(context, object as StatefulSet, isUnsaved)));
+    for (const location of setAside) context.log(`former data is kept in ${location}`);
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);
   } catch (cause) {
@@ -82,7 +101,7 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
   }
   await resumeAll();
   context.log("waiting for the other sequencers and the nodes");
-  const text = [...reportOf(lastBlock), ...advice].join("\n");
+  const text = [...reportOf(lastBlock, setAside), ...advice].join("\n");
   await untilServed(context, workloads, lastBlock).catch((cause: unknown) => {
     throw new MojaveError(
       "refused",
@@ -90,7 +109,7 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
       { cause },
     );
   });
-  return { height: lastBlock.height, text };
+  return { height: lastBlock.height, text, ...(isUnsaved && { setAside }) };
 }
 
 /** Throws `usage` if only a part is to be restored. */
@@ -103,11 +122,14 @@ export function requireWholeRollup({ only, shard }: RestoreOptions): void {
     );
 }
 
-const reportOf = ({ height, caughtUp = NOT_COMPARED, keptIn = [] }: LastBlock): readonly string[] => [
+const reportOf = (
+  { height, caughtUp = NOT_COMPARED, keptIn = [] }: LastBlock,
+  setAside: readonly string[],
+): readonly string[] => [
   `The rollup goes on after block ${height}. ${caughtUp}`,
-  ...keptIn.map(
-    (dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`,
-  ),
+  ...keptIn
+    .filter((dir) => !setAside.includes(`${FIRST_POD}:${dir}`))
+    .map((dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`),
 ];
 
 const partialRestoreError = (cause: unknown): MojaveError =>
@@ -128,23 +150,17 @@ async function startFirstSequencer(context: BackupContext, sequencers: Workload)
   });
 }
 
-/** Deletes all volume claims except that of the first sequencer, which has the backup. */
-async function removeClaims(context: BackupContext, statefulSet: StatefulSet): Promise<void> {
-  if (!statefulSet.spec?.volumeClaimTemplates?.length) return;
-  const claimPrefix = nameOf(claimOf(statefulSet)).replace(/\d+$/, "");
-  const { items } = await context.kube.list(claims, { namespace: context.namespace });
-  const claimNames = items
-    .map(nameOf)
-    .filter((name) => name.startsWith(claimPrefix) && /^\d+$/.test(name.slice(claimPrefix.length)));
-  const obsolete = claimNames.filter((name) => nameOf(statefulSet) !== SEQUENCERS || name !== `${claimPrefix}0`);
-  await Promise.all(obsolete.map((name) => remove(context, claims, name)));
-}
-
 /** The options are variables, which the image of an earlier release ignores. It would refuse unknown flags. */
-function restorePodOf({ timeoutMs = 300_000 }: BackupContext, set: StatefulSet, { isForced }: RestoreOptions): Pod {
-  const pod = volumePodOf(set, "mojave-restore");
+function restorePodOf(
+  { timeoutMs = 300_000 }: BackupContext,
+  set: StatefulSet,
+  { isForced }: RestoreOptions,
+  committedBatch: number,
+): Pod {
+  const pod = volumePodOf(set, RESTORE_POD_APP);
   const added = [
     { name: "RESTORE_CATCH_UP", value: String(!isForced) },
+    { name: "RESTORE_COMMITTED_BATCH", value: String(committedBatch) },
     { name: "RESTORE_TIMEOUT", value: String(Math.ceil(timeoutMs / 1000)) },
   ];
   const containers = (pod.spec?.containers ?? []).map((each) => ({ ...each, env: [...(each.env ?? []), ...added] }));
@@ -152,9 +168,8 @@ function restorePodOf({ timeoutMs = 300_000 }: BackupContext, set: StatefulSet, 
 }
 
 /** Only a sequencer that has got at least as far as the backup can say that no later batch is committed. */
-async function mayLackCommitments(context: BackupContext, { height, records }: CheckedBackup): Promise<boolean> {
+function mayLackCommitments(live: LiveStatus | undefined, { height, records }: CheckedBackup): boolean {
   if (!recordedLedger(records)) return false;
-  const live = await liveStatus(context);
   return !live || live.height < height || live.committed > lastNumber(records, "batch");
 }
 
@@ -171,23 +186,16 @@ async function requireCatchUp(context: BackupContext, name: string): Promise<voi
 /** Writes the backup to the first sequencer's volume, which the pod of this name has. */
 async function restoreVolume(context: BackupContext, name: string, file: string, disk: Disk): Promise<LastBlock> {
   context.log(`restoring ${FIRST_POD}`);
-  const command = ["mojave-sequencer", "restore", "--replace", "--id", FIRST_POD];
-  const output = new PassThrough();
-  let result = "{}";
-  const lines = createInterface({ input: output }).on("line", (line) => {
-    if (line.startsWith("{")) result = line;
-    else context.log(line);
-  });
+  const args = ["restore", "--replace", "--id", FIRST_POD];
   const { mayBeReplaced } = disk;
   // If the connection breaks, the command may still succeed.
   disk.mayBeReplaced = true;
-  const piping = context.pipe({ name, container: CONTAINER }, command, { input: createReadStream(file), output });
-  const [{ code, stderr }] = await Promise.all([piping.finally(() => output.end()), once(lines, "close")]);
+  const { code, stderr, result } = await runWithProgress(context, name, args, createReadStream(file));
   if (code !== 0) {
-    disk.mayBeReplaced = mayBeReplaced;
+    if (code !== KILLED) disk.mayBeReplaced = mayBeReplaced;
     throw new MojaveError("invalid", `The backup was not restored: ${stderr.trim()}`);
   }
-  const lastBlock: LastBlock = JSON.parse(result);
+  const lastBlock: LastBlock = JSON.parse(result || "{}");
   if (isCount(lastBlock.height)) return lastBlock;
   throw new MojaveError("invalid", `${name} did not say what it has restored.`);
 }

@@ -68,6 +68,8 @@ function cluster(isSlow = true) {
     objects,
     vaults: {},
     logged: [] as string[],
+    onVolumes: [] as string[],
+    isUnsaved: false,
     seen: [] as string[],
   };
   /** The first sequencer is slow: it takes the Lease only after somebody has looked for that in vain. */
@@ -96,6 +98,7 @@ function cluster(isSlow = true) {
       const annotations = Object.fromEntries(Object.entries(metadata.annotations).filter(([, value]) => value));
       const before = objects.get(`${plural}/${name}`);
       objects.set(`${plural}/${name}`, {
+        ...before,
         metadata: { name, annotations },
         spec: { ...before.spec, ...spec },
         data: { ...before.data, ...data },
@@ -107,8 +110,13 @@ function cluster(isSlow = true) {
   const pipe = async ({ name }, [program, ...args], { output }) => {
     if (world.checks && /^mojave-node-\d/.test(name)) output.write(JSON.stringify({ height: 4, checks: world.checks }));
     else if (args.includes("--help")) output.write(world.help);
-    else if (world.live && args.at(-1).includes("/status")) output.write(JSON.stringify(world.live));
-    else if (program === "node") {
+    else if (args.at(-1).includes("/status")) output.write(JSON.stringify(world.live ?? {}));
+    else if (args.includes("ETHREX_DATADIR")) {
+      world.onVolumes.push(
+        `${args[2]} ${objects.get(`pods/${name}`).spec.volumes[0].persistentVolumeClaim.claimName.at(-1)}`,
+      );
+      output.write(JSON.stringify({ created: "/data.kept-1", all: ["/data.kept-1"] }));
+    } else if (program === "node") {
       world.seen.push(name);
       output.write(name === world.otherChainAt ? "0xcd" : HASH);
     } else if (world.fill === "breaks") throw new Error("the connection broke");
@@ -119,7 +127,7 @@ function cluster(isSlow = true) {
   const site = { kube, namespace: "1sixtech", pipe, log: (line) => world.logged.push(line) } as never;
   return Object.assign(world, {
     restore: (path = folder, timeoutMs = undefined) =>
-      restore({ ...site, timeoutMs }, { folder: path, only: undefined }),
+      restore({ ...site, timeoutMs }, { folder: path, only: undefined, isUnsaved: world.isUnsaved }),
   });
 }
 
@@ -153,6 +161,21 @@ it("an image that can't add Bitcoin's blocks restores only if a sequencer rules 
   }
   for (const state of [{ live: { height: 9, committed: 0 } }, { help: "--catch-up <boolean>" }])
     expect(await Object.assign(cluster(false), state).restore(file)).toMatchObject({ height: 7 });
+});
+
+it("unsaved data stays on every sequencer's volume, also through a later restore", async () => {
+  const world = Object.assign(cluster(false), { isUnsaved: true, fill: "refuses" });
+  const phases = { [`${SEQUENCERS}-1`]: "Bound", [`${SEQUENCERS}-2`]: "Lost", [`${NODES}-0`]: "Bound" };
+  for (const [pod, phase] of Object.entries(phases))
+    world.objects.set(`persistentvolumeclaims/data-${pod}`, { metadata: { name: `data-${pod}` }, status: { phase } });
+  await expect(world.restore()).rejects.toThrow("the copy is damaged");
+  world.fill = "works";
+  expect((await world.restore()).setAside).toEqual([0, 1].map((ordinal) => `${SEQUENCERS}-${ordinal}:/data.kept-1`));
+  world.isUnsaved = false;
+  await world.restore();
+  expect(world.onVolumes).toEqual(["link 0", "unlink 0", "link 0", "move 1", "remove 1"]);
+  const left = Object.keys(phases).filter((pod) => world.objects.has(`persistentvolumeclaims/data-${pod}`));
+  expect(left).toEqual([`${SEQUENCERS}-1`]);
 });
 
 it("a restore takes a single file", async () => {

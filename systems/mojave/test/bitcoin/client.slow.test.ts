@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import { afterAll, describe, expect, it } from "vitest";
 import { containsBytes, transactionsOf } from "../../src/bitcoin/block.ts";
-import { connectBitcoin } from "../../src/bitcoin/client.ts";
+import { connectBitcoin, findLag } from "../../src/bitcoin/client.ts";
 import { decodeLocator, encodeLocator, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
@@ -78,12 +78,13 @@ describe("the Bitcoin RPC client, when a call fails,", () => {
     const server = createServer((request, response) => {
       calls++;
       request.resume();
-      response.writeHead(status).end(JSON.stringify(body));
+      response.writeHead(status).end(JSON.stringify(Array.isArray(body) ? body[calls - 1] : body));
     });
     await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
     const url = `http://127.0.0.1:${server.address().port}`;
     try {
-      await test(connectBitcoin({ url, credentials: () => "a:b", timeoutMs: 5000 }));
+      const address = { url, credentials: () => "a:b", timeoutMs: 5000 };
+      await test(connectBitcoin(address), address);
     } finally {
       await new Promise((resolve) => server.close(resolve));
     }
@@ -105,6 +106,18 @@ describe("the Bitcoin RPC client, when a call fails,", () => {
       expect(bitcoin.tip()).rejects.toMatchObject({ kind, message: expect.stringContaining(text) }),
     );
     expect(calls).toBe(1);
+  });
+
+  it.each([
+    [{}, { result: 8 }, undefined],
+    [{}, { error: { code: -32601, message: "Method not found" } }, undefined],
+    [{ chain: "regtest", time: 1e9 }, { result: 0 }, undefined],
+    [{ headers: 6 }, { result: 8 }, "it has 5 of 6 blocks"],
+    [{ time: Date.now() / 1000 - 7200 }, { result: 8 }, expect.stringContaining("minutes old")],
+    [{}, { result: 0 }, "it has no peers"],
+  ])("finds out whether a node lags (%#)", async (fields, peers, lag) => {
+    const result = { ...running, headers: 5, time: Date.now() / 1000, ...fields };
+    await answering(200, [{ result }, peers], async (_, address) => expect(await findLag(address)).toEqual(lag));
   });
 
   it("tries three times while the node's work queue is full", async () => {

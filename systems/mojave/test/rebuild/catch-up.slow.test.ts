@@ -93,6 +93,24 @@ it("a backup is refused if the Bitcoin node is unset, down, behind or on another
   await expect(restore()).rejects.toThrow("this rollup is on regtest");
 });
 
+it("a backup is refused while the Bitcoin node lags, or lacks a commitment that a sequencer has seen", async () => {
+  const { commit, restore } = await begin();
+  await expect(restore({ findLag: async () => "it has no peers" })).rejects.toThrow("to catch up (it has no peers)");
+  await expect(restore({ committedBatch: 2 })).rejects.toThrow("lacks the commitment to batch 2");
+  await commit();
+  expect(await restore({ committedBatch: 2 })).toContain("Blocks 3 to 4 were rebuilt");
+});
+
+it("a slow catch-up reports its progress", async () => {
+  const { commit, restore } = await begin();
+  await commit();
+  let now = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => (now += 5000));
+  const log = vi.fn();
+  await restore({ log }).finally(() => clock.mockRestore());
+  expect(log.mock.calls.join()).toMatch(/reading Bitcoin's block \d+ of \d+.*rebuilt block 3 of 4/);
+});
+
 it("a backup is restored as it is if the chain for tests has begun anew", async () => {
   const { restore } = await begin();
   expect(await restore({ bitcoin: funded() })).toContain("has begun anew");
