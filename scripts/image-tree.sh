@@ -17,15 +17,11 @@ ln -s "$program" "$folder/entry.js"
 
 # The programs' bundles leave out libraries with compiled parts. Install those that are used, in the locked versions.
 node --input-type=module - "$folder" <<'END'
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import { librariesUsedIn } from "./scripts/release/images/libraries.mjs";
 const folder = process.argv[2];
-const code = readdirSync(folder, { recursive: true })
-  .filter((name) => name.endsWith(".js"))
-  .map((name) => readFileSync(`${folder}/${name}`, "utf8"))
-  .join("\n");
 const { license, dependencies } = JSON.parse(readFileSync("package.json", "utf8"));
-const used = Object.entries(dependencies).filter(([name]) => [`"${name}"`, `"${name}/`].some((text) => code.includes(text)));
-const manifest = { private: true, license, type: "module", dependencies: Object.fromEntries(used) };
+const manifest = { private: true, license, type: "module", dependencies: librariesUsedIn(folder, dependencies) };
 writeFileSync(`${folder}/package.json`, JSON.stringify(manifest));
 END
 cp package-lock.json "$folder/"
