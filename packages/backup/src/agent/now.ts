@@ -55,7 +55,7 @@ export async function archivePresent(
   checkEncryption(system, destination, recipients);
   await using scratch = await openScratch(options);
   await using source = await system.connect(scratch);
-  const onUploaded = countBytes((sum) => scratch.log(`Uploaded ${sum}.`));
+  const onUploaded = countBytes((sum) => scratch.log(`Uploading: ${sum} so far.`));
   const context = { source, destination, recipients, onUploaded, runtime: systemRuntime, signal: scratch.signal };
   const { store, shards } = await describeSource(context);
   const load = () => loadCatalogue(context, system.name, store);

@@ -44,8 +44,6 @@ export async function backups(call: CommandContext, [name = ""]: readonly string
   const system = await findSystemWithBackups(name);
   if (backupKey !== undefined && verb === "list")
     throw usageError("--backup-key is for --verify. Listing backups needs no key.");
-  if (from !== "agent" && (options.context ?? options.namespace) !== undefined)
-    throw usageError("--from reads the destination without a cluster, so leave out --context and --namespace.");
   const selection = defined({ store, identities: await readIdentities(backupKey) });
   const answer = await withinTimeout(transferTimeout(options.timeout), (signal) => {
     const query: Query = { ...selection, verb, signal };
