@@ -56,7 +56,8 @@ monitor.start();
 // If the data is damaged, this waits until there is an intact primary to copy from.
 const { counter, log } = await guard.open(async () => {
   const counter = await Counter.open(dir);
-  return { counter, log: await guard.openLog({ arbiter: election, stateMachine: counter, mode: "sync" }) };
+  const timing = { bootstrapWaitMs: Infinity }; // A silent peer may have the data.
+  return { counter, log: await guard.openLog({ arbiter: election, stateMachine: counter, mode: "sync", timing }) };
 });
 const label = keepRoleLabel({ kube, identity, election, leaderValue: "leader", logger });
 

@@ -1,5 +1,5 @@
 /**
- * An empty member founds a group only once all its peers have said that they are empty too (core/candidacy.ts). But
+ * With `bootstrapWaitMs: Infinity`, an empty member founds a group only once all its peers say that they are empty. But
  * discovery misses a pod that has no address yet, although its volume may hold the data. This waits for those too.
  */
 import { firstBootWait, readRecord, writtenOffIn } from "./core/in-sync-record.ts";

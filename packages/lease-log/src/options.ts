@@ -60,7 +60,10 @@ export interface LogTiming {
    * long a primary's disk may write nothing before the primary hands over. Default 10 s.
    */
   readonly maxBusyMs: number;
-  /** After this time, a first boot that waits for silent peers says how to start without them; default 3 s. */
+  /**
+   * How long a first boot waits for silent peers before it starts an empty cluster; default 3 s. `Infinity` rules out a
+   * split brain after the Lease was deleted, but then all peers must start without waiting for each other.
+   */
   readonly bootstrapWaitMs: number;
   /**
    * In `sync`, how long a member that has just started waits for all in-sync members to say what they hold. After that,

@@ -102,7 +102,9 @@ describe("without an in-sync set in the Lease", () => {
     const started = { epochAbove: 0, annotations: { "in-sync": expect.stringContaining('"members":["a"]') } };
     expect(ask(undefined, { meta: BLANK, reports: { b: blank } })).toEqual(started);
     expect(ask(undefined, { meta: BLANK, peers: ["a"] })).toEqual(started);
-    expect(ask(undefined, { meta: BLANK, now: 1e9 })).toMatchObject(abstains(/waiting for b.*in-sync-without/));
+    expect(ask(undefined, { meta: BLANK, now: DEFAULT_TIMING.bootstrapWaitMs + 1 })).toEqual(started);
+    const config = { timing: { ...CONFIG.timing, bootstrapWaitMs: Infinity } };
+    expect(ask(undefined, { meta: BLANK, config, now: 1e9 })).toMatchObject(abstains(/waiting for b.*in-sync-without/));
     const withoutB = { holder: undefined, epoch: 0, annotations: { "in-sync-without": "b" } };
     expect(ask(withoutB, { meta: BLANK })).toMatchObject({
       annotations: { ...started.annotations, "in-sync-without": null },

@@ -110,9 +110,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
   });
 
   it("takes silent peers for empty ones after a while", async () => {
-    const broken = await load([
-      change("candidacy.ts", "if (silent.length > 0) {", "if (silent.length > 0 && now - node.startedAt < 3000) {"),
-    ]);
+    const broken = await load([change("candidacy.ts", "waitedMs < config.timing.bootstrapWaitMs", "waitedMs < 3000")]);
     const problems = [1, 2, 3].flatMap((seed) => broken.run({ seed, ...CUT_OFF_NEWCOMER }).problems);
     expect(problems).toContain("a second group was founded");
   });

@@ -181,7 +181,10 @@ function inSyncSetSinceRecordLost(node: NodeState): InSyncSet | undefined {
   return following.epoch >= lease.epoch && following.inSyncAt >= recordLost.since ? following.inSync : undefined;
 }
 
-/** No wait is long enough to take a silent peer for an empty one: it may be leading, behind a partition. */
+/** After so long, a first boot that waits says how to start without the silent peers. */
+const ADVICE_AFTER_MS = 3000;
+
+/** A silent peer may be leading, behind a partition. Only an endless `bootstrapWaitMs` rules out a second group. */
 function firstBootCandidacy(
   node: NodeState,
   { observed }: MissingRecord,
@@ -195,8 +198,9 @@ function firstBootCandidacy(
   if (holder) return { abstain: `this disk is empty, but ${holder[0]} holds data` };
   const writtenOff = writtenOffIn(observed, config.annotation);
   const silent = node.peers.filter((peer) => peer !== config.id && !reports.has(peer) && !writtenOff.includes(peer));
-  if (silent.length > 0) {
-    const isLate = now - node.startedAt >= config.timing.bootstrapWaitMs;
+  const waitedMs = now - node.startedAt;
+  if (silent.length > 0 && waitedMs < config.timing.bootstrapWaitMs) {
+    const isLate = waitedMs >= ADVICE_AFTER_MS;
     return { abstain: firstBootWait(silent, isLate ? config.annotation : undefined), retryMs: REPORT_RETRY_MS };
   }
   return {

@@ -62,7 +62,6 @@ export interface Pace extends FaultPace {
   readonly faultyMs: number;
   /** The minimum time for which clients continue after everything was healed. */
   readonly healedMs: number;
-  readonly bootstrapWaitMs: number;
   /** The longest pause of a client. Most of a run's time is spent on clients' requests. */
   readonly pauseMs: number;
 }
@@ -74,7 +73,6 @@ export const LONG: Pace = {
   firstMs: [1500, 5000],
   gapMs: [400, 5000],
   burst: 0.4,
-  bootstrapWaitMs: 2000,
   pauseMs: 60,
 };
 
@@ -88,7 +86,6 @@ export const SHORT: Pace = {
   firstMs: [300, 1500],
   gapMs: [100, 1500],
   burst: 0.5,
-  bootstrapWaitMs: 200,
   pauseMs: 200,
 };
 
@@ -379,7 +376,7 @@ class Run implements World, Group {
         downTimeoutMs: 300,
         slowReplicaMs: 2500,
         maxBusyMs: 10_000,
-        bootstrapWaitMs: this.#pace.bootstrapWaitMs,
+        bootstrapWaitMs: Infinity,
         startWaitMs: 4000,
         switchoverMs: 1500,
       },

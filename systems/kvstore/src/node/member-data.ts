@@ -123,7 +123,7 @@ async function openStoreAndLog(
       hasRoomFor: (sizeBytes) => disk.fits(sizeBytes, store.use.sizeBytes + logBytes()),
       limits: { maxCommandBytes: maxCommandBytesOf(settings) },
       metrics,
-      timing,
+      timing: { bootstrapWaitMs: Infinity, ...timing },
     });
     return { store, log, disk, longWrites };
   } catch (error) {

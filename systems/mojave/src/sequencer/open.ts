@@ -148,7 +148,7 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       commandsVersion: SEQUENCER_VERSION,
       isFull: options.isFull,
       metrics: options.metrics,
-      timing: options.timing,
+      timing: { bootstrapWaitMs: Infinity, ...options.timing },
     });
     openedLog = log;
     const submission = new Submission({ ...options, node, log, records });
