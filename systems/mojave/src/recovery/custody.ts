@@ -3,13 +3,14 @@
  * another rollup's, since `coracle up` creates a new vault. No key is touched, and a replaced value is printed.
  */
 import { join } from "node:path";
-import { type BackupContext, waitFor } from "@coracle/backup";
+import { type BackupContext, readOutput, waitFor } from "@coracle/backup";
 import { readText } from "@coracle/base/text";
 import { ifFound, nameOf, resources } from "@coracle/kube";
 import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "../backup/context.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
+import { runningPods } from "./cluster.ts";
 import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
@@ -74,7 +75,20 @@ export async function restoreCustody(
       ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`]
       : []),
     ...adviceFor({ rollupCustody, next, hasSigners, isChanged: isChanged || wasInterrupted }),
+    ...(next && !isChanged && !wasInterrupted ? await lostKeyAdvice(context, next) : []),
   ];
+}
+
+/** Signers that have lost their volumes run with new keys, while `CUSTODY` is still right. */
+async function lostKeyAdvice(context: BackupContext, custody: string): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const name of (await runningPods(context, SIGNERS)).map(nameOf)) {
+    const answer = await readOutput(context, { name, container: SIGNERS }, ["mojave-signer", "key"]).catch(
+      () => undefined,
+    );
+    if (answer?.code === 0 && !custody.toLowerCase().includes(answer.stdout.trim())) names.push(name);
+  }
+  return names.length > 0 ? [`These signers have no key of CUSTODY: ${names.join(", ")}.`, IMPORT_KEYS_ADVICE] : [];
 }
 
 interface Outcome {

@@ -16,6 +16,7 @@ import {
 import { taprootOf } from "../../src/bitcoin/keys.ts";
 import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { restoreCustody } from "../../src/recovery/custody.ts";
 import { restore } from "../../src/recovery/restore.ts";
 import { podsOf } from "../../src/recovery/workloads.ts";
 import { encodeLedger } from "../../src/settlement/ledger.ts";
@@ -265,6 +266,18 @@ describe("during a restore, the setting CUSTODY (the bridge's multisig)", () => 
     ["matches the vault of a folder rebuilt from Bitcoin", ours, undefined, { firstScript }],
   ])("is left unchanged if it %s", async (_, custody, file, vaults) => {
     expect(await restored(custody, file, vaults)).toMatchObject({ custody, isRestarted: false, hasData: true });
+  });
+
+  it("is compared with the keys of the running signers", async () => {
+    const keys = { intact: b.slice(2), emptied: a.slice(2) };
+    const status = { containerStatuses: [{ state: { running: {} } }] };
+    const items = Object.keys(keys).map((name) => ({ metadata: { name }, status }));
+    const kube = { get: async () => ({ data: { CUSTODY: ours } }), list: async () => ({ items }) };
+    const pipe = async ({ name }, _, { output }) => {
+      output.write(`${keys[name]}\n`);
+      return { code: 0 };
+    };
+    expect((await restoreCustody({ kube, pipe }, ours)).join()).toMatch(/CUSTODY: emptied\..*import-key/);
   });
 
   it("is left to the operator if the sequencers know no signers", async () => {
