@@ -101,7 +101,19 @@ function summarizeEvents({ bases }: Catalogue, ranges: readonly TimeRange[], rec
       unique.set(`${shard} ${index} ${timeMs}`, { shard, timeMs, text, toTime });
     }
   }
-  return [...unique.values()].sort((a, b) => a.timeMs - b.timeMs);
+  return beforeAllShards([...unique.values()].sort((a, b) => a.timeMs - b.timeMs));
+}
+
+const SAME_EVENT_MS = 10_000;
+
+/** One FLUSHALL reaches the shards one after the other. Only a time before the first of them has all keys. */
+export function beforeAllShards(events: readonly EventSummary[]): EventSummary[] {
+  let group: EventSummary[] = [];
+  return events.map((event) => {
+    const isSoon = event.timeMs - (group.at(-1)?.timeMs ?? 0) <= SAME_EVENT_MS;
+    group = isSoon && group.every(({ shard }) => shard !== event.shard) ? [...group, event] : [event];
+    return { ...event, toTime: group[0]?.toTime ?? event.toTime };
+  });
 }
 
 export function formatStore(listing: StoreListing): string {

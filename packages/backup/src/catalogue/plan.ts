@@ -44,7 +44,6 @@ export function planRecovery(catalogues: readonly Catalogue[], target: RecoveryT
   checkManifests(whole, target, timeMs);
   if (timeMs === undefined) throw outOfRange([whole], target);
   const catalogue = toTimeMs === undefined ? onPresentClock(whole) : whole;
-  if (toTimeMs === undefined) checkNothingNewer(catalogue, shard, timeMs);
 
   const warnings = catalogue.unreadableBases.map(({ error }) => error.message);
   if (toTimeMs !== undefined && timeMs !== toTimeMs)
@@ -100,7 +99,7 @@ function checkManifests(
 }
 
 /** Throws if the newest restorable moment is well before writes that were archived. */
-function checkNothingNewer(catalogue: Catalogue, only: number | undefined, timeMs: number): void {
+export function checkNothingNewer({ catalogue, timeMs }: Plan, only: number | undefined): void {
   const isWanted = ({ shard }: { readonly shard: number }) => shard === (only ?? shard);
   const accept = `To go back to the newest complete moment, give --to-time ${formatTime(timeMs)}.`;
   const branches = catalogue.branches.filter(isWanted);
@@ -140,7 +139,7 @@ function outOfRange(catalogues: readonly Catalogue[], { shard, toTimeMs }: Recov
 function choices(catalogues: readonly Catalogue[], shard?: number): string {
   const line = (catalogue: Catalogue) => {
     const summary = catalogue.bases.at(-1)?.facts.summary ?? "none";
-    return `\n  --store ${catalogue.store}  ${formatRanges(restorableRanges(catalogue, shard))} (last base backup: ${summary})`;
+    return `\n  --store ${catalogue.store}  ${formatRanges(restorableRanges(catalogue, shard))} (last base backup: ${summary}${hasLog(catalogue) ? ", plus the writes since" : ""})`;
   };
   return catalogues.map(line).join("");
 }

@@ -1,7 +1,7 @@
 /** Recovery rebuilds an ordinary backup first, away from the running system. So a bad object changes nothing. */
 import { type Route, routesOf } from "../catalogue/coverage.ts";
 import { type Access, loadCatalogues } from "../catalogue/load.ts";
-import { type Plan, planRecovery, type RecoveryTarget } from "../catalogue/plan.ts";
+import { checkNothingNewer, type Plan, planRecovery, type RecoveryTarget } from "../catalogue/plan.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
@@ -44,7 +44,10 @@ export async function prepareRecovery(system: BackupSystem, options: ArchiveOpti
   if (catalogues.length === 0)
     throw new BackupError("missing", `There are no backups of ${system.name} at ${destination.url}.`);
   const plan = planRecovery(catalogues, options, Date.now());
-  if (options.toTimeMs === undefined) await checkNoUnlistedLog(plan, options);
+  if (options.toTimeMs === undefined) {
+    await checkNoUnlistedLog(plan, options);
+    checkNothingNewer(plan, options.shard);
+  }
   for (const [{ base }] of plan.routes) await checkKey(base, identities);
   return { system, options, plan, access: { destination, signal, identities, log, root: plan.catalogue.root } };
 }

@@ -91,7 +91,7 @@ export class HistoryReader {
     const { timeMs, lastIndex } = this.#bounds;
     let last = { index: facts.position.index, timeMs: facts.timeMs };
     const count = countBytes((sum) =>
-      this.#access.log(`Shard ${shard}: replayed ${sum} of the log, up to ${formatTime(last.timeMs)}.`),
+      this.#access.log(`Shard ${shard}: replayed ${sum} of the log so far, up to ${formatTime(last.timeMs)}.`),
     );
     // At its own time the base is the answer: the log after it may be damaged, or have entries that the members had lost
     // by then. Only a log that ends in that very millisecond is at least as new.

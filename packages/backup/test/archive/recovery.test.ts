@@ -98,6 +98,19 @@ describe("the newest moment", () => {
     expect(await world.restore({ toTimeMs: advisedTime(error) })).toBe(before);
   });
 
+  test("a shard's missing span is named, also if other shards were written later", async () => {
+    const world = new World(2);
+    world.start();
+    await world.write("a");
+    world.store.shard().epoch++;
+    await world.write("b");
+    await world.run(60_000);
+    await world.write("x", 1);
+    const key = world.keys(/shard-0.*\.span$/).at(-1);
+    world.objects.delete(key);
+    expect((await failure(world.restore())).message).toContain(`${key} is missing`);
+  });
+
   test("a shard that has long been dead does not silently roll the others back", async () => {
     const world = new World(2);
     world.start();
