@@ -2,9 +2,8 @@
 import { basename, join } from "node:path";
 import type { BackupContext, BackupModule, BackupResult, Loss, Restart } from "@coracle/backup";
 import { type FetchResult, fetchBackup, openDestination, type RestoreResult } from "@coracle/backup/archive";
-import { isPodReady } from "@coracle/kube";
 import { backupModuleOf, originOf } from "../backup-context.ts";
-import { namespaceOf, podsOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
 import { findLosses } from "../losses/find.ts";
@@ -144,9 +143,7 @@ async function planInPod(inputs: RestoreInputs, agent: Agent): Promise<RestorePl
   const selection = { ...inputs.selection, ...(checked && { store: checked.store, toTimeMs: checked.timeMs }) };
   // An agent that fails, for example at a lost shard or a full bucket, can't archive the present data.
   const status = await askAgent(agent).catch(() => undefined);
-  // It learns of a lost shard only after some seconds.
-  const mayBeLost = selection.shard !== undefined && !(await podsOf(deployment)).every(isPodReady);
-  const keepsReplaced = !inputs.skipsBackup && status?.state === "ok" && !mayBeLost;
+  const keepsReplaced = !inputs.skipsBackup && status?.state === "ok";
   const scope = selection.shard === undefined ? deployment.system.name : `shard ${selection.shard}`;
   return {
     name: momentIn(urlOf(agent.settings), selection.toTimeMs),
