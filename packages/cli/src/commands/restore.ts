@@ -57,6 +57,9 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   const lines = [
     result.text,
     ...copies.kept.filter(({ kind }) => kind === "keys").map(({ text }) => text),
+    ...copies.kept
+      .filter(({ isIncomplete }) => isIncomplete)
+      .map(({ folder }) => `The copy in ${folder} lacks the shards that did not answer, and can't bring those back.`),
     ...(replaced ? [`What was replaced is in ${replaced.location}. To undo: ${undo}`] : []),
     ...(copies.isMissing ? unsavedLines(result.setAside) : []),
   ];
@@ -106,8 +109,10 @@ async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: Re
       deletesKeys: call.options.deleteKeys === true,
       requiresBackup: await isHealthy(deployment),
     });
-    const folder = kept.find(({ kind }) => kind === "data")?.folder;
+    const { folder, isIncomplete } = kept.find(({ kind }) => kind === "data") ?? {};
     if (folder === undefined) return { kept, isMissing: losses.some(({ kind }) => kind !== "keys") };
+    // The shard that is restored is most likely the one that the copy lacks.
+    if (isIncomplete && inputs.selection.shard !== undefined) return { kept };
     return { kept, data: { location: folder, args: ["--from", folder] } };
   });
 }

@@ -13,6 +13,8 @@ import { withStatefulSets } from "./stopped-system.ts";
 export interface Kept {
   readonly kind: "data" | "keys" | "volumes" | "cluster";
   readonly folder: string;
+  /** The copy lacks the slots of a shard that did not answer. */
+  readonly isIncomplete?: boolean;
   /** Says where the copy is, and how to bring it back. */
   readonly text: string;
 }
@@ -98,6 +100,7 @@ async function keepData(
   return {
     kind: "data",
     folder,
+    ...("missing" in saved && Array.isArray(saved.missing) && saved.missing.length > 0 && { isIncomplete: true }),
     text: `The former data is saved. To bring it back while ${system.name} is up: ${restore}`,
   };
 }

@@ -56,6 +56,9 @@ export function decodeWallets(text: string, file = "wallets.dat"): WalletDocumen
   if (!isVersion(version))
     throw refused(`it has version ${version?.slice(0, 8)}, and this program reads ${VERSIONS.join(" and ")}`);
   const sizeBytes = Buffer.byteLength(body);
+  // Bytes that are not UTF-8 were decoded as U+FFFD, which has another size.
+  if (String(sizeBytes) !== length && body.includes("\ufffd"))
+    throw refused("it has bytes that are not text: it was cut short or altered");
   if (String(sizeBytes) !== length)
     throw refused(`it has ${sizeBytes} bytes where ${Number(length)} were written: it was cut short or altered`);
   if (hashOf(version, body) !== sum) throw refused("its checksum does not fit: it was altered or the disk is failing");
