@@ -12,6 +12,7 @@ export type {
   Loss,
   Restart,
   RestoreOptions,
+  SaveKeysOptions,
   SaveOptions,
 } from "./module.ts";
 export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./pods/exec.ts";

@@ -42,6 +42,12 @@ export interface SaveOptions {
   readonly allowMissingSlots?: boolean;
 }
 
+export interface SaveKeysOptions {
+  readonly folder: string;
+  /** ` --context NAME` if the operator has named one, for the commands that the result suggests. */
+  readonly contextFlag?: string;
+}
+
 export interface RestoreOptions {
   /** The backup's folder, or the file of a backup that has only one. */
   readonly folder: string;
@@ -96,5 +102,5 @@ export interface BackupModule {
    * Writes every private key that may hold coins into an existing folder, also from volumes without a running pod.
    * Rejects if one can't be read. The result says how to import them.
    */
-  saveKeys?(context: BackupContext, options: { readonly folder: string }): Promise<BackupResult>;
+  saveKeys?(context: BackupContext, options: SaveKeysOptions): Promise<BackupResult>;
 }

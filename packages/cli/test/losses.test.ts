@@ -16,7 +16,10 @@ async function serviceWith(source: string) {
   const backup = join(dir, "backup.mjs");
   await writeFile(backup, source);
   const deployment = { system: { name: "db", backup }, items: [] };
-  return { deployment, keep: (options = {}) => keepCopies({ home: { dir } }, deployment, context, keys, options) };
+  return {
+    deployment,
+    keep: (options = {}) => keepCopies({ home: { dir }, context: "real" }, deployment, context, keys, options),
+  };
 }
 
 it("a module that fails counts as losing everything, and stops a restore", async () => {
@@ -27,11 +30,11 @@ it("a module that fails counts as losing everything, and stops a restore", async
 
 it("keys are saved in a private folder, even with --no-backup", async () => {
   const { keep } = await serviceWith(`import { writeFile } from "node:fs/promises";
-    export const saveKeys = (_, { folder }) => writeFile(folder + "/key", "secret").then(() => ({ text: "Saved." }));`);
+    export const saveKeys = (_, { folder, contextFlag }) => writeFile(folder + "/key", "secret").then(() => ({ text: contextFlag }));`);
   const [{ folder, text }] = await keep({ skipsBackup: true });
   expect(await readFile(join(folder, "key"), "utf8")).toBe("secret");
   expect((await stat(folder)).mode & 0o777).toBe(0o700);
-  expect(text).toContain(folder);
+  expect(text).toContain(`${folder}\n --context real`);
 });
 
 it("only --delete-keys goes on if the keys can't be saved", async () => {

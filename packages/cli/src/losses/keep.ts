@@ -6,7 +6,7 @@ import { syncPath } from "@coracle/base/files";
 import { backupModuleOf } from "../backup-context.ts";
 import type { SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { type ClusterRef, contextFlag, coracleCommand, quoted, targetFlags } from "../hints.ts";
 import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
 
@@ -66,13 +66,19 @@ export async function keepCopies(
 
 export const keptText = (kept: readonly Kept[]): string => kept.map(({ text }) => text).join("\n");
 
-async function keepKeys({ home }: ClusterRef, deployment: SystemDeployment, context: BackupContext): Promise<Kept> {
+async function keepKeys(
+  { home, context: kubeContext }: ClusterRef,
+  deployment: SystemDeployment,
+  context: BackupContext,
+): Promise<Kept> {
   const { system } = deployment;
   const saveKeys = (await backupModuleOf(system))?.saveKeys;
   if (!saveKeys) throw new CliError("its backup module has no saveKeys");
   const folder = await createKeptFolder(home, `${basename(system.folder ?? system.name)}-keys-${context.namespace}`);
   try {
-    const { text } = await withStatefulSets(deployment, () => saveKeys(context, { folder }));
+    const { text } = await withStatefulSets(deployment, () =>
+      saveKeys(context, { folder, contextFlag: contextFlag(kubeContext) }),
+    );
     for (const file of [...(await readdir(folder, { recursive: true })), "."]) await syncPath(join(folder, file));
     return { kind: "keys", folder, text: text.includes(folder) ? text : `The keys are saved in ${folder}\n${text}` };
   } catch (error) {

@@ -1,7 +1,14 @@
 /** Saves the chain and the wallets of a running system, or only its keys. */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, type BackupResult, copyOutput, type SaveOptions, saveFolder } from "@coracle/backup";
+import {
+  type BackupContext,
+  type BackupResult,
+  copyOutput,
+  type SaveKeysOptions,
+  type SaveOptions,
+  saveFolder,
+} from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { checkedJson } from "@coracle/base/integrity";
 import { isKubeError, nameOf } from "@coracle/kube";
@@ -81,7 +88,10 @@ async function saveWallets(context: BackupContext, draft: string): Promise<reado
 }
 
 /** Copies every file of every wallet volume, also those that no node uses. */
-export async function saveKeys(context: BackupContext, { folder }: { readonly folder: string }): Promise<BackupResult> {
+export async function saveKeys(
+  context: BackupContext,
+  { folder, contextFlag = "" }: SaveKeysOptions,
+): Promise<BackupResult> {
   const members = await findMembers(context);
   const failures: string[] = [];
   for (const claim of (await usedClaims(context)).map(nameOf).filter(isWalletClaim)) {
@@ -95,7 +105,7 @@ export async function saveKeys(context: BackupContext, { folder }: { readonly fo
   if (!(await readdir(folder)).some((name) => /-\d+\.wallets\.dat$/.test(name)))
     return { text: `No node has a wallet. Any other files of their wallet volumes are in ${folder}.` };
   const wallets = walletsText(await readBackup(folder));
-  const command = `coracle restore blockchain --from ${folder} --namespace ${context.namespace}`;
+  const command = `coracle restore blockchain --from ${folder}${contextFlag} --namespace ${context.namespace}`;
   return { text: `${folder} has ${wallets}. To import: ${command}` };
 }
 

@@ -1,6 +1,6 @@
 /** Finds the Secrets with keys: those of present and former validators, those that a restore replaced, the sidecar's. */
 import { join } from "node:path";
-import type { BackupContext, BackupResult } from "@coracle/backup";
+import type { BackupContext, BackupResult, SaveKeysOptions } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { ifFound, isKubeError, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -89,10 +89,13 @@ export function spareStemOf(name: string): string {
   return `${original}-${original === SIDECAR_SECRET ? "restored" : "replaced"}`;
 }
 
-export async function saveKeys(context: BackupContext, { folder }: { readonly folder: string }): Promise<BackupResult> {
+export async function saveKeys(
+  context: BackupContext,
+  { folder, contextFlag = "" }: SaveKeysOptions,
+): Promise<BackupResult> {
   const items = await readKeySecrets(context);
   const file = join(folder, "secrets.json");
   await replaceFile(file, jsonText({ apiVersion: "v1", kind: "List", items }));
-  const command = `kubectl create -n ${context.namespace} -f ${file}`;
+  const command = `kubectl${contextFlag} create -n ${context.namespace} -f ${file}`;
   return { text: `${file} has ${items.length} Secrets with keys. To import: ${command}` };
 }

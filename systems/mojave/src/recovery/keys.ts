@@ -1,7 +1,14 @@
 /** Saves the sequencers' and the signers' private keys before their volumes and Secrets are deleted. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, type BackupResult, copyOutput, readOutput, volumePodOf } from "@coracle/backup";
+import {
+  type BackupContext,
+  type BackupResult,
+  copyOutput,
+  readOutput,
+  type SaveKeysOptions,
+  volumePodOf,
+} from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { addressOfKey, type Bytes, toChecksumAddress, toHex } from "@coracle/evm";
 import { ifFound, resources } from "@coracle/kube";
@@ -39,7 +46,7 @@ console.log(JSON.stringify({ hasKey, former: former.map((each) => readFileSync(e
 /** Rejects with `invalid` if a volume's keys can't be read. */
 export async function saveKeys(
   context: BackupContext,
-  { folder }: { readonly folder: string },
+  { folder, contextFlag = "" }: SaveKeysOptions,
 ): Promise<BackupResult & { readonly files: readonly string[] }> {
   const { kube, namespace } = context;
   const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
@@ -57,7 +64,7 @@ export async function saveKeys(
     "A backup has the sequencers' key too. Without one: PRIVATE_KEY_FILE=sequencer-ACCOUNT.key mojave-sequencer rebuild",
     ...(signers.size > 0
       ? [
-          `To put a signer's key back, run this and delete its pod: kubectl exec -i -n ${namespace} POD -- mojave-signer import-key < POD.key`,
+          `To put a signer's key back, run this and delete its pod: kubectl${contextFlag} exec -i -n ${namespace} POD -- mojave-signer import-key < POD.key`,
         ]
       : []),
   ];
