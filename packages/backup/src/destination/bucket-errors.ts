@@ -24,6 +24,6 @@ export function explainBucketError(url: string, key: string, cause: unknown): Ba
   if (name === "NoSuchKey") return new BackupError("missing", `${key} is missing from ${url}.`, { cause });
   const kind = `${codeOf(cause) ?? name} ${$metadata?.httpStatusCode ?? ""}`;
   const [, code = "unavailable", text = "can't be reached"] = CAUSES.find(([pattern]) => pattern.test(kind)) ?? [];
-  const [detail = ""] = messageOf(cause).split("\n");
+  const [detail = ""] = name === "TimeoutError" && !codeOf(cause) ? ["no data came"] : messageOf(cause).split("\n");
   return new BackupError(code, `The bucket ${url} ${text} (${kind.trim()}: ${detail.slice(0, 300)}).`, { cause });
 }

@@ -36,8 +36,10 @@ export async function backup(call: CommandContext, [name = ""]: readonly string[
   const agent = isPlain ? await findAgent(deployment).catch(ignoring("forbidden")) : undefined;
   if (!agent) return output.result(saved, () => saved.text);
   const base = await step(`Take a base backup to ${urlOf(agent.settings)}`, (context) =>
-    withinTimeout(transferTimeout(options.timeout), (signal) =>
-      runInAgent<BackupResult>({ agent, context, signal }, "now"),
+    withinTimeout(
+      transferTimeout(options.timeout),
+      (signal) => runInAgent<BackupResult>({ agent, context, signal }, "now"),
+      "The base backup may still finish in the agent's pod.",
     ),
   ).catch((error: unknown) => {
     output.result(saved, () => saved.text);

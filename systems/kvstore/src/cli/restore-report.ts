@@ -42,7 +42,7 @@ const plannedLines = ({ file, keys, keysBefore, shard, lostSlots = 0 }: RestoreR
 function doneLines({ file, keys, verified, sha256, isCounted, shard, lostSlots = 0, replaced }: RestoreResult) {
   const proof = sha256 === undefined || isCounted ? "are there" : `read back and equal (SHA-256 of the file ${sha256})`;
   return [
-    `${file}: ${keys} keys in it, ${verified} ${proof}`,
+    `${file}: ${keys} keys in it, ${verified}${shard === undefined ? "" : " of this shard"} ${proof}`,
     shard !== undefined && `Only shard ${shard} was restored. The others keep their keys.`,
     lostSlots > 0 && `${lostSlots} lost slots are served again.`,
     replaced !== undefined && `What was there before: ${replaced}`,

@@ -11,7 +11,9 @@ export async function lossesOfDeletingAll(context: BackupContext): Promise<reado
   const backups = await kube.get(resources.persistentVolumeClaims, BACKUP_CLAIM, { namespace }).catch(ifFound);
   const texts = [
     ...(claims > 0 ? [`All keys of kvstore are deleted, with its members' ${claims} PVCs.`] : []),
-    ...(backups?.status?.phase === "Bound" ? [`The backups in the PVC ${BACKUP_CLAIM} are deleted.`] : []),
+    ...(backups?.status?.phase === "Bound"
+      ? [`The PVC ${BACKUP_CLAIM}, which has the nightly backups, is deleted too.`]
+      : []),
   ];
   return texts.map((text) => ({ kind: "data", text }));
 }

@@ -39,7 +39,7 @@ export function progressOf(
     ...shards.flatMap(({ shard }) => problemsOf(shard, storeId, statuses)),
     ...(joinedShards.length > 0 && unclaimedSlots > 0 && moves.length === 0
       ? [
-          `no shard has said that it owns ${unclaimedSlots} slots; a lost shard needs: coracle restore kvstore --shard N`,
+          `no shard has said that it owns ${unclaimedSlots} slots; a lost shard needs: coracle restore kvstore --shard N (with --from agent, if one runs)`,
         ]
       : []),
   ];

@@ -62,7 +62,7 @@ export async function withAllSlots<T>(
   throw new KvStoreError(
     "refused",
     "Some slots have no owner, or their handover does not end; `kvstore status` says why. Nothing was changed. " +
-      "If a shard has lost all its disks, restore it: coracle restore kvstore --shard N",
+      "If a shard has lost all its disks, restore it: coracle restore kvstore --shard N (with --from agent, if one runs)",
   );
 }
 
