@@ -15,9 +15,11 @@ const GAP_LIMIT = 10;
 const hasKeys = (name: string): boolean =>
   /^(mezo-node-.*-keystore|ethereum-sidecar-config)(-(replaced|restored)-\d+)?$/.test(name);
 
+/** Whether a restore has created the Secret. It is in no manifest, so it goes only with its namespace. */
+const isCopy = (name: string): boolean => /-(replaced|restored)-\d+$/.test(name);
+
 /** Whether a restore must keep the Secret, but not put it to use. */
-export const isSpare = (secret: Secret): boolean =>
-  nameOf(secret) === SIDECAR_SECRET || /-(replaced|restored)-\d+$/.test(nameOf(secret));
+export const isSpare = (secret: Secret): boolean => nameOf(secret) === SIDECAR_SECRET || isCopy(nameOf(secret));
 
 /** The Secrets from which a validator mounts its signing key or its keyring. */
 export function keystoresOf({ spec }: StatefulSet): readonly string[] {
@@ -97,5 +99,11 @@ export async function saveKeys(
   const file = join(folder, "secrets.json");
   await replaceFile(file, jsonText({ apiVersion: "v1", kind: "List", items }));
   const command = `kubectl${contextFlag} create -n ${context.namespace} -f ${file}`;
-  return { text: `${file} has ${items.length} Secrets with keys. To import: ${command}` };
+  const copies = items.map(nameOf).filter(isCopy);
+  const lines = [`${file} has ${items.length} Secrets with keys. To import: ${command}`];
+  if (copies.length > 0)
+    lines.push(
+      `Secrets that a restore has created stay as long as the namespace, and the import reports that they exist. To delete them: kubectl${contextFlag} delete secret -n ${context.namespace} ${copies.join(" ")}`,
+    );
+  return { text: lines.join("\n") };
 }

@@ -30,7 +30,7 @@ export async function preserveSecrets(context: BackupContext, saved: readonly Se
     copies.push(copy);
   }
   if (copies.length === 0) return undefined;
-  return `The backup's keys have replaced others, which are now in these Secrets: ${copies.join(", ")}. Keep them if the bridge's contract knows their accounts.`;
+  return `The backup's keys have replaced others, which are now in these Secrets: ${copies.join(", ")}. Keep them if the bridge's contract knows their accounts. Any mnemonic.txt that was generated with them, such as the faucet's, belongs to the replaced chain.`;
 }
 
 /**
