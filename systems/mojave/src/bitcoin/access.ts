@@ -19,7 +19,7 @@ export const BITCOIN_OPTIONS = {
   "bitcoin.user": setting.string({
     placeholder: "<name>",
     env: "BITCOIN_USER",
-    help: "user of the Bitcoin node; set the password in BITCOIN_PASSWORD, or in a file that BITCOIN_PASSWORD_FILE names",
+    help: "user of the Bitcoin node; its password is in a variable (env: BITCOIN_PASSWORD) or a file (env: BITCOIN_PASSWORD_FILE)",
   }),
   "bitcoin.cookie": setting.string({
     placeholder: "<file>",

@@ -136,7 +136,7 @@ export const SEQUENCER_OPTIONS = {
   ...LOG_LEVEL,
   private_key: setting.string({
     placeholder: "<hex>",
-    help: "the private key; other users can see it on the command line, so set PRIVATE_KEY or PRIVATE_KEY_FILE instead",
+    help: "the private key; other users can see it on the command line, so use the variable, or a file (env: PRIVATE_KEY_FILE)",
   }),
   ...NO_DAEMON,
   bootnodes: ignored(DEVP2P, "<enodes...>"),
