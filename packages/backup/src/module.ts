@@ -8,6 +8,8 @@ import type { KubeClient } from "@coracle/kube";
 export interface BackupContext {
   readonly kube: KubeClient;
   readonly namespace: string;
+  /** The name of the installation, for `nameIn` of `@coracle/kube`. Default: the name of the system. */
+  readonly installation?: string | undefined;
   /** How long one step may wait for pods. Default: five minutes. */
   readonly timeoutMs?: number;
   /** Runs a command in a container and connects its standard streams. */

@@ -14,6 +14,8 @@ export interface ExecResult {
 export interface DrillContext {
   readonly kube: KubeClient;
   readonly namespace: string;
+  /** The name of the installation, for `nameIn` of `@coracle/kube`. Default: the name of the system. */
+  readonly installation?: string | undefined;
   /** The name of the members' StatefulSet or Deployment. */
   readonly statefulSet: string;
   /** Selects the members' pods. */
@@ -37,7 +39,8 @@ export interface FaultContext extends DrillContext {
   readonly access: Access;
 }
 
-export interface ScenarioContext extends Pick<DrillContext, "kube" | "namespace" | "exec" | "reach" | "findLosses"> {
+export interface ScenarioContext
+  extends Pick<DrillContext, "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses"> {
   /**
    * Local folder with the files that `coracle up` generated for the system, such as keys. Absent if the system was
    * installed in another way.
