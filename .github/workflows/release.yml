@@ -103,8 +103,8 @@ jobs:
           TOKEN: ${{ github.token }}
       - name: Make and push
         run: |
-          node scripts/charts.mjs --out charts --registry "$REGISTRY" --version "$VERSION"
-          for chart in charts/*/; do helm package "$chart" --destination packed; done
+          node scripts/charts.mjs --registry "$REGISTRY" --version "$VERSION"
+          for chart in dist/charts/*/; do helm package "$chart" --destination packed; done
           for chart in packed/*.tgz; do helm push "$chart" "oci://$REGISTRY/charts"; done
 
   # Last, because a version on npm can never be replaced.

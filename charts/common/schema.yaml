@@ -1,0 +1,25 @@
+# What the defaults in values.yaml don't tell about a value. See scripts/release/charts/schema.mjs.
+
+# A parent chart shares its globals, and may switch a dependency by `condition: NAME.enabled`.
+global: map
+enabled: { type: boolean }
+image.tag: text
+image.pullPolicy: { enum: [Always, IfNotPresent, Never] }
+images: strings
+commonLabels: strings
+commonAnnotations: strings
+podLabels: strings
+podAnnotations: strings
+nodeSelector: strings
+podSecurityContext:
+  propertyNames:
+    enum:
+      [appArmorProfile, fsGroup, fsGroupChangePolicy, runAsGroup, runAsNonRoot, runAsUser, seLinuxChangePolicy,
+       seLinuxOptions, seccompProfile, supplementalGroups, supplementalGroupsPolicy, sysctls]
+containerSecurityContext:
+  propertyNames:
+    enum:
+      [allowPrivilegeEscalation, appArmorProfile, capabilities, privileged, procMount, readOnlyRootFilesystem,
+       runAsGroup, runAsNonRoot, runAsUser, seLinuxOptions, seccompProfile]
+backup.url: { type: string, pattern: "^$|^(s3|file)://" }
+backup.resources: resources

@@ -1,0 +1,91 @@
+# Objects are named RELEASE-CHART, or RELEASE if that contains the chart's name. nameOverride replaces CHART, and
+# fullnameOverride the whole. Volumes belong to the name, so it can't change later.
+nameOverride: ""
+fullnameOverride: ""
+
+global:
+  # Overrides image.registry.
+  imageRegistry: ""
+  imagePullSecrets: []
+  defaultStorageClass: ""
+
+image:
+  # Where the images are, such as ghcr.io/me.
+  registry: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+persistence:
+  # Default: the cluster's default class. "-" means no class.
+  storageClass: ""
+
+# For all objects.
+commonLabels: {}
+commonAnnotations: {}
+
+# For all pods.
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+runtimeClassName: ""
+# On OpenShift, which assigns them, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+# Added to the members' pods, as Kubernetes spells them.
+extraEnvVars: []
+extraVolumes: []
+extraVolumeMounts: []
+extraContainers: []
+extraInitContainers: []
+
+backup:
+  # s3://BUCKET/PREFIX, or file:///PATH with an existingClaim to mount there. Empty: no backup agent.
+  url: ""
+  existingClaim: ""
+  # Has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: FULLNAME-backup-agent, if it exists.
+  existingSecret: ""
+  # For workload identity, instead of a Secret.
+  serviceAccountAnnotations: {}
+  # When base backups are taken, such as "0 3 * * *" (UTC), and how far back a restore can go, such as 7d.
+  schedule: ""
+  retention: ""
+  # age public keys to encrypt for.
+  recipients: []
+  resources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
+  # Added to the agent's pod.
+  extraEnvVars: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+# For the Prometheus Operator.
+metrics:
+  podMonitor:
+    enabled: false
+    labels: {}
+  prometheusRule:
+    enabled: false
+    labels: {}
+
+# Don't set this. Its absence tells the chart that `helm upgrade --reuse-values` has hidden these defaults.
+valuesVersion: 2
