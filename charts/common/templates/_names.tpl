@@ -89,3 +89,10 @@ labels:
 annotations:
   {{- include "common.strings" $annotations | nindent 2 }}
 {{- end }}
+
+{{/* A comment for whoever reviews a rendering that could not look for an installation of the chart 0.1.0. */}}
+{{- define "common.renamingNote" -}}
+{{- if not (or .HasCluster .Values.fullnameOverride (eq .Installation .System)) -}}
+# If the chart 0.1.0 made this release, set fullnameOverride: {{ .System }}. As {{ .Installation }}, it starts empty beside its old volumes.
+{{- end }}
+{{- end }}

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { isMap, parse, parseDocument, stringify } from "yaml";
 import { root } from "../images/names.mjs";
 import { schemaOf } from "./schema.mjs";
+import { settingsSchema } from "./settings.mjs";
 
 const read = (...path) => readFileSync(join(root, ...path), "utf8");
 
@@ -20,6 +21,7 @@ export async function assemble(system, options) {
   const [former, commonFormer] = both("former.yaml").map((text) => parse(text));
   former.values = { ...commonFormer.values, ...former.values };
   const [rules, commonRules] = both("schema.yaml").map((text) => parse(text));
+  if (rules.config?.settingsExcept) rules.config = await settingsSchema(system, rules.config.settingsExcept);
   const schema = schemaOf(values.toJS(), { ...commonRules, ...rules }, former.values);
   const templates = [...filesIn("charts/common/templates"), ...filesIn(`charts/${system}/templates`)];
   const files = [...filesIn(`systems/${system}/monitoring`), ...filesIn(`charts/${system}/files`)];

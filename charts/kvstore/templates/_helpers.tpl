@@ -1,0 +1,101 @@
+{{- define "kvstore.container" -}}
+{{- include "common.container" (dict "root" . "command" "kvstore" "repository" "coracle/kvstore") }}
+{{- end }}
+
+{{/* The StatefulSets and the settings of the shards, as JSON. SHARDS and MEMBERS_PER_SHARD in `config` are former values. */}}
+{{- define "kvstore.plan" -}}
+{{- $sharding := .Values.sharding }}
+{{- $config := .Values.config }}
+{{- $isFormer := not (empty $config.SHARDS) }}
+{{- include "kvstore.shards.plan" (dict
+  "root" .
+  "name" .Installation
+  "replicas" .Values.replicaCount
+  "shards" ($sharding.shards | default $config.SHARDS)
+  "members" ($sharding.membersPerShard | default $config.MEMBERS_PER_SHARD | default (ternary "" .Values.replicaCount (or $isFormer (not $sharding.shards))))
+  "statefulSetPerShard" $sharding.statefulSetPerShard
+  "isReleasedValue" $isFormer) }}
+{{- end }}
+
+{{/* The settings that a member reads only at its start. */}}
+{{- define "kvstore.startSettings" -}}
+{{- $settings := dict }}
+{{- if include "common.authSecret" . }}{{ $_ := set $settings "PASSWORD_REQUIRED" true }}{{ end }}
+{{- if .Values.tls.enabled }}{{ $_ := set $settings "TLS_REQUIRED" true }}{{ end }}
+{{- if .Values.tls.requireClientCertificate }}{{ $_ := set $settings "TLS_AUTH_CLIENTS" "yes" }}{{ end }}
+{{- if .Values.startFromBackup.enabled }}{{ $_ := set $settings "START_FROM_BACKUP" true }}{{ end }}
+{{- with .Values.clusterDomain }}{{ $_ := set $settings "CLUSTER_DOMAIN" . }}{{ end }}
+{{- include "common.overlay" (list $settings .Values.config) }}
+{{- include "common.strings" (omit $settings "MASTER_ORDINAL" "SHARDS" "MEMBERS_PER_SHARD" "STATEFULSET_PER_SHARD") }}
+{{- end }}
+
+{{/*
+A Secret or key that the values name is not optional, so no pod starts without it. Otherwise FULLNAME-auth and
+FULLNAME-tls apply once somebody creates them, as with the plain manifests.
+*/}}
+{{- define "kvstore.authVolume" -}}
+{{- $auth := .Values.auth -}}
+- name: auth
+  secret:
+    secretName: {{ $auth.existingSecret | default (print .Installation "-auth") | quote }}
+    optional: {{ empty (include "common.authSecret" .) }}
+    {{- if $auth.existingSecret }}
+    items:
+      - { key: {{ quote $auth.existingSecretPasswordKey }}, path: password }
+      {{- with $auth.existingSecretSentinelPasswordKey }}
+      - { key: {{ quote . }}, path: sentinel-password }
+      {{- end }}
+    {{- end }}
+{{- end }}
+
+{{- define "kvstore.tlsVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ .Values.tls.existingSecret | default (print .Installation "-tls") | quote }}
+    optional: {{ not .Values.tls.enabled }}
+    {{- if .Values.tls.enabled }}
+    items:
+      {{- include "common.tlsItems" . | nindent 6 }}
+    {{- end }}
+{{- end }}
+
+{{/* What the command `kvstore` needs to log in. */}}
+{{- define "kvstore.clientEnv" -}}
+{{- $auth := .Values.auth -}}
+- name: KVSTORE_PASSWORD
+  valueFrom:
+    secretKeyRef:
+      name: {{ $auth.existingSecret | default (print .Installation "-auth") | quote }}
+      key: {{ ternary "password" $auth.existingSecretPasswordKey (empty $auth.existingSecret) | quote }}
+      optional: {{ empty (include "common.authSecret" .) }}
+- { name: KVSTORE_TLS_DIR, value: /tls }
+{{- end }}
+
+{{/*
+The default type of FULLNAME-master. `helm --wait` never ends for a load balancer that no cloud provides, but the chart
+0.1.0 made one, which clients may use. Without `lookup`, only the name tells of that chart.
+*/}}
+{{- define "kvstore.defaultServiceType" -}}
+{{- $found := lookup "v1" "Service" .Release.Namespace "kvstore-master" }}
+{{- $hasBalancer := or (not .HasCluster) (eq (dig "spec" "type" "" $found) "LoadBalancer") }}
+{{- ternary "LoadBalancer" "ClusterIP" (and (eq .Installation .System) $hasBalancer) }}
+{{- end }}
+
+{{/* The Leases that an earlier installation has left, if its volumes are gone. Members would wait for that data. */}}
+{{- define "kvstore.orphanedLeases" -}}
+{{- if .Release.IsInstall }}
+  {{- $leases := list }}
+  {{- range (lookup "coordination.k8s.io/v1" "Lease" .Release.Namespace "").items }}
+    {{- if regexMatch (printf "^%s-leader(-[0-9]+)?$" $.Installation) .metadata.name }}{{ $leases = append $leases .metadata.name }}{{ end }}
+  {{- end }}
+  {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+    {{- if and (regexMatch (printf "^data-%s(-shard-[0-9]+)?-[0-9]+$" $.Installation) .metadata.name) (not .metadata.deletionTimestamp) }}
+      {{- $leases = list }}
+    {{- end }}
+  {{- end }}
+  {{- with $leases -}}
+An earlier {{ $.Installation }} has left its Leases, but no volumes. No member leads while a Lease names data that it lacks. To give that data up:
+  kubectl delete lease -n {{ $.Release.Namespace }} {{ join " " . }}
+  {{- end }}
+{{- end }}
+{{- end }}

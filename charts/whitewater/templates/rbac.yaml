@@ -1,0 +1,23 @@
+{{- include "common.init" . }}
+{{ include "common.serviceAccount" . }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "common.metadata" (dict "root" . "name" "whitewater-members") | nindent 2 }}
+rules:
+  # The first member fills in the secret that they share.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ .Installation }}-members]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "common.metadata" (dict "root" . "name" "whitewater-members") | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Installation }}-members }
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "common.serviceAccountName" . }}
+    namespace: {{ quote .Release.Namespace }}
