@@ -6,7 +6,7 @@ Every template begins with this. It completes .Values, and adds to the context:
 */}}
 {{- define "common.init" -}}
 {{- if not .Installation }}
-  {{- $_ := set . "System" (get .Chart.Annotations "coracle.dev/system") }}
+  {{- $_ := set . "System" (index .Chart.Annotations "coracle.dev/system") }}
   {{- $_ = set . "Former" (.Files.Get "files/former.yaml" | fromYaml) }}
   {{- /* The second is only for a namespace that Helm has yet to create, since it takes more rights. */}}
   {{- $seen := lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
