@@ -38,3 +38,5 @@ data:
   # so that applying this file again does not change them.
   # SHARDS: "2"
   # MEMBERS_PER_SHARD: "3"
+  # Gives each shard a StatefulSet, so that its members are spread over nodes and zones. Final once there are shards.
+  # STATEFULSET_PER_SHARD: "true"

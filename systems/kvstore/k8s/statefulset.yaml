@@ -7,7 +7,7 @@ metadata:
     app: kvstore
 spec:
   serviceName: kvstore-headless
-  # With shards: SHARDS times MEMBERS_PER_SHARD. Change it here too before you use `kubectl apply` again.
+  # If it has all shards: SHARDS times MEMBERS_PER_SHARD. Change it here too before you use `kubectl apply` again.
   replicas: 3
   # Parallel, because after an outage of the whole cluster any member may be the one that can lead. It must not wait for
   # kvstore-0, which may lack the latest writes. Updates still replace one pod at a time.
@@ -19,6 +19,7 @@ spec:
     metadata:
       labels:
         app: kvstore
+        coracle.dev/statefulset: kvstore
       annotations:
         # Where pods share one address, the embedded cluster notes on the pod how clients reach this port.
         coracle.dev/announce-port: "5555"
@@ -33,15 +34,35 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+      # Preferences only, so that all pods also run with fewer nodes or zones than members, and during a drain.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels:
+                    coracle.dev/statefulset: kvstore
+            - weight: 30
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    coracle.dev/statefulset: kvstore
+            - weight: 1
+              podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
                     app: kvstore
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              coracle.dev/statefulset: kvstore
       initContainers:
         - name: init-kvstore
           image: coracle/kvstore:0.2.0

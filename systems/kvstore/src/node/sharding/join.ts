@@ -9,8 +9,9 @@ import type { HealthServer, kubeLease, Logger } from "@coracle/pod";
 import { replaceFile } from "@coracle/wal";
 import { systemCode } from "../../errors.ts";
 import type { ServerSettings } from "../settings.ts";
-import { type Layout, layoutFrom, layoutIn, shardOf } from "./layout.ts";
+import { type Layout, layoutFrom, layoutIn } from "./layout.ts";
 import { type FirstLease, type Membership, type Placement, type PlacementInputs, placeMember } from "./placement.ts";
+import { type PodName, shardOf } from "./pod-names.ts";
 import { readShardSettings } from "./shard-settings.ts";
 
 const MEMBERSHIP_FILE = "shard.json";
@@ -19,9 +20,8 @@ const LEASE_TIMEOUT_MS = 2000;
 
 type LeaseReader = Pick<ReturnType<typeof kubeLease>, "read">;
 
-export interface JoinOptions {
+export interface JoinOptions extends PodName {
   readonly set: string;
-  readonly ordinal: number;
   readonly settings: Pick<ServerSettings, "dataDir" | "shardsFile" | "membersPerShardFile">;
   readonly leaseOfShard: (shard: number) => LeaseReader;
   readonly health: Pick<HealthServer, "hold">;
@@ -60,16 +60,18 @@ export async function joinShard(options: JoinOptions): Promise<JoinedShard> {
 }
 
 async function placementOf(
-  { set, ordinal, settings, leaseOfShard }: JoinOptions,
+  { set, ordinal, namedShard, settings, leaseOfShard }: JoinOptions,
   observed: Pick<PlacementInputs, "lease" | "isRenewed" | "dataId">,
 ): Promise<Placement> {
   const stored = await readMembership(settings.dataDir);
   const membership = stored === "damaged" ? undefined : stored;
   const layout = observed.lease?.layout;
-  const ownLease = layout && !membership ? await readLease(leaseOfShard(shardOf(ordinal, layout))) : undefined;
+  const shard = layout && shardOf({ ordinal, namedShard }, layout);
+  const ownLease = shard !== undefined && !membership ? await readLease(leaseOfShard(shard)) : undefined;
   return placeMember({
     set,
     ordinal,
+    namedShard,
     settings: readShardSettings(settings),
     membership,
     isMembershipDamaged: stored === "damaged",
@@ -107,8 +109,8 @@ export const writeMembership = (dataDir: string, membership: Membership): Promis
 async function readMembership(dataDir: string): Promise<Membership | "damaged" | undefined> {
   const path = join(dataDir, MEMBERSHIP_FILE);
   try {
-    const { shard, membersPerShard, shards } = parseCheckedJson(await readFile(path, "utf8"), path);
-    const layout = layoutFrom(Number(membersPerShard), Number(shards));
+    const { shard, membersPerShard, shards, statefulSetPerShard } = parseCheckedJson(await readFile(path, "utf8"), path);
+    const layout = layoutFrom(Number(membersPerShard), Number(shards), statefulSetPerShard === true);
     return layout && Number.isInteger(shard) ? { shard: Number(shard), ...layout } : "damaged";
   } catch (error) {
     if (systemCode(error) === "ENOENT") return undefined;

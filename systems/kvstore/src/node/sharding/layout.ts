@@ -1,5 +1,5 @@
 /**
- * Which pods make up which shard. Pod number `n` belongs to shard `floor(n / membersPerShard)`.
+ * How many shards there are, and of which form. pod-names.ts says which pods that makes their members.
  *
  * The settings SHARDS and MEMBERS_PER_SHARD reach each pod at another time, and people change them by mistake. So only
  * shard 0's primary acts on them. It checks them, and writes the layout into annotations of its Lease, which all
@@ -11,6 +11,8 @@ export interface Layout {
   readonly membersPerShard: number;
   /** How many shards should own slots. */
   readonly shards: number;
+  /** Unset if one StatefulSet has all shards. Never changes, since it decides the names of the claims. */
+  readonly statefulSetPerShard?: true;
 }
 
 /** The label with a pod's shard. A pod has it once it runs as a member of that shard. */
@@ -18,7 +20,8 @@ export const SHARD_LABEL = "coracle.dev/shard";
 
 const MEMBERS_ANNOTATION = "coracle.dev/members-per-shard";
 const SHARDS_ANNOTATION = "coracle.dev/shards";
-/** With fewer pods, slots are unavailable. `coracle up` and the chart never set fewer. */
+const PER_SHARD_ANNOTATION = "coracle.dev/statefulset-per-shard";
+/** With fewer pods in all, slots are unavailable. `coracle up` and the chart never set fewer. */
 const MIN_REPLICAS_ANNOTATION = "coracle.dev/min-replicas";
 
 /** The RBAC Role in the manifests grants access to this many Leases. */
@@ -27,20 +30,8 @@ export const MAX_MEMBERS_PER_SHARD = 9;
 
 export type Annotations = Readonly<Record<string, string>>;
 
-export const shardOf = (ordinal: number, { membersPerShard }: Layout): number => Math.floor(ordinal / membersPerShard);
-
 /** Shard 0 keeps the Lease of the store that it once was. */
 export const leaseOf = (base: string, shard: number): string => (shard === 0 ? base : `${base}-${shard}`);
-
-/** The names of the pods from number `first` up to, but not including, `end`. */
-export const podNames = (set: string, first: number, end: number): string[] =>
-  Array.from({ length: Math.max(0, end - first) }, (_, n) => `${set}-${first + n}`);
-
-/** Undefined for a pod of another StatefulSet. */
-export function ordinalOf(set: string, name: string): number | undefined {
-  const digits = name.startsWith(`${set}-`) ? name.slice(set.length + 1) : "";
-  return /^\d{1,9}$/.test(digits) ? Number(digits) : undefined;
-}
 
 /** Undefined unless the text is a whole number from 1 to `max`. */
 export function countIn(text: unknown, max: number): number | undefined {
@@ -48,20 +39,27 @@ export function countIn(text: unknown, max: number): number | undefined {
   return count >= 1 && count <= max ? count : undefined;
 }
 
-export function layoutFrom(members: unknown, count: unknown): Layout | undefined {
+export const layoutOf = (membersPerShard: number, shards: number, statefulSetPerShard = false): Layout => ({
+  membersPerShard,
+  shards,
+  ...(statefulSetPerShard && { statefulSetPerShard }),
+});
+
+export function layoutFrom(members: unknown, count: unknown, statefulSetPerShard: boolean): Layout | undefined {
   const [membersPerShard, shards] = [countIn(members, MAX_MEMBERS_PER_SHARD), countIn(count, MAX_SHARDS)];
-  return membersPerShard === undefined || shards === undefined ? undefined : { membersPerShard, shards };
+  return membersPerShard === undefined || shards === undefined ? undefined : layoutOf(membersPerShard, shards, statefulSetPerShard);
 }
 
 export const layoutIn = (annotations: Annotations | undefined): Layout | undefined =>
-  layoutFrom(annotations?.[MEMBERS_ANNOTATION], annotations?.[SHARDS_ANNOTATION]);
+  layoutFrom(annotations?.[MEMBERS_ANNOTATION], annotations?.[SHARDS_ANNOTATION], annotations?.[PER_SHARD_ANNOTATION] === "true");
 
 export const minReplicasIn = (annotations: Annotations | undefined): number | undefined =>
   countIn(annotations?.[MIN_REPLICAS_ANNOTATION], MAX_SHARDS * MAX_MEMBERS_PER_SHARD);
 
 /** Leave `minReplicas` out unless it is known: people remove pods by that number. */
-export const annotationsOf = ({ membersPerShard, shards }: Layout, minReplicas?: number): Annotations => ({
+export const annotationsOf = ({ membersPerShard, shards, statefulSetPerShard }: Layout, minReplicas?: number): Annotations => ({
   [MEMBERS_ANNOTATION]: String(membersPerShard),
   [SHARDS_ANNOTATION]: String(shards),
+  ...(statefulSetPerShard && { [PER_SHARD_ANNOTATION]: "true" }),
   ...(minReplicas !== undefined && { [MIN_REPLICAS_ANNOTATION]: String(minReplicas) }),
 });

@@ -3,11 +3,12 @@ import type { LogStatus } from "@coracle/lease-log";
 import { SLOTS } from "../../shards/slot.ts";
 import type { ReshardProgress } from "../../shards/types.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
-import { type Layout, podNames } from "./layout.ts";
+import { type Layout, layoutOf } from "./layout.ts";
+import { podNames, podsOfShards } from "./pod-names.ts";
 import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
 
 export interface LayoutInputs {
-  /** The name of the StatefulSet. */
+  /** The name of the first StatefulSet. */
   readonly set: string;
   readonly settings: ShardSettings;
   /** Undefined while the store has no shards. */
@@ -37,14 +38,15 @@ export function nextLayout(inputs: LayoutInputs): NextLayout {
     const obstacle = blockerOf(inputs, shards, membersPerShard);
     if (obstacle !== undefined) return { layout, waitsFor: `SHARDS is set, but ${obstacle}` };
     // The pods of other shards wait for a layout, so none of them is ready yet.
-    return { layout: { membersPerShard, shards: 1 } };
+    return { layout: layoutOf(membersPerShard, 1, settings.statefulSetPerShard) };
   }
   // Slots that moved to a shard with a single running member would be on one disk only.
   const replicas = shards * layout.membersPerShard;
-  const missing = podNames(set, layout.shards * layout.membersPerShard, replicas).filter((name) => !ready.has(name));
+  const missing = podsOfShards(set, layout.shards, shards, layout).filter((name) => !ready.has(name));
   if (missing.length === 0) return { layout: { ...layout, shards } };
   const pods = `${missing[0]}${missing.length > 1 ? ` and ${missing.length - 1} more` : ""}`;
-  return { layout, waitsFor: `SHARDS is ${shards}, which takes ${replicas} replicas. Not ready yet: ${pods}.` };
+  const needed = layout.statefulSetPerShard ? `${shards} StatefulSets` : `${replicas} replicas`;
+  return { layout, waitsFor: `SHARDS is ${shards}, which takes ${needed}. Not ready yet: ${pods}.` };
 }
 
 /** The first layout is final, and takes members out of shard 0. So it is only written if shard 0 works without them. */

@@ -5,8 +5,11 @@
  * started before there was a layout. That copy is deleted, but only while the Lease shows that every member of shard 0
  * has the same data and that this pod has left the in-sync set. A primary must be renewing the Lease, since a stale one
  * may list lost disks.
+ *
+ * A pod that the layout does not have comes from wrong manifests. It waits, so that it never founds an empty shard.
  */
-import { type Layout, podNames, shardOf } from "./layout.ts";
+import { type Layout, layoutOf } from "./layout.ts";
+import { type PodName, podsOfShard, shardOf } from "./pod-names.ts";
 import { DEFAULT_MEMBERS_PER_SHARD, type ShardSettings } from "./shard-settings.ts";
 
 /** What a member keeps on its disk once it belongs to a shard. */
@@ -20,9 +23,8 @@ export interface FirstLease {
   readonly data: { readonly dataId: string; readonly members: readonly string[] } | undefined;
 }
 
-export interface PlacementInputs {
+export interface PlacementInputs extends PodName {
   readonly set: string;
-  readonly ordinal: number;
   readonly settings: ShardSettings;
   readonly membership: Membership | undefined;
   /** The id of the data on this disk; undefined if it is empty. */
@@ -43,27 +45,37 @@ export type Placement =
   | { readonly kind: "start-empty"; readonly shard: number; readonly layout: Layout }
   | { readonly kind: "wait"; readonly reason: string };
 
+const NOT_BEGUN = "shard 0 has not begun to use shards. See why: coracle status kvstore";
+
 const wait = (reason: string): Placement => ({ kind: "wait", reason });
 const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start", shard: 0, layout });
 
 export function placeMember(inputs: PlacementInputs): Placement {
-  const { ordinal, membership, lease } = inputs;
-  if (membership) return placeByMembership(ordinal, membership, lease?.layout);
+  const { membership, lease } = inputs;
+  if (membership) return placeByMembership(inputs, membership, lease?.layout);
   if (!lease?.layout && inputs.isMembershipDamaged)
     return wait("shard.json is damaged, and the Lease of shard 0 does not give the layout yet");
   if (!lease?.layout) return withoutLayout(inputs);
-  return shardOf(ordinal, lease.layout) === 0 ? inFirstShard(lease.layout) : inLaterShard(inputs, lease.layout);
+  const shard = shardOf(inputs, lease.layout);
+  if (shard === undefined) return outsideLayout(inputs, lease.layout);
+  return shard === 0 ? inFirstShard(lease.layout) : inLaterShard(inputs, shard, lease.layout);
 }
 
-function placeByMembership(ordinal: number, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
-  if (shardOf(ordinal, layout) === shard)
+function placeByMembership(pod: PodName, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
+  if (shardOf(pod, layout) === shard)
     return { kind: "start", shard, layout: { ...layout, shards: (current ?? layout).shards } };
-  return wait(
-    `this disk belongs to shard ${shard}, and this pod to shard ${shardOf(ordinal, layout)}: mount its own claim`,
-  );
+  return wait(`this disk belongs to shard ${shard}, and this pod does not: mount its own claim`);
 }
 
-function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInputs): Placement {
+function outsideLayout(inputs: PlacementInputs, layout: Layout): Placement {
+  if (!layout.statefulSetPerShard)
+    return wait(`this store has all its shards in the StatefulSet ${inputs.set}, so this pod belongs to none`);
+  if (inputs.dataId !== undefined && isInSync(inputs) && !isComplete(inputs, layout)) return inFirstShard(layout);
+  return wait(`each shard has a StatefulSet of ${layout.membersPerShard} replicas, so this pod belongs to none`);
+}
+
+function withoutLayout({ ordinal, namedShard, settings, dataId, lease }: PlacementInputs): Placement {
+  if (namedShard !== undefined) return wait(lease ? NOT_BEGUN : "the Lease of shard 0 can't be read");
   const { shards, membersPerShard = DEFAULT_MEMBERS_PER_SHARD, problem } = settings;
   // Unsharded, this pod could serve as an empty store in place of a lost shard 0, and take keys of any slot.
   if (problem !== undefined && dataId === undefined && lease?.data === undefined)
@@ -72,16 +84,13 @@ function withoutLayout({ set, ordinal, settings, dataId, lease }: PlacementInput
   if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
   // Otherwise this pod would copy all of shard 0's data, only to delete it again.
   if (ordinal >= membersPerShard)
-    return wait(`SHARDS is set, but shard 0 has not begun to use shards. See why: coracle status ${set}`);
+    return wait(`SHARDS is set, but ${NOT_BEGUN}`);
   // A new shard 0 may replace one that was lost. So it must not serve before it has heard from the other shards.
-  return inFirstShard(lease.data === undefined ? { membersPerShard, shards } : undefined);
+  return inFirstShard(lease.data === undefined ? layoutOf(membersPerShard, shards, settings.statefulSetPerShard) : undefined);
 }
 
-function inLaterShard(
-  { set, ordinal, dataId, shardDataId, lease, isRenewed }: PlacementInputs,
-  layout: Layout,
-): Placement {
-  const shard = shardOf(ordinal, layout);
+function inLaterShard(inputs: PlacementInputs, shard: number, layout: Layout): Placement {
+  const { dataId, shardDataId, lease, isRenewed } = inputs;
   if (dataId === undefined) return { kind: "start-empty", shard, layout };
   // The disk has lost its record of the membership, but its data shows where it belongs.
   if (dataId === shardDataId) return { kind: "start", shard, layout };
@@ -89,15 +98,19 @@ function inLaterShard(
     return wait(
       `this pod belongs to shard ${shard}, but its disk has data of another store (${dataId}). If nobody needs that data, delete this pod's claim and the pod`,
     );
-  const { members } = lease.data;
-  const isInSync = members.includes(`${set}-${ordinal}`);
-  if (!isFirstShardComplete(set, layout, members))
-    return isInSync ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
-  if (isInSync) return wait("shard 0 still counts this pod as in sync");
+  if (!isComplete(inputs, layout))
+    return isInSync(inputs) ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
+  if (isInSync(inputs)) return wait("shard 0 still counts this pod as in sync");
   return isRenewed
     ? { kind: "start-empty", shard, layout }
     : wait("this disk keeps its copy until shard 0 has a primary");
 }
 
+const isInSync = ({ set, ordinal, namedShard, lease }: PlacementInputs): boolean =>
+  namedShard === undefined && lease?.data?.members.includes(`${set}-${ordinal}`) === true;
+
+const isComplete = ({ set, lease }: PlacementInputs, layout: Layout): boolean =>
+  isFirstShardComplete(set, layout, lease?.data?.members ?? []);
+
 export const isFirstShardComplete = (set: string, layout: Layout, inSync: readonly string[]): boolean =>
-  podNames(set, 0, layout.membersPerShard).every((name) => inSync.includes(name));
+  podsOfShard(set, 0, layout).every((name) => inSync.includes(name));

@@ -6,7 +6,8 @@ import { inSyncOf, type PeerDirectory } from "@coracle/lease-log";
 import type { Discovery, LeaseRecord, Peer } from "@coracle/pod";
 import type { Endpoint, ShardGroup, ShardMember, Topology } from "../../shards/topology.ts";
 import type { JoinedShard } from "./join.ts";
-import { type Annotations, type Layout, layoutIn, ordinalOf, SHARD_LABEL, shardOf } from "./layout.ts";
+import { type Annotations, type Layout, layoutIn, SHARD_LABEL } from "./layout.ts";
+import { parsePodName, shardOf } from "./pod-names.ts";
 
 /** A primary's `role` label. One without slots is `idle`, so that `kvstore-master` sends no plain clients there. */
 export const PRIMARY_ROLES = { serving: "master", idle: "idle" } as const;
@@ -63,7 +64,7 @@ export class PodTopology implements Topology {
     return () => void this.#listeners.delete(entry);
   }
 
-  /** Whether a pod's number belongs to this member's shard. */
+  /** Whether a pod's name belongs to this member's shard. */
   isOwn(id: string): boolean {
     return this.#shardOf(id) === this.shard;
   }
@@ -87,9 +88,9 @@ export class PodTopology implements Topology {
   }
 
   #shardOf(id: string): number | undefined {
-    if (!this.#layout) return 0;
-    const ordinal = ordinalOf(this.#options.set, id);
-    return ordinal === undefined ? undefined : shardOf(ordinal, this.#layout);
+    const name = parsePodName(this.#options.set, id);
+    if (name) return shardOf(name, this.#layout);
+    return this.#layout ? undefined : 0;
   }
 
   #update(): void {

@@ -2,6 +2,7 @@
 import type { ShardGroup } from "../../shards/topology.ts";
 import type { ReshardProgress } from "../../shards/types.ts";
 import type { Layout } from "./layout.ts";
+import { podsOfShards } from "./pod-names.ts";
 import type { ShardSettings } from "./shard-settings.ts";
 
 export interface ShardsReport {
@@ -74,19 +75,30 @@ function rowsOf({ groups, progress }: ReportInputs): ShardRow[] {
     });
 }
 
-function misconfigurationsOf(
-  { set, settings, groups, minReplicas }: ReportInputs,
-  layout: Layout,
-): (string | undefined)[] {
-  const { membersPerShard = layout.membersPerShard } = settings;
-  const isLastPodThere =
-    minReplicas === 0 || groups.some(({ members }) => members.some(({ id }) => id === `${set}-${minReplicas - 1}`));
+function misconfigurationsOf(inputs: ReportInputs, layout: Layout): (string | undefined)[] {
+  const { membersPerShard, statefulSetPerShard } = inputs.settings;
   return [
-    membersPerShard === layout.membersPerShard
-      ? undefined
-      : `MEMBERS_PER_SHARD is ${membersPerShard}, but it can't change once there are shards. Set it back to ${layout.membersPerShard}.`,
-    isLastPodThere
-      ? undefined
-      : `The shards need ${minReplicas} pods, and ${set}-${minReplicas - 1} is missing. If it was scaled away, its claim still has the data: kubectl scale statefulset ${set} --replicas=${minReplicas}`,
+    changedSetting("MEMBERS_PER_SHARD", membersPerShard, layout.membersPerShard),
+    changedSetting("STATEFULSET_PER_SHARD", statefulSetPerShard, layout.statefulSetPerShard ?? false),
+    missingPod(inputs, layout),
   ];
+}
+
+const changedSetting = <T>(name: string, value: T | undefined, recorded: T): string | undefined =>
+  value === undefined || value === recorded
+    ? undefined
+    : `${name} is ${value}, but it can't change once there are shards. Set it back to ${recorded}.`;
+
+/** A StatefulSet that was scaled down or deleted lacks its last pod. */
+function missingPod({ set, settings, groups, minReplicas }: ReportInputs, layout: Layout): string | undefined {
+  const { membersPerShard, statefulSetPerShard } = layout;
+  const replicas = statefulSetPerShard ? membersPerShard : minReplicas;
+  const present = new Set(groups.flatMap(({ members }) => members.map(({ id }) => id)));
+  const needed = podsOfShards(set, 0, minReplicas / membersPerShard, layout);
+  const missing = needed.find((pod, n) => (n + 1) % replicas === 0 && !present.has(pod));
+  if (missing === undefined) return undefined;
+  const command = statefulSetPerShard
+    ? `coracle scale kvstore --release ${set} --shards ${settings.shards ?? layout.shards}`
+    : `kubectl scale statefulset ${set} --replicas=${minReplicas}`;
+  return `The shards need ${minReplicas} pods, and ${missing} is missing. If it was scaled away, its claim still has the data: ${command}`;
 }

@@ -1,4 +1,4 @@
-/** Reads SHARDS and MEMBERS_PER_SHARD from the mounted ConfigMap, which follows edits. */
+/** Reads SHARDS, MEMBERS_PER_SHARD and STATEFULSET_PER_SHARD from the mounted ConfigMap, which follows edits. */
 import { readlinkSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { readTextSync } from "@coracle/base/text";
@@ -7,29 +7,33 @@ import type { ServerSettings } from "../settings.ts";
 import { countIn, MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "./layout.ts";
 
 export const DEFAULT_MEMBERS_PER_SHARD = 3;
+/** Its file is beside that of SHARDS. */
+const PER_SHARD = "STATEFULSET_PER_SHARD";
 
 export interface ShardSettings {
-  /** Undefined if it is not set, or if one of the two is invalid. */
+  /** Undefined if it is not set, or if one of the settings is invalid. */
   readonly shards?: number | undefined;
   readonly membersPerShard?: number | undefined;
+  readonly statefulSetPerShard?: boolean | undefined;
   /** Why the settings are ignored. */
   readonly problem?: string;
 }
 
-export function parseShardSettings(shardsText: string, membersText: string): ShardSettings {
+export function parseShardSettings(shardsText: string, membersText: string, perShardText = ""): ShardSettings {
   const [shards, membersPerShard] = [countIn(shardsText, MAX_SHARDS), countIn(membersText, MAX_MEMBERS_PER_SHARD)];
-  if (shardsText !== "" && shards === undefined) return invalid("SHARDS", MAX_SHARDS, shardsText);
+  if (shardsText !== "" && shards === undefined) return invalid("SHARDS", `a number from 1 to ${MAX_SHARDS}`, shardsText);
   if (membersText !== "" && membersPerShard === undefined)
-    return invalid("MEMBERS_PER_SHARD", MAX_MEMBERS_PER_SHARD, membersText);
-  return { shards, membersPerShard };
+    return invalid("MEMBERS_PER_SHARD", `a number from 1 to ${MAX_MEMBERS_PER_SHARD}`, membersText);
+  if (!["", "true", "false"].includes(perShardText)) return invalid(PER_SHARD, "true or false", perShardText);
+  return { shards, membersPerShard, statefulSetPerShard: perShardText === "" ? undefined : perShardText === "true" };
 }
 
-const invalid = (name: string, max: number, text: string): ShardSettings => ({
-  problem: `${name} must be a number from 1 to ${max}, not "${text.slice(0, 20)}". The shards stay as they are.`,
+const invalid = (name: string, expected: string, text: string): ShardSettings => ({
+  problem: `${name} must be ${expected}, not "${text.slice(0, 20)}". The shards stay as they are.`,
 });
 
 /**
- * Reads both from the same version of the ConfigMap, since MEMBERS_PER_SHARD can't change once it was used. The files
+ * Reads all from the same version of the ConfigMap, since MEMBERS_PER_SHARD can't change once it was used. The files
  * are small and in memory, so they are read without a thread.
  */
 export function readShardSettings(
@@ -47,7 +51,8 @@ export function readShardSettings(
         return ifExists(() => read(isInVolume ? join(volume, version, basename(path)) : path))?.trim() ?? "";
       };
       const texts = [textOf(shardsFile), membersPerShardFile ? textOf(membersPerShardFile) : ""] as const;
-      if (versionOf(volume) === version) return parseShardSettings(...texts);
+      const perShardText = texts[0] === "" ? "" : textOf(join(volume, PER_SHARD));
+      if (versionOf(volume) === version) return parseShardSettings(...texts, perShardText);
     }
   } catch (error) {
     return { problem: `The settings of the shards can't be read (${messageOf(error)}). The shards stay as they are.` };

@@ -20,6 +20,7 @@ import type { ServerSettings } from "../settings.ts";
 import { type JoinedShard, joinShard } from "./join.ts";
 import { annotationsOf, layoutIn, leaseOf } from "./layout.ts";
 import { registerShardMetrics } from "./metrics.ts";
+import { firstOrdinalOf, firstSetOf, parsePodName } from "./pod-names.ts";
 import { PodTopology, PRIMARY_ROLES } from "./pod-topology.ts";
 import { ShardSupervisor } from "./supervisor.ts";
 
@@ -27,7 +28,7 @@ export interface ShardingOptions {
   readonly kube: KubeClient;
   readonly identity: PodIdentity;
   readonly settings: ServerSettings;
-  /** All pods of the StatefulSet; undefined without replication. */
+  /** All pods of the store; undefined without replication. */
   readonly pods: Discovery | undefined;
   readonly health: HealthServer;
   readonly logger: Logger;
@@ -45,10 +46,12 @@ export class Sharding {
   /** Resolves once the pod's shard is known and, if there are shards, the other pods too. */
   static async join(options: ShardingOptions): Promise<Sharding> {
     const { kube, identity, settings, pods, health, logger } = options;
-    const { set = identity.name, ordinal = 0, namespace } = identity;
+    const { name, namespace } = identity;
+    const set = firstSetOf(identity.set ?? name, settings.leaseName);
+    const podName = parsePodName(set, name) ?? { ordinal: 0 };
     const leaseOfShard = (shard: number) => kubeLease(kube, { name: leaseOf(settings.leaseName, shard), namespace });
     return exitingOnSigterm(async () => {
-      const joined = await joinShard({ set, ordinal, settings, leaseOfShard, health, logger });
+      const joined = await joinShard({ set, ...podName, settings, leaseOfShard, health, logger });
       health.hold("starting");
       // Wait for the first list of pods.
       if (joined.layout) await pods?.[Symbol.asyncIterator]().next();
@@ -67,7 +70,8 @@ export class Sharding {
   }
 
   get firstOrdinal(): number {
-    return this.topology.shard * (this.topology.layout?.membersPerShard ?? 0);
+    const { shard, layout } = this.topology;
+    return layout ? firstOrdinalOf(shard, layout) : 0;
   }
 
   /** Maps MASTER_ORDINAL to the pod at the same position in this member's shard. */

@@ -108,7 +108,7 @@ export class ShardSupervisor {
       const inSync = inSyncOf(election.observed?.annotations)?.members ?? [];
       // This pod may hold shard 0's only current data, so it stays while it is in sync and shard 0 is incomplete.
       if (!inSync.includes(id) || isFirstShardComplete(set, layout, inSync))
-        this.#restart("the store has shards now, and this pod belongs to another one than shard 0");
+        this.#restart("the store has shards now, and this pod does not belong to shard 0");
       return;
     }
     if (!this.#isLabelled) await label({ [SHARD_LABEL]: String(shard) });
