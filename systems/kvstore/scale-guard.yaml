@@ -1,4 +1,4 @@
-# Optional, for Kubernetes 1.30 and later: refuses manifests with fewer replicas than the shards of kvstore need. It
+# Optional, for Kubernetes 1.30 and later: refuses manifests with fewer replicas than the shards of a kvstore need. It
 # allows 0, which stops all shards, and does not look at `kubectl scale`. These objects belong to no namespace, so it
 # takes an administrator of the cluster:
 #   kubectl apply -f systems/kvstore/scale-guard.yaml
@@ -17,12 +17,32 @@ spec:
         apiVersions: ["v1"]
         operations: ["UPDATE"]
         resources: ["statefulsets"]
-        resourceNames: ["kvstore"]
-  variables:
-    - name: needed
+  matchConditions:
+    - name: is-kvstore
       expression: >-
-        has(params.metadata.annotations) && 'coracle.dev/min-replicas' in params.metadata.annotations
+        object.metadata.name.matches('^kvstore(-shard-[0-9]+)?$') || (has(object.metadata.labels)
+        && 'coracle.dev/system' in object.metadata.labels && object.metadata.labels['coracle.dev/system'] == 'kvstore')
+  variables:
+    - name: store
+      expression: >-
+        has(object.spec.selector.matchLabels) && 'app' in object.spec.selector.matchLabels
+        ? object.spec.selector.matchLabels['app'] : ''
+    - name: pods
+      expression: >-
+        params != null && params.metadata.name == variables.store + '-leader'
+        && has(params.metadata.annotations) && 'coracle.dev/min-replicas' in params.metadata.annotations
         ? int(params.metadata.annotations['coracle.dev/min-replicas']) : 0
+    # The replicas of each StatefulSet that is in use.
+    - name: each
+      expression: >-
+        variables.pods > 0 && 'coracle.dev/statefulset-per-shard' in params.metadata.annotations
+        ? int(params.metadata.annotations['coracle.dev/members-per-shard']) : variables.pods
+    - name: shard
+      expression: >-
+        object.metadata.name.startsWith(variables.store + '-shard-')
+        ? int(object.metadata.name.substring(size(variables.store + '-shard-'))) : 0
+    - name: needed
+      expression: "variables.shard * variables.each < variables.pods ? variables.each : 0"
     - name: replicas
       expression: "has(object.spec.replicas) ? object.spec.replicas : 0"
     - name: before
@@ -30,7 +50,8 @@ spec:
   validations:
     - expression: variables.replicas == 0 || variables.replicas >= variables.needed || variables.replicas >= variables.before
       messageExpression: >-
-        'the shards of kvstore need ' + string(variables.needed) + ' replicas. To shrink: coracle scale kvstore --shards N'
+        'the shards of ' + variables.store + ' need ' + string(variables.needed)
+        + ' replicas here. To shrink: coracle scale kvstore --shards N'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -39,7 +60,7 @@ metadata:
 spec:
   policyName: kvstore-scale-guard
   validationActions: ["Deny"]
-  # The Lease in the StatefulSet's own namespace.
+  # Each Lease in the StatefulSet's own namespace. The policy picks that of the store.
   paramRef:
-    name: kvstore-leader
+    selector: {}
     parameterNotFoundAction: Allow

@@ -1,10 +1,10 @@
 /** Formats a system's shards for `coracle status`, and keeps `coracle up` from scaling shards away. */
 
-import { readShards, type ShardsReport, shardOfPod } from "@coracle/drill/shards";
+import { laterStatefulSets, readShards, type ShardsReport, statefulSetOfShard } from "@coracle/drill/shards";
 import { resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
-import { ofKind, type SystemDeployment } from "./deployment.ts";
+import { type DeployedObject, ofKind, type SystemDeployment } from "./deployment.ts";
 import { table } from "./format-table.ts";
 import type { Manifest } from "./manifests.ts";
 import { ignoring } from "./objects.ts";
@@ -16,20 +16,7 @@ export async function shardsOf(
 ): Promise<ShardsReport | undefined> {
   const report = system.shards && (await readShards(kube, system.shards, pods));
   if (!report || (report.layout === null && report.problems.length === 0)) return undefined;
-  return { ...report, problems: [...report.problems, ...crowdedShards(pods)] };
-}
-
-/** Warns of shards whose members all run on one node. The scheduler spreads pods, but does not know shards. */
-export function crowdedShards(pods: readonly Pod[]): string[] {
-  const nodesOf = (some: readonly Pod[]) => new Set(some.flatMap(({ spec }) => spec?.nodeName ?? []));
-  if (nodesOf(pods).size < 2) return [];
-  return [...new Set(pods.flatMap((pod) => shardOfPod(pod) ?? []))].flatMap((shard) => {
-    const members = pods.filter((pod) => shardOfPod(pod) === shard);
-    const [node, other] = nodesOf(members);
-    return members.length > 1 && other === undefined
-      ? `All members of shard ${shard} run on ${node}. Cordon it, delete one of their pods, and uncordon it.`
-      : [];
-  });
+  return report;
 }
 
 export function shardLines(report: ShardsReport): string[] {
@@ -54,11 +41,11 @@ export function shardsState({ layout, isBalanced, slotsLeft, slotsUnavailable, s
 }
 
 /**
- * Sets the replicas in the manifests to what the shards need. Otherwise applying them again would scale shards away.
- * The Lease tells the number, because it is still there after `coracle down`.
+ * Gives the manifests the replicas or StatefulSets that the shards need. Otherwise applying them again would scale
+ * shards away, or not upgrade them. The Lease tells the number, because it is still there after `coracle down`.
  */
 export async function withShards(deployment: SystemDeployment): Promise<SystemDeployment> {
-  const { kube, system, items } = deployment;
+  const { kube, system } = deployment;
   const [set] = ofKind(deployment, "StatefulSet");
   if (!system.shards || !set) return deployment;
   const { lease, configMap, defaultMembersPerShard } = system.shards;
@@ -78,6 +65,30 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
     Number(settings.SHARDS) <= system.shards.maxShards ? Number(settings.SHARDS) * Number(members) || 0 : 0,
   );
   if (minReplicas === 0) return deployment;
-  const object = { ...set.object, spec: { ...(set.object as StatefulSet).spec, replicas: minReplicas } } as Manifest;
-  return { ...deployment, items: items.map((item) => (item === set ? { ...item, object } : item)) };
+  const perShard = isSharded ? annotations["coracle.dev/statefulset-per-shard"] : settings.STATEFULSET_PER_SHARD;
+  if (perShard !== "true") return withStatefulSets(deployment, set, [withReplicas(set, minReplicas)]);
+  const existing = await laterStatefulSets(kube, set.namespace, set.object.metadata.name);
+  const length = Math.max(Math.ceil(minReplicas / Number(members)) - 1, ...existing.keys());
+  const first = withReplicas(set, Number(members));
+  const later = Array.from({ length }, (_, n) => statefulSetOfShard(first, n + 1, Number(members)));
+  return withStatefulSets(deployment, set, [first, ...later]);
+}
+
+/** Adds the running StatefulSets of shard 1 and above, which no manifest has. */
+export async function withRunningShards(deployment: SystemDeployment): Promise<SystemDeployment> {
+  const [set] = ofKind(deployment, "StatefulSet");
+  if (!deployment.system.shards || !set) return deployment;
+  const { object, namespace } = set;
+  const later = await laterStatefulSets(deployment.kube, namespace, object.metadata.name).catch(ignoring("forbidden"));
+  return later?.size ? withStatefulSets(deployment, set, [object as StatefulSet, ...later.values()]) : deployment;
+}
+
+const withReplicas = ({ object }: DeployedObject, replicas: number) =>
+  ({ ...object, spec: { ...(object as StatefulSet).spec, replicas } }) as StatefulSet;
+
+/** Replaces all StatefulSets by `sets`, at the position of `first`. */
+function withStatefulSets(deployment: SystemDeployment, first: DeployedObject, sets: readonly StatefulSet[]) {
+  const added = sets.map((set) => ({ ...first, object: { ...set, apiVersion: "apps/v1", kind: "StatefulSet" } as Manifest }));
+  const kept = deployment.items.filter((item) => item === first || item.object.kind !== "StatefulSet");
+  return { ...deployment, items: kept.flatMap((item) => (item === first ? added : item)) };
 }

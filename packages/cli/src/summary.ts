@@ -19,6 +19,7 @@ import { ignoring } from "./objects.ts";
 import { type Release, releaseLine, releasesOf } from "./releases.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
+import { spreadWarningsOf } from "./spread/status.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
 
@@ -71,7 +72,7 @@ export interface Summary {
   readonly backups?: BackupStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
-  /** What the pods list as `warnings` in their details. */
+  /** What the pods list as `warnings` in their details, and what the loss of one node or zone would stop. */
   readonly warnings?: readonly string[];
 }
 
@@ -80,10 +81,11 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
-  const [shards, data, backups] = await Promise.all([
+  const [shards, data, backups, spreadWarnings] = await Promise.all([
     shardsOf(deployment, found),
     dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, found)),
     backupStatusOf(deployment),
+    spreadWarningsOf(deployment, found, clusterRef),
   ]);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
@@ -117,7 +119,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(data.length > 0 && { data }),
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
-    warnings: listedIn(pods, "warnings"),
+    warnings: [...listedIn(pods, "warnings"), ...spreadWarnings],
   };
 }
 

@@ -1,5 +1,8 @@
 /** Faults that are ordinary changes of Kubernetes objects: deletions, a rolling restart, another number of replicas. */
-import { resources } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
+import { DrillError } from "../errors.ts";
+import { readShards } from "../shards/report.ts";
+import { laterStatefulSets } from "../shards/statefulsets.ts";
 import { requireCopies } from "../storage/copies.ts";
 import { deleteClaims, findWorkload, type Workload } from "../workloads.ts";
 import type { Fault, FaultInput } from "./types.ts";
@@ -41,15 +44,29 @@ const wipe: Fault = {
 const workloadOf = ({ context, waitFor }: FaultInput): Promise<Workload> =>
   findWorkload({ ...context, waitFor }, context.statefulSet);
 
+async function workloadsOfLaterShards({ context, plugin, waitFor }: FaultInput): Promise<Workload[]> {
+  if (!plugin.shards) return [];
+  const sets = await laterStatefulSets(context.kube, context.namespace, context.statefulSet);
+  return Promise.all([...sets.values()].map((set) => findWorkload({ ...context, waitFor }, nameOf(set))));
+}
+
+async function refuseFixedSize({ context, plugin, pods }: FaultInput): Promise<void> {
+  const report = plugin.shards && (await readShards(context.kube, plugin.shards.rule, pods()));
+  if (report?.layout?.statefulSetPerShard)
+    throw new DrillError("impossible", "a shard's number of members can't change. The fault reshard adds shards");
+}
+
 const restart: Fault = {
   endsTerm: false,
   summary: "a rolling restart, as kubectl rollout restart does it",
   async inject(input) {
-    const workload = await workloadOf(input);
-    await workload.restart();
+    const workloads = [await workloadOf(input), ...(await workloadsOfLaterShards(input))];
+    for (const workload of workloads) await workload.restart();
     return {
-      how: `${workload.title} restarted pod by pod`,
-      completed: () => workload.rolledOut("the rolling restart to end"),
+      how: `${workloads.map(({ title }) => title).join(", ")} restarted pod by pod`,
+      completed: async () => {
+        for (const workload of workloads) await workload.rolledOut("the rolling restart to end");
+      },
     };
   },
 };
@@ -59,6 +76,7 @@ const resizing = (summary: string, sizes: (before: number) => readonly number[])
   endsTerm: false,
   summary,
   async inject(input) {
+    await refuseFixedSize(input);
     const { replicas: before, scaleTo, rolledOut } = await workloadOf(input);
     const steps = [...sizes(before), before];
     return {

@@ -7,12 +7,15 @@ import { type KubeClient, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "../errors.ts";
 import type { PendingReason } from "../wait.ts";
-import { findWorkload, ifFound } from "../workloads.ts";
+import { ifFound } from "../workloads.ts";
 import { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule } from "./report.ts";
+import { inOneStatefulSet, inOwnStatefulSets, type ShardPods } from "./shard-pods.ts";
+import { STATEFULSET_LABEL } from "./statefulsets.ts";
 
 export interface ScaleContext {
   readonly kube: KubeClient;
   readonly namespace: string;
+  /** That of shard 0. */
   readonly statefulSet: string;
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
   /** Polls `pendingReason` until it returns no more reason to wait. Rejects on a timeout. */
@@ -25,6 +28,8 @@ export interface ScaleRequest {
   readonly shards: number;
   /** Can only be chosen while there are no shards. */
   readonly membersPerShard?: number | undefined;
+  /** Likewise. Default: STATEFULSET_PER_SHARD in the ConfigMap. */
+  readonly statefulSetPerShard?: boolean | undefined;
 }
 
 /** Resolves with the last report. Rejects with `impossible` if it can't be done; nothing was changed then. */
@@ -33,36 +38,57 @@ export async function scaleShards(
   rule: ShardsRule,
   request: ScaleRequest,
 ): Promise<ShardsReport> {
-  const { kube, namespace, statefulSet } = context;
-  const waitFor = (what: string, condition: () => boolean | Promise<boolean>) =>
-    context.wait(async () => ((await condition()) ? undefined : what));
-  const workload = await findWorkload({ kube, namespace, waitFor }, statefulSet);
-  if (!(await context.pods()).every(knowsShards))
-    throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
-  const before = await waitForReport(context, rule, () => undefined);
-  const configMap = await kube.get(resources.configMaps, rule.configMap, { namespace });
-  const configured = configMap.data?.MEMBERS_PER_SHARD;
-  const members = membersPerShardOf(rule, { ...request, before, configured, replicas: workload.replicas });
+  const { kube, namespace } = context;
+  const { before, members, shardPods, data } = await planScaling(context, rule, request);
   const { shards } = request;
   const replicas = shards * members;
+  const inUse = Math.ceil(before.minReplicas / members);
   // `minReplicas` is 0 while the coordinator can't tell; a shard without pods may then still have slots.
-  if (before.layout === null || before.minReplicas > 0)
-    await deleteUnusedLeases(context, rule, members, Math.max(workload.replicas, before.minReplicas));
-  const data = { SHARDS: String(shards), MEMBERS_PER_SHARD: String(members) };
+  if (before.layout === null || inUse > 0)
+    await deleteUnusedLeases(context, rule, shardPods, Math.max(shardPods.shards, inUse));
   await kube.patch(resources.configMaps, rule.configMap, { data }, { namespace });
-  await forceConfigMapRefresh(context, members, shards);
+  await forceConfigMapRefresh(context, shardPods, shards);
   // Pods that were scaled away too early must come back, or their slots could never move.
-  await workload.scaleTo(Math.max(workload.replicas, replicas, before.minReplicas));
-  await context.wait(() => laggingMember(context, rule, members, shards));
+  await shardPods.growTo(Math.max(shards, inUse));
+  await context.wait(() => laggingMember(context, rule, shardPods, shards));
   await waitForSlotMigration(context, rule, (report) => reshardingPending(report, shards, replicas));
-  if (before.layout !== null && workload.replicas > replicas) await context.beforeRemoval?.();
-  await workload.scaleTo(replicas);
-  await waitFor(
-    `the pods above ${statefulSet}-${replicas - 1} to end`,
-    async () => (await context.pods()).length <= replicas,
-  );
-  await deleteUnusedLeases(context, rule, members, replicas);
+  if (before.layout !== null && Math.max(shardPods.shards, inUse) > shards) await context.beforeRemoval?.();
+  await shardPods.shrinkTo(shards);
+  await context.wait(async () => ((await context.pods()).length > replicas ? "the surplus pods to end" : undefined));
+  await deleteUnusedLeases(context, rule, shardPods, shards);
   return waitForReport(context, rule, () => undefined);
+}
+
+/** Only reads. `data` is for the ConfigMap. */
+async function planScaling(context: ScaleContext, rule: ShardsRule, request: ScaleRequest) {
+  const { kube, namespace, statefulSet } = context;
+  const first = await kube.get(resources.statefulSets, statefulSet, { namespace }).catch(ifFound);
+  if (!first) throw new DrillError("impossible", `${statefulSet} is not running here`);
+  const pods = await context.pods();
+  if (!pods.every(knowsShards))
+    throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
+  const before = await waitForReport(context, rule, () => undefined);
+  const { data: settings = {} } = await kube.get(resources.configMaps, rule.configMap, { namespace });
+  const replicas = first.spec?.replicas ?? 1;
+  const members = membersPerShardOf(rule, { ...request, before, configured: settings.MEMBERS_PER_SHARD, replicas });
+  const isPerShard = hasStatefulSetPerShard(before, request.statefulSetPerShard, settings.STATEFULSET_PER_SHARD);
+  if (isPerShard && !pods.every(({ metadata }) => metadata?.labels?.[STATEFULSET_LABEL]))
+    throw new DrillError("impossible", "Some pods are too old for a StatefulSet for each shard. Upgrade them first.");
+  const shardPods = await (isPerShard ? inOwnStatefulSets : inOneStatefulSet)(context, first, members);
+  const data = {
+    SHARDS: String(request.shards),
+    MEMBERS_PER_SHARD: String(members),
+    STATEFULSET_PER_SHARD: String(isPerShard),
+  };
+  return { before, members, shardPods, data };
+}
+
+function hasStatefulSetPerShard({ layout }: ShardsReport, chosen: boolean | undefined, configured: string | undefined) {
+  if (!layout) return chosen ?? configured?.trim() === "true";
+  const fixed = layout.statefulSetPerShard === true;
+  if (chosen === undefined || chosen === fixed) return fixed;
+  const form = fixed ? "Each shard has a StatefulSet" : "All shards are in one StatefulSet";
+  throw new DrillError("impossible", `${form}. To change that, restore a backup into a new store.`);
 }
 
 interface ShardSizeInputs extends ScaleRequest {
@@ -133,21 +159,20 @@ async function waitForReport(
   return last as ShardsReport;
 }
 
-const ordinalOf = ({ metadata }: Pod): number => Number(metadata?.name?.split("-").at(-1));
-const podsOfShardZero = async (context: ScaleContext, members: number): Promise<Pod[]> =>
-  (await context.pods()).filter((pod) => ordinalOf(pod) < members);
+const podsOfShardZero = async (context: ScaleContext, { shardOf }: ShardPods): Promise<Pod[]> =>
+  (await context.pods()).filter((pod) => shardOf(pod) === 0);
 
 /** A kubelet updates a mounted ConfigMap about once a minute, and at once when the pod changes. */
-async function forceConfigMapRefresh(context: ScaleContext, members: number, shards: number): Promise<void> {
+async function forceConfigMapRefresh(context: ScaleContext, shardPods: ShardPods, shards: number): Promise<void> {
   const { kube, namespace } = context;
   const patch = { metadata: { annotations: { "coracle.dev/shards-setting": String(shards) } } };
-  for (const { metadata } of await podsOfShardZero(context, members))
+  for (const { metadata } of await podsOfShardZero(context, shardPods))
     await kube.patch(resources.pods, metadata?.name ?? "", patch, { namespace }).catch(ifFound);
 }
 
 /** Names a member of shard 0 that lacks the new setting. If it became the coordinator, it would undo the change. */
-async function laggingMember(context: ScaleContext, rule: ShardsRule, members: number, shards: number) {
-  for (const pod of await podsOfShardZero(context, members)) {
+async function laggingMember(context: ScaleContext, rule: ShardsRule, shardPods: ShardPods, shards: number) {
+  for (const pod of await podsOfShardZero(context, shardPods)) {
     const report = await askForShards(context.kube, rule, pod);
     if (report && report.setting !== shards) return `the setting to reach ${pod.metadata?.name}`;
   }
@@ -158,12 +183,12 @@ async function laggingMember(context: ScaleContext, rule: ShardsRule, members: n
  * Deletes the Leases of shards that have neither slots nor pods. If such a shard's volumes were deleted later, its
  * Lease would name data that no disk has, and keep the shard from starting anew.
  */
-async function deleteUnusedLeases(context: ScaleContext, { lease }: ShardsRule, members: number, replicas: number) {
+async function deleteUnusedLeases(context: ScaleContext, { lease }: ShardsRule, { shardOf }: ShardPods, shards: number) {
   const { kube, namespace } = context;
-  const end = Math.max(replicas, ...(await context.pods()).map((pod) => ordinalOf(pod) + 1));
+  const end = Math.max(shards, ...(await context.pods()).map((pod) => shardOf(pod) + 1));
   for (const { metadata: { name = "" } = {} } of (await kube.list(resources.leases, { namespace })).items) {
     const number = name.startsWith(`${lease}-`) ? name.slice(lease.length + 1) : "";
-    if (/^[1-9]\d*$/.test(number) && Number(number) * members >= end)
+    if (/^[1-9]\d*$/.test(number) && Number(number) >= end)
       await kube.delete(resources.leases, name, { namespace }).catch(ifFound);
   }
 }
