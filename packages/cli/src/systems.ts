@@ -47,6 +47,8 @@ export interface System {
   readonly integrity?: IntegrityRule;
   readonly bridge?: BridgeRule;
   readonly shards?: ShardsRule;
+  /** Whether a write needs more than half of the StatefulSet's pods. `status` then checks how they are spread. */
+  readonly needsMajority?: boolean;
   /** The CronJob whose pods can access the backups, and the arguments with which its program restores one. */
   readonly restore?: { readonly cronJob: string; readonly args: readonly string[] };
 }

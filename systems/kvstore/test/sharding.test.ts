@@ -4,9 +4,10 @@ import type { Peer } from "@coracle/pod";
 import { describe, expect, it } from "vitest";
 import { shards as drilled } from "../src/drill-shards.ts";
 import { LASTING_MS, LastingProblems } from "../src/node/sharding/lasting-problems.ts";
-import { annotationsOf } from "../src/node/sharding/layout.ts";
+import { annotationsOf, layoutIn } from "../src/node/sharding/layout.ts";
 import { type LayoutInputs, neededReplicas, nextLayout } from "../src/node/sharding/next-layout.ts";
 import { type PlacementInputs, placeMember } from "../src/node/sharding/placement.ts";
+import { firstSetOf, shardOfPod } from "../src/node/sharding/pod-names.ts";
 import { PodTopology } from "../src/node/sharding/pod-topology.ts";
 import { reportOf } from "../src/node/sharding/report.ts";
 import { parseShardSettings } from "../src/node/sharding/shard-settings.ts";
@@ -15,6 +16,14 @@ import { SHARDS_VERSION } from "../src/store/versions.ts";
 
 const pods = (...ordinals: number[]): string[] => ordinals.map((n) => `kv-${n}`);
 const layout = { membersPerShard: 3, shards: 2 };
+const perShard = { ...layout, statefulSetPerShard: true } as const;
+
+it("a pod's name gives its shard only in the layout that has such a pod", () => {
+  const names = ["kv-2", "kv-3", "kv-shard-2-0", "kv-shard-2-3", "kv-other-0"];
+  const shardsIn = (annotations = {}) => names.map((pod) => shardOfPod("kv", pod, layoutIn(annotations)) ?? "-").join("");
+  expect([shardsIn(), shardsIn(annotationsOf(layout)), shardsIn(annotationsOf(perShard))]).toEqual(["00---", "01---", "0-2--"]);
+  expect(["kv-leader", "kv-shard-1-leader"].map((lease) => firstSetOf("kv-shard-1", lease))).toEqual(["kv", "kv-shard-1"]);
+});
 
 describe("a pod starts", () => {
   const data = (...inSync: number[]) => ({ dataId: "ours", members: pods(...inSync) });
@@ -88,6 +97,20 @@ describe("a pod starts", () => {
     expect(placed({ isRenewed: false })).toMatchObject({ kind: "start-empty" });
   });
 
+  it("in the shard of its StatefulSet, and never as a replica of shard 0", () => {
+    const pod = { ordinal: 0, namedShard: 1 };
+    const lease = { layout: perShard, data: data(0, 1, 2) };
+    expect(placed({ ...pod, lease })).toEqual({ kind: "start-empty", shard: 1, layout: perShard });
+    expect(placed({ ...pod, lease: unsharded })).toEqual(waits("has not begun"));
+    expect(placed({ ...pod, lease: undefined })).toEqual(waits("can't be read"));
+  });
+
+  it("in no shard if it comes from manifests of the other layout, unless shard 0 needs its copy", () => {
+    expect(placed({ ordinal: 0, namedShard: 1 })).toEqual(waits("belongs to none"));
+    expect(placed({ lease: { layout: perShard, data: data(0, 1, 2) } })).toEqual(waits("belongs to none"));
+    expect(placed({ dataId: "ours", lease: { layout: perShard, data: data(3) } })).toMatchObject({ kind: "start", shard: 0 });
+  });
+
   it("only if its disk holds no data of another store", () => {
     expect(placed({ dataId: "other" })).toEqual(waits("another store"));
     expect(placed({ dataId: "ours", lease: { layout, data: undefined } })).toEqual(waits("another store"));
@@ -132,6 +155,14 @@ describe("the shard layout follows the settings", () => {
     ["REPLICATION_ENABLED", { isReplicated: false }],
   ])("but stays unchanged while sharding is blocked, and reports the reason: %s", (reason, inputs) => {
     expect(next(inputs)).toEqual({ layout: undefined, waitsFor: expect.stringContaining(reason) });
+  });
+
+  it("with a StatefulSet for each shard only if that is set from the start", () => {
+    const settings = parseShardSettings("2", "", "true");
+    const one = { ...perShard, shards: 1 };
+    expect(next({ settings })).toEqual({ layout: one });
+    expect(next({ layout: one, ready: new Set(pods(3, 4, 5)) }).waitsFor).toContain("kv-shard-1-0 and 2 more");
+    expect(next({ settings, layout })).toEqual({ layout });
   });
 
   it("without waiting for pods of later shards, which themselves wait for the layout", () => {

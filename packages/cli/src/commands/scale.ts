@@ -1,12 +1,14 @@
 import { isDrillError, scaleShards, waitUntilNone } from "@coracle/drill";
+import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { letArchiveCatchUp } from "../backups/catch-up.ts";
 import { connect } from "../connect.ts";
-import { ofKind, podsOf } from "../deployment.ts";
+import { getCurrent, ofKind, podsOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { targetFlags } from "../hints.ts";
 import { numberOption, timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
+import { scaleWarning } from "../scale-warning.ts";
 import { shardsState } from "../shards.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
@@ -31,12 +33,14 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
       throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${targetFlags(call)}`);
     const { namespace, object } = set;
     const target = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
-    const request = { shards, membersPerShard: members || undefined };
+    const request = { shards, membersPerShard: members || undefined, statefulSetPerShard: options.statefulsetPerShard === true || undefined };
+    const warning = scaleWarning((await getCurrent<StatefulSet>(deployment, set)).metadata ?? {}, request);
+    if (warning) process.stderr.write(`${warning}\n`);
     const title = `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`;
     const report = await runStep(title, (log) =>
       scaleShards(
         { ...target, wait: waitAndLog(timeoutMs, log), beforeRemoval: () => letArchiveCatchUp(deployment, log) },
-        rule,
+        deployment.system.shards ?? rule,
         request,
       ),
     );
