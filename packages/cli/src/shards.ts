@@ -74,21 +74,12 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   return withStatefulSets(deployment, set, [first, ...later]);
 }
 
-/** Adds the running StatefulSets of shard 1 and above, which no manifest has. */
-export async function withRunningShards(deployment: SystemDeployment): Promise<SystemDeployment> {
-  const [set] = ofKind(deployment, "StatefulSet");
-  if (!deployment.system.shards || !set) return deployment;
-  const { object, namespace } = set;
-  const later = await laterStatefulSets(deployment.kube, namespace, object.metadata.name).catch(ignoring("forbidden"));
-  return later?.size ? withStatefulSets(deployment, set, [object as StatefulSet, ...later.values()]) : deployment;
-}
-
 const withReplicas = ({ object }: DeployedObject, replicas: number) =>
   ({ ...object, spec: { ...(object as StatefulSet).spec, replicas } }) as StatefulSet;
 
 /** Replaces all StatefulSets by `sets`, at the position of `first`. */
 function withStatefulSets(deployment: SystemDeployment, first: DeployedObject, sets: readonly StatefulSet[]) {
-  const added = sets.map((set) => ({ ...first, object: { ...set, apiVersion: "apps/v1", kind: "StatefulSet" } as Manifest }));
+  const added = sets.map((set) => ({ ...first, object: set as Manifest }));
   const kept = deployment.items.filter((item) => item === first || item.object.kind !== "StatefulSet");
   return { ...deployment, items: kept.flatMap((item) => (item === first ? added : item)) };
 }
