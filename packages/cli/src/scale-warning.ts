@@ -26,7 +26,9 @@ export function scaleWarning(metadata: ObjectMeta, { shards, membersPerShard }: 
   const remedy = isChart
     ? `Set sharding.shards=${shards}${members} in its values too.`
     : `Set SHARDS to ${shards} in Git too, with MEMBERS_PER_SHARD and the replicas.`;
-  const isAppliedByHelm = metadata.managedFields?.some(({ manager, operation }) => manager === "helm" && operation === "Apply");
+  const isAppliedByHelm = metadata.managedFields?.some(
+    ({ manager, operation }) => manager === "helm" && operation === "Apply",
+  );
   const conflict = isAppliedByHelm ? " For another number, helm upgrade then needs --force-conflicts once." : "";
   return `Warning: ${threat} may undo this.\n${remedy}${conflict}`;
 }

@@ -62,6 +62,8 @@ describe("scale", () => {
   });
 
   it("does not warn after coracle up", () => {
-    expect(scaleWarning({ managedFields: [{ manager: "coracle", operation: "Apply" }] }, { shards: 2 })).toBeUndefined();
+    expect(
+      scaleWarning({ managedFields: [{ manager: "coracle", operation: "Apply" }] }, { shards: 2 }),
+    ).toBeUndefined();
   });
 });

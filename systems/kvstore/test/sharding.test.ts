@@ -20,9 +20,17 @@ const perShard = { ...layout, statefulSetPerShard: true } as const;
 
 it("a pod's name gives its shard only in the layout that has such a pod", () => {
   const names = ["kv-2", "kv-3", "kv-shard-2-0", "kv-shard-2-3", "kv-other-0"];
-  const shardsIn = (annotations = {}) => names.map((pod) => shardOfPod("kv", pod, layoutIn(annotations)) ?? "-").join("");
-  expect([shardsIn(), shardsIn(annotationsOf(layout)), shardsIn(annotationsOf(perShard))]).toEqual(["00---", "01---", "0-2--"]);
-  expect(["kv-leader", "kv-shard-1-leader"].map((lease) => firstSetOf("kv-shard-1", lease))).toEqual(["kv", "kv-shard-1"]);
+  const shardsIn = (annotations = {}) =>
+    names.map((pod) => shardOfPod("kv", pod, layoutIn(annotations)) ?? "-").join("");
+  expect([shardsIn(), shardsIn(annotationsOf(layout)), shardsIn(annotationsOf(perShard))]).toEqual([
+    "00---",
+    "01---",
+    "0-2--",
+  ]);
+  expect(["kv-leader", "kv-shard-1-leader"].map((lease) => firstSetOf("kv-shard-1", lease))).toEqual([
+    "kv",
+    "kv-shard-1",
+  ]);
 });
 
 describe("a pod starts", () => {
@@ -108,7 +116,10 @@ describe("a pod starts", () => {
   it("in no shard if it comes from manifests of the other layout, unless shard 0 needs its copy", () => {
     expect(placed({ ordinal: 0, namedShard: 1 })).toEqual(waits("belongs to none"));
     expect(placed({ lease: { layout: perShard, data: data(0, 1, 2) } })).toEqual(waits("belongs to none"));
-    expect(placed({ dataId: "ours", lease: { layout: perShard, data: data(3) } })).toMatchObject({ kind: "start", shard: 0 });
+    expect(placed({ dataId: "ours", lease: { layout: perShard, data: data(3) } })).toMatchObject({
+      kind: "start",
+      shard: 0,
+    });
   });
 
   it("only if its disk holds no data of another store", () => {

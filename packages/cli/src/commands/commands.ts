@@ -149,7 +149,10 @@ export const commands: readonly CommandDefinition[] = [
       namespace,
       { flags: "--shards <count>", description: "how many shards" },
       { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
-      { flags: "--statefulset-per-shard", description: "spread each shard over nodes and zones; only the first time, and for good (default for a chart)" },
+      {
+        flags: "--statefulset-per-shard",
+        description: "spread each shard over nodes and zones; only the first time, and for good (default for a chart)",
+      },
       { flags: "--timeout <seconds>", description: "how long to wait without progress (default 3600)" },
     ],
     examples: ["coracle scale kvstore --shards 4", "coracle scale kvstore --shards 2 --context staging --json"],

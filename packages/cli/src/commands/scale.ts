@@ -33,7 +33,11 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
       throw new CliError(`${name} is not up. Bring it up: coracle up ${name}${targetFlags(call)}`);
     const { namespace, object } = set;
     const target = { kube, namespace, statefulSet: object.metadata.name, pods: () => podsOf(deployment) };
-    const request = { shards, membersPerShard: members || undefined, statefulSetPerShard: options.statefulsetPerShard === true || undefined };
+    const request = {
+      shards,
+      membersPerShard: members || undefined,
+      statefulSetPerShard: options.statefulsetPerShard === true || undefined,
+    };
     const warning = scaleWarning((await getCurrent<StatefulSet>(deployment, set)).metadata ?? {}, request);
     if (warning) process.stderr.write(`${warning}\n`);
     const title = `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`;

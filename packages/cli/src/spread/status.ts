@@ -1,11 +1,13 @@
 /** Reads where a store's members run and how many a write needs, for the warnings of `coracle status`. */
 import { shardOfPod } from "@coracle/drill/shards";
-import { nameOf, resources } from "@coracle/kube";
+import { nameOf, resource, resources } from "@coracle/kube";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { type ClusterRef, kubectlCommand, targetFlags } from "../hints.ts";
 import { ignoring } from "../objects.ts";
 import { type Location, type MemberGroup, spreadWarnings, ZONE_LABEL } from "./risks.ts";
+
+const NODES = resource<Node>("v1", "nodes", { namespaced: false });
 
 type PodGroup = Omit<MemberGroup, "members"> & { readonly pods: readonly Pod[] };
 
@@ -21,7 +23,7 @@ export async function spreadWarningsOf(
   if (groups.length === 0) return [];
   const isUsable = (node: Node): boolean =>
     members.some(({ spec }) => spec?.nodeName === nameOf(node)) || !isReserved(node);
-  const nodes = (await kube.list(resources.nodes).catch(ignoring("forbidden")))?.items.filter(isUsable).map(locationOf);
+  const nodes = (await kube.list(NODES).catch(ignoring("forbidden")))?.items.filter(isUsable).map(locationOf);
   const locate = (pod: Pod) => {
     const node = pod.spec?.nodeName ?? "";
     return { pod: nameOf(pod), node, zone: nodes?.find((each) => each.node === node)?.zone };
@@ -40,7 +42,9 @@ const locationOf = (node: Node): Location => ({ node: nameOf(node), zone: node.m
 
 /** Such as a control plane. The taints of a node that is cordoned or down will pass. */
 const isReserved = ({ spec }: Node): boolean =>
-  (spec?.taints ?? []).some(({ key, effect }) => effect !== "PreferNoSchedule" && !key.startsWith("node.kubernetes.io/"));
+  (spec?.taints ?? []).some(
+    ({ key, effect }) => effect !== "PreferNoSchedule" && !key.startsWith("node.kubernetes.io/"),
+  );
 
 async function groupsOf(deployment: SystemDeployment, pods: readonly Pod[]): Promise<PodGroup[]> {
   const { kube, system } = deployment;
@@ -64,6 +68,10 @@ async function groupsOf(deployment: SystemDeployment, pods: readonly Pod[]): Pro
   const shards = [...new Set(pods.flatMap((pod) => shardOfPod(pod) ?? []))];
   if (shards.length === 0) return [{ title: "the store", pods, needed: neededIn(0) }];
   return shards
-    .map((shard) => ({ title: `shard ${shard}`, pods: pods.filter((pod) => shardOfPod(pod) === shard), needed: neededIn(shard) }))
+    .map((shard) => ({
+      title: `shard ${shard}`,
+      pods: pods.filter((pod) => shardOfPod(pod) === shard),
+      needed: neededIn(shard),
+    }))
     .filter((group) => group.pods.length >= recorded(0, "members-per-shard"));
 }

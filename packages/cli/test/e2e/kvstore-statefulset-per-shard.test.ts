@@ -13,7 +13,7 @@ describe.runIf(program("helm") && program("kubectl"))("kvstore with a StatefulSe
   const kubectl = (words: string) => coracle.ok(`kubectl -n shop ${words}`);
   const statefulSets = () => kubectl("get statefulsets -o jsonpath='{.items[*].metadata.name}'");
   /** The key `a` is in the upper half of the slots. */
-  const kvstore = (words: string) => eventually(() => kubectl(`exec queue-0 -- kvstore ${words}`), 60_000);
+  const kvstore = (words: string) => eventually(() => kubectl(`exec queue-0 -- kvstore ${words}`));
   const status = async (): Promise<Summary> => JSON.parse((await coracle.sh("coracle status kvstore --json")).stdout);
   const balancedOn = (pods: number) =>
     poll(status, ({ shards }) => shards?.isBalanced === true && shards.minReplicas === pods, 90_000);

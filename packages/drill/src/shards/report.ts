@@ -20,9 +20,11 @@ export interface ShardsReport {
   readonly setting: number | null;
   /** What the members have accepted of the settings; null while there are no shards. */
   readonly layout: {
- readonly membersPerShard: number; readonly shards: number;
-/** Unset if one StatefulSet has all shards. */
-readonly statefulSetPerShard?: true } | null;
+    readonly membersPerShard: number;
+    readonly shards: number;
+    /** Unset if one StatefulSet has all shards. */
+    readonly statefulSetPerShard?: true;
+  } | null;
   /** Whether this is shard 0's primary, whose report is the one that counts. */
   readonly isCoordinator: boolean;
   /** Whether the layout's shards own all slots evenly, and the others none. */

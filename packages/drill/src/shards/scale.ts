@@ -183,7 +183,12 @@ async function laggingMember(context: ScaleContext, rule: ShardsRule, shardPods:
  * Deletes the Leases of shards that have neither slots nor pods. If such a shard's volumes were deleted later, its
  * Lease would name data that no disk has, and keep the shard from starting anew.
  */
-async function deleteUnusedLeases(context: ScaleContext, { lease }: ShardsRule, { shardOf }: ShardPods, shards: number) {
+async function deleteUnusedLeases(
+  context: ScaleContext,
+  { lease }: ShardsRule,
+  { shardOf }: ShardPods,
+  shards: number,
+) {
   const { kube, namespace } = context;
   const end = Math.max(shards, ...(await context.pods()).map((pod) => shardOf(pod) + 1));
   for (const { metadata: { name = "" } = {} } of (await kube.list(resources.leases, { namespace })).items) {

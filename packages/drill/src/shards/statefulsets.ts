@@ -45,7 +45,12 @@ export function statefulSetOfShard(first: StatefulSet, shard: number, replicas: 
   return {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
-    metadata: { name, ...(namespace && { namespace }), labels, annotations: { ...Object.fromEntries(ofHelm), ...NO_PRUNING } },
+    metadata: {
+      name,
+      ...(namespace && { namespace }),
+      labels,
+      annotations: { ...Object.fromEntries(ofHelm), ...NO_PRUNING },
+    },
     spec: { ...spec, replicas, selector: { matchLabels: { ...spec.selector.matchLabels, [STATEFULSET_LABEL]: name } } },
   };
 }

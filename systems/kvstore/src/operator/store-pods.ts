@@ -2,7 +2,8 @@
 import type { BackupContext } from "@coracle/backup";
 import { ifFound, isPodReady, type KubeObject, nameOf, resources } from "@coracle/kube";
 import { inSyncOf } from "@coracle/lease-log";
-import { layoutIn, leaseOf, minReplicasIn, ordinalOf, podNames, shardOf } from "../node/sharding/layout.ts";
+import { layoutIn, leaseOf, minReplicasIn } from "../node/sharding/layout.ts";
+import { parsePodName, podNames, podsOfShards, shardOfPod } from "../node/sharding/pod-names.ts";
 
 export const SET = "kvstore";
 const LEASE = "kvstore-leader";
@@ -31,24 +32,29 @@ const ownerOf = (claim: KubeObject): string => nameOf(claim).slice(CLAIM_PREFIX.
 export async function findShards({ kube, namespace }: Cluster): Promise<readonly ShardPods[]> {
   const annotationsOf = async (lease: string) =>
     (await kube.get(resources.leases, lease, { namespace }).catch(ifFound))?.metadata?.annotations;
-  const [first, set, claims] = await Promise.all([
+  const [first, sets, claims] = await Promise.all([
     annotationsOf(LEASE),
-    kube.get(resources.statefulSets, SET, { namespace }).catch(ifFound),
+    kube.list(resources.statefulSets, { namespace }),
     kube.list(resources.persistentVolumeClaims, { namespace, labelSelector: SELECTOR }),
   ]);
   const layout = layoutIn(first);
-  const shardOfPod = (pod: string): number => (layout ? shardOf(ordinalOf(SET, pod) ?? 0, layout) : 0);
-  const pods = podNames(SET, 0, Math.max(set?.spec?.replicas ?? 0, minReplicasIn(first) ?? 0));
+  const shardOf = (pod: string): number => parsePodName(SET, pod)?.namedShard ?? shardOfPod(SET, pod, layout) ?? 0;
+  const running = sets.items
+    .filter(({ spec }) => spec?.selector.matchLabels?.app === SET)
+    .flatMap((set) => podNames(nameOf(set), 0, set.spec?.replicas ?? 0))
+    .filter((pod) => !layout || shardOfPod(SET, pod, layout) !== undefined);
+  const needed = layout ? podsOfShards(SET, 0, (minReplicasIn(first) ?? 0) / layout.membersPerShard, layout) : [];
+  const pods = [...needed, ...running];
   const owners = claims.items.map(ownerOf);
   const doomed = claims.items.filter(({ metadata }) => metadata?.deletionTimestamp).map(ownerOf);
   const describe = async (shard: number): Promise<ShardPods> => {
-    const isOwn = (pod: string): boolean => shardOfPod(pod) === shard;
+    const isOwn = (pod: string): boolean => shardOf(pod) === shard;
     const lease = leaseOf(LEASE, shard);
     const inSync = inSyncOf(await annotationsOf(lease))?.members;
     const members = [...new Set([...pods.filter(isOwn), ...(inSync ?? [])])];
     return { shard, lease, inSync, members, claimOwners: owners.filter(isOwn), doomed: doomed.filter(isOwn) };
   };
-  return Promise.all([...new Set([0, ...pods.map(shardOfPod)])].map(describe));
+  return Promise.all([...new Set([0, ...pods.map(shardOf)])].map(describe));
 }
 
 /** Primaries come first. A member with damaged data is not ready. */

@@ -4,7 +4,7 @@ import { ifFound, resources } from "@coracle/kube";
 import type { Target, Tunnel } from "../client/client.ts";
 import { credentialsFrom } from "../client/secrets.ts";
 import { KvStoreError } from "../errors.ts";
-import { ordinalOf } from "../node/sharding/layout.ts";
+import { parsePodName } from "../node/sharding/pod-names.ts";
 import { readyPods, SET } from "./store-pods.ts";
 
 const PORT = 5555;
@@ -23,7 +23,7 @@ export async function withTunnel<T>(context: BackupContext, work: (target: Targe
     members: () => readyPods(context),
     async open(host) {
       const [name = ""] = host.split(".");
-      const [pod] = ordinalOf(SET, name) === undefined ? await readyPods(context) : [name];
+      const [pod] = parsePodName(SET, name) === undefined ? await readyPods(context) : [name];
       if (pod === undefined) throw new KvStoreError("connection", `No pod of ${SET} is ready in ${namespace}.`);
       const forward = forwards.get(pod) ?? forwardPort(pod, PORT);
       forwards.set(pod, forward);

@@ -109,7 +109,10 @@ export const writeMembership = (dataDir: string, membership: Membership): Promis
 async function readMembership(dataDir: string): Promise<Membership | "damaged" | undefined> {
   const path = join(dataDir, MEMBERSHIP_FILE);
   try {
-    const { shard, membersPerShard, shards, statefulSetPerShard } = parseCheckedJson(await readFile(path, "utf8"), path);
+    const { shard, membersPerShard, shards, statefulSetPerShard } = parseCheckedJson(
+      await readFile(path, "utf8"),
+      path,
+    );
     const layout = layoutFrom(Number(membersPerShard), Number(shards), statefulSetPerShard === true);
     return layout && Number.isInteger(shard) ? { shard: Number(shard), ...layout } : "damaged";
   } catch (error) {

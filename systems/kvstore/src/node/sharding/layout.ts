@@ -47,17 +47,26 @@ export const layoutOf = (membersPerShard: number, shards: number, statefulSetPer
 
 export function layoutFrom(members: unknown, count: unknown, statefulSetPerShard: boolean): Layout | undefined {
   const [membersPerShard, shards] = [countIn(members, MAX_MEMBERS_PER_SHARD), countIn(count, MAX_SHARDS)];
-  return membersPerShard === undefined || shards === undefined ? undefined : layoutOf(membersPerShard, shards, statefulSetPerShard);
+  return membersPerShard === undefined || shards === undefined
+    ? undefined
+    : layoutOf(membersPerShard, shards, statefulSetPerShard);
 }
 
 export const layoutIn = (annotations: Annotations | undefined): Layout | undefined =>
-  layoutFrom(annotations?.[MEMBERS_ANNOTATION], annotations?.[SHARDS_ANNOTATION], annotations?.[PER_SHARD_ANNOTATION] === "true");
+  layoutFrom(
+    annotations?.[MEMBERS_ANNOTATION],
+    annotations?.[SHARDS_ANNOTATION],
+    annotations?.[PER_SHARD_ANNOTATION] === "true",
+  );
 
 export const minReplicasIn = (annotations: Annotations | undefined): number | undefined =>
   countIn(annotations?.[MIN_REPLICAS_ANNOTATION], MAX_SHARDS * MAX_MEMBERS_PER_SHARD);
 
 /** Leave `minReplicas` out unless it is known: people remove pods by that number. */
-export const annotationsOf = ({ membersPerShard, shards, statefulSetPerShard }: Layout, minReplicas?: number): Annotations => ({
+export const annotationsOf = (
+  { membersPerShard, shards, statefulSetPerShard }: Layout,
+  minReplicas?: number,
+): Annotations => ({
   [MEMBERS_ANNOTATION]: String(membersPerShard),
   [SHARDS_ANNOTATION]: String(shards),
   ...(statefulSetPerShard && { [PER_SHARD_ANNOTATION]: "true" }),

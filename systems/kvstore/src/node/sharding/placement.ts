@@ -83,10 +83,11 @@ function withoutLayout({ ordinal, namedShard, settings, dataId, lease }: Placeme
   if (shards === undefined || dataId !== undefined) return inFirstShard(undefined);
   if (lease === undefined) return wait("SHARDS is set, and the Lease of shard 0 can't be read");
   // Otherwise this pod would copy all of shard 0's data, only to delete it again.
-  if (ordinal >= membersPerShard)
-    return wait(`SHARDS is set, but ${NOT_BEGUN}`);
+  if (ordinal >= membersPerShard) return wait(`SHARDS is set, but ${NOT_BEGUN}`);
   // A new shard 0 may replace one that was lost. So it must not serve before it has heard from the other shards.
-  return inFirstShard(lease.data === undefined ? layoutOf(membersPerShard, shards, settings.statefulSetPerShard) : undefined);
+  return inFirstShard(
+    lease.data === undefined ? layoutOf(membersPerShard, shards, settings.statefulSetPerShard) : undefined,
+  );
 }
 
 function inLaterShard(inputs: PlacementInputs, shard: number, layout: Layout): Placement {
@@ -99,7 +100,9 @@ function inLaterShard(inputs: PlacementInputs, shard: number, layout: Layout): P
       `this pod belongs to shard ${shard}, but its disk has data of another store (${dataId}). If nobody needs that data, delete this pod's claim and the pod`,
     );
   if (!isComplete(inputs, layout))
-    return isInSync(inputs) ? inFirstShard(layout) : wait("this disk keeps its copy until all members of shard 0 are in sync");
+    return isInSync(inputs)
+      ? inFirstShard(layout)
+      : wait("this disk keeps its copy until all members of shard 0 are in sync");
   if (isInSync(inputs)) return wait("shard 0 still counts this pod as in sync");
   return isRenewed
     ? { kind: "start-empty", shard, layout }

@@ -21,7 +21,8 @@ export interface ShardSettings {
 
 export function parseShardSettings(shardsText: string, membersText: string, perShardText = ""): ShardSettings {
   const [shards, membersPerShard] = [countIn(shardsText, MAX_SHARDS), countIn(membersText, MAX_MEMBERS_PER_SHARD)];
-  if (shardsText !== "" && shards === undefined) return invalid("SHARDS", `a number from 1 to ${MAX_SHARDS}`, shardsText);
+  if (shardsText !== "" && shards === undefined)
+    return invalid("SHARDS", `a number from 1 to ${MAX_SHARDS}`, shardsText);
   if (membersText !== "" && membersPerShard === undefined)
     return invalid("MEMBERS_PER_SHARD", `a number from 1 to ${MAX_MEMBERS_PER_SHARD}`, membersText);
   if (!["", "true", "false"].includes(perShardText)) return invalid(PER_SHARD, "true or false", perShardText);
