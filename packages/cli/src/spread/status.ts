@@ -1,13 +1,11 @@
 /** Reads where a store's members run and how many a write needs, for the warnings of `coracle status`. */
 import { shardOfPod } from "@coracle/drill/shards";
-import { nameOf, resource, resources } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { type ClusterRef, kubectlCommand, targetFlags } from "../hints.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring, nodes as nodeResource } from "../objects.ts";
 import { type Location, type MemberGroup, spreadWarnings, ZONE_LABEL } from "./risks.ts";
-
-const NODES = resource<Node>("v1", "nodes", { namespaced: false });
 
 type PodGroup = Omit<MemberGroup, "members"> & { readonly pods: readonly Pod[] };
 
@@ -23,7 +21,7 @@ export async function spreadWarningsOf(
   if (groups.length === 0) return [];
   const isUsable = (node: Node): boolean =>
     members.some(({ spec }) => spec?.nodeName === nameOf(node)) || !isReserved(node);
-  const nodes = (await kube.list(NODES).catch(ignoring("forbidden")))?.items.filter(isUsable).map(locationOf);
+  const nodes = (await kube.list(nodeResource).catch(ignoring("forbidden")))?.items.filter(isUsable).map(locationOf);
   const locate = (pod: Pod) => {
     const node = pod.spec?.nodeName ?? "";
     return { pod: nameOf(pod), node, zone: nodes?.find((each) => each.node === node)?.zone };
