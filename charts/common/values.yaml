@@ -82,10 +82,19 @@ backup:
 metrics:
   podMonitor:
     enabled: false
+    # Those by which your Prometheus selects it, such as `release: kube-prometheus-stack`.
     labels: {}
+    interval: 15s
+    relabelings: []
+    metricRelabelings: []
+  # Alerts for this installation alone.
   prometheusRule:
     enabled: false
     labels: {}
+    # Added to every alert, for routing.
+    alertLabels: {}
+    # The names of alerts to leave out.
+    disabled: []
 
 # Don't set this. Its absence tells the chart that `helm upgrade --reuse-values` has hidden these defaults.
 valuesVersion: 2

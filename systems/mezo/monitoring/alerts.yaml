@@ -1,149 +1,184 @@
 # Prometheus alerting rules. For the Prometheus operator, put `groups` under `spec` of a PrometheusRule.
+# Each installation is judged by itself. The series of one that is named mezo have no label `installation`.
 groups:
   - name: mezo
     rules:
       - alert: MezoHalted
-        expr: max(delta(cometbft_consensus_latest_block_height[1m])) < 1 or absent(cometbft_consensus_latest_block_height)
-        for: 30s
-        labels: { severity: critical }
+        expr: |
+          max by (namespace, installation) (delta(cometbft_consensus_latest_block_height[1m])) < 1
+          # Its pods are there, but none reports any more.
+          or group by (namespace, installation) (last_over_time(cometbft_consensus_latest_block_height[1d]) and on (namespace, pod) up)
+            unless on (namespace, installation) cometbft_consensus_latest_block_height
+        for: 45s
+        labels: { severity: critical, installation: &name "{{ or $labels.installation `mezo` }}" }
         annotations:
-          summary: The chain makes no blocks.
-          action: "kubectl get pods -l type=node: more than two thirds of the validators must run and reach each other. Their logs say why each round failed."
-      - alert: MezoValidatorDoesNotSign
-        expr: max(cometbft_consensus_missing_validators) > 0
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The chain makes no blocks."
+          action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `mezo` }}: more than two thirds of the validators must run and reach each other. Their logs say why each round failed."
+      # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
+      - alert: MezoHalted
+        expr: |
+          group by (namespace, installation) (
+            (
+              # The first pod is gone, and its StatefulSet is not.
+              last_over_time(cometbft_consensus_latest_block_height[1d])
+                and on (namespace, pod) label_replace(kube_statefulset_replicas, "pod", "$1-0", "statefulset", "(.+)")
+              # Without kube-state-metrics, nothing tells that from an uninstall.
+              or last_over_time(cometbft_consensus_latest_block_height[1h]) unless on () kube_node_info
+            ) unless on (namespace, pod) up
+            or label_replace(up{job="mezo", pod=~".+-node-0-0"}, "installation", "$1", "pod", "mezo-node-0-0|(.+)-node-0-0")
+              unless on (namespace, pod) last_over_time(cometbft_consensus_latest_block_height[1d])
+          ) unless on (namespace, installation) cometbft_consensus_latest_block_height
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: critical, installation: *name, reason: absent }
         annotations:
-          summary: A validator has not signed for two minutes. With five, the chain stands still when another one fails.
-          action: "coracle status mezo, or the validators' logs, name it. Its pod, its disk, or a sign state that was lost: then it watches first."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Its pods are gone, or Prometheus has never reached them."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} says whether they run. If they do, look at Prometheus' targets."
+          runbook: docs/guides/monitoring.md#all-pods-are-gone
+      - alert: MezoValidatorDoesNotSign
+        expr: max by (namespace, installation) (cometbft_consensus_missing_validators) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator has not signed for ten minutes. With five, the chain stands still when another one fails."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }}, or the validators' logs, name it. Its pod, its disk, or a sign state that was lost: then it watches first."
       - alert: MezoDoubleVote
-        expr: max(cometbft_consensus_byzantine_validators) > 0
-        labels: { severity: critical }
+        expr: max by (namespace, installation) (cometbft_consensus_byzantine_validators) > 0
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: A validator has signed two different votes at one place.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator has signed two different votes at one place."
           action: "Stop it, and look for a second process with its key, or a priv_validator_state.json out of a backup."
       - alert: MezoNodeBehind
         expr: cometbft_blocksync_syncing > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has not followed the chain for ten minutes."
-          action: "kubectl logs {{ $labels.pod }}: it fetches blocks from others, or finds no peer."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has not followed the chain for ten minutes."
+          action: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }}: it fetches blocks from others, or finds no peer."
       - alert: MezoSidecarAway
-        expr: max(mezo_sidecar_failing) > 0 or absent(mezo_sidecar_failing)
+        expr: |
+          max by (namespace, installation) (mezo_sidecar_failing) > 0
+          or group by (namespace, installation) (mezo_data_repairs_total) unless on (namespace, installation) mezo_sidecar_failing
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: Ethereum has not been read for five minutes. The chain goes on, and no coins come over.
-          action: "kubectl logs deployment/ethereum-sidecar says why: the Ethereum node, its address in the Secret ethereum-sidecar-config, or a gap in what it tells."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Ethereum has not been read for five minutes. The chain goes on, and no coins come over."
+          action: "kubectl -n {{ $labels.namespace }} logs deployment/{{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar says why: the Ethereum node, its address in the Secret {{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar-config, or a gap in what it tells."
       - alert: MezoBridgeStands
-        expr: min(mezo_bridge_pending_locks) > 0 and on () max(delta(mezo_bridge_locked_sequence[10m])) < 1
+        expr: |
+          min by (namespace, installation) (mezo_bridge_pending_locks) > 0
+            and on (namespace, installation) max by (namespace, installation) (delta(mezo_bridge_locked_sequence[10m])) < 1
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: Locks on Ethereum have waited for ten minutes, and none became BTC.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Locks on Ethereum have waited for ten minutes, and none became BTC."
           action: "More than two thirds of the validators must see them: mezo_bridge_sidecar_failing names those that can't ask the sidecar."
       - alert: MezoTransferWaits
-        expr: max(mezo_bridge_oldest_transfer_seconds) > 3600
+        expr: max by (namespace, installation) (mezo_bridge_oldest_transfer_seconds) > 3600
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: A deposit or withdrawal has not ended after an hour.
-          action: "coracle status mezo names it, and what it waits for."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A deposit or withdrawal has not ended after an hour."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names it, and what it waits for."
       - alert: MezoBridgeTroubled
-        expr: max(mezo_bridge_problems) > 0
+        expr: max by (namespace, installation) (mezo_bridge_problems) > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: A validator knows a reason why transfers don't go on.
-          action: "coracle status mezo, or `health` in mezo_bridgeStatus, names the reason and what to do."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator knows a reason why transfers don't go on."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }}, or `health` in mezo_bridgeStatus, names the reason and what to do."
       - alert: MezoBridgeShort
-        expr: max(mezo_bridge_shortfall_btc) > 0
+        expr: max by (namespace, installation) (mezo_bridge_shortfall_btc) > 0
         for: 2m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "The contract on Ethereum lacks {{ $value }} tBTC to cover the chain's BTC."
-          action: "coracle audit mezo compares both chains. Pause withdrawals with setBridgeLockdown until the contract is covered."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The contract on Ethereum lacks {{ $value }} tBTC to cover the chain's BTC."
+          action: "coracle audit mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} compares both chains. Pause withdrawals with setBridgeLockdown until the contract is covered."
       - alert: MezoSupplyWrong
-        expr: max(abs(mezo_bridge_surplus_btc)) > 0
-        labels: { severity: critical }
+        expr: max by (namespace, installation) (abs(mezo_bridge_surplus_btc)) > 0
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: There are more or fewer coins than came over the bridge.
-          action: "Keep the data and the logs of a validator, and stop the bridge: kubectl scale deployment ethereum-sidecar --replicas=0."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: There are more or fewer coins than came over the bridge."
+          action: "Keep the data and the logs of a validator, and stop the bridge: kubectl -n {{ $labels.namespace }} scale deployment {{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar --replicas=0."
       - alert: MezoPoolFull
-        expr: max(cometbft_mempool_size) > 9000
+        expr: max by (namespace, installation) (cometbft_mempool_size) > 9000
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: More than 9,000 transactions wait. At mempool.size, 10,000 unless you set it, the cheapest are refused.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: More than 9,000 transactions wait. At mempool.size, 10,000 unless you set it, the cheapest are refused."
           action: "Look at the blocks: full ones (cometbft_consensus_block_size_bytes) mean more demand than room, empty ones a halted chain."
       - alert: MezoDiskFilling
         expr: |
-          min by (persistentvolumeclaim) (
-            kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"mezo-node-data-.*|data-ethereum-.*"}
-              / kubelet_volume_stats_capacity_bytes
-          ) < 0.1
+          label_replace(
+            min by (namespace, persistentvolumeclaim) (
+              kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"mezo-node-data-.*|data-(.+-)?ethereum-[0-9]+"}
+                / kubelet_volume_stats_capacity_bytes
+            ) < 0.1,
+            "installation", "$1", "persistentvolumeclaim", "(?:mezo-node-)?data-(?:mezo|(.+))-(?:node-[0-9]+|ethereum)-[0-9]+"
+          )
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.persistentvolumeclaim }} has less than a tenth left. A validator without room stops."
-          action: "Grow the claim: kubectl edit pvc {{ $labels.persistentvolumeclaim }}."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.persistentvolumeclaim }} has less than a tenth left. A validator without room stops."
+          action: "Grow the claim: kubectl -n {{ $labels.namespace }} edit pvc {{ $labels.persistentvolumeclaim }}."
       - alert: MezoKilled
         expr: |
-          kube_pod_container_status_last_terminated_exitcode{pod=~"mezo-node-.*"} == 137
-            and on (pod, container) increase(kube_pod_container_status_restarts_total[15m]) > 0
-        labels: { severity: warning }
+          group by (namespace, installation, pod) (last_over_time(mezo_data_repairs_total[1d]))
+          and on (namespace, pod) (
+            kube_pod_container_status_last_terminated_exitcode == 137
+              and on (namespace, pod, container) increase(kube_pod_container_status_restarts_total{pod=~".+-node-.+"}[15m]) > 0
+          )
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} was killed, not stopped (exit code 137)."
-          action: "kubectl describe pod {{ $labels.pod }}: OOMKilled asks for more memory; otherwise the grace period or the node."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} was killed, not stopped (exit code 137)."
+          action: "kubectl -n {{ $labels.namespace }} describe pod {{ $labels.pod }}: OOMKilled asks for more memory; otherwise the grace period or the node."
       - alert: MezoDataDamaged
         expr: mezo_data_damaged == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has corrupt data, and neither votes nor serves until it is repaired."
-          action: "coracle verify mezo names the file. The node repairs itself if a peer has the chain; otherwise its log says what to do."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has corrupt data, and neither votes nor serves until it is repaired."
+          action: "coracle verify mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names the file. The node repairs itself if a peer has the chain; otherwise its log says what to do."
       - alert: MezoDataDiverged
         expr: mezo_result_differs == 1
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} computes another result than two thirds of the validators have committed."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} computes another result than two thirds of the validators have committed."
           action: "It syncs anew once. If it still differs, give it the version that the others run."
       - alert: MezoDataRepaired
         expr: increase(mezo_data_repairs_total[1d]) > 0
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
           action: "Check the disk and the machine's memory. The damaged files are in data/quarantine."
   - name: mezo-backups
     rules:
       - alert: MezoNoBackups
         expr: |
-          count by (namespace) (mezo_data_repairs_total)
-            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0
+          count by (namespace, installation) (mezo_data_repairs_total)
+            unless max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0
         for: 15m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "No agent reports a backup of mezo in {{ $labels.namespace }}."
-          action: "coracle status mezo -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: No agent reports a backup."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} says whether a destination is set, and why its agent fails."
           runbook: docs/guides/monitoring.md#no-backups
       - alert: MezoBackupTooOld
         expr: |
-          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0)
-            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="mezo"}) + 3600
+          time() - (max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="mezo"}) > 0)
+            > 2 * max by (namespace, installation) (coracle_backup_interval_seconds{system="mezo"}) + 3600
         for: 3m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "A restore of mezo in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
-          action: "coracle status mezo -n {{ $labels.namespace }} shows the agent's error."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A restore would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} shows the agent's error."
           runbook: docs/guides/monitoring.md#backup-too-old
       - alert: MezoBaseBackupOverdue
         expr: |
-          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="mezo"}) > 0)
-            > max by (namespace) (coracle_backup_base_interval_seconds{system="mezo"}) + 3600
+          time() - (max by (namespace, installation) (coracle_backup_last_base_timestamp_seconds{system="mezo"}) > 0)
+            > max by (namespace, installation) (coracle_backup_base_interval_seconds{system="mezo"}) + 3600
         for: 3m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "A scheduled base backup of mezo in {{ $labels.namespace }} is more than an hour late."
-          action: "coracle backup mezo -n {{ $labels.namespace }} takes one, or says why it fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A scheduled base backup is more than an hour late."
+          action: "coracle backup mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue

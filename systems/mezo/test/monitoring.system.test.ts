@@ -17,6 +17,8 @@ const OTHERS = new Set([
   "kubelet_volume_stats_capacity_bytes",
   "kube_pod_container_status_last_terminated_exitcode",
   "kube_pod_container_status_restarts_total",
+  "kube_statefulset_replicas",
+  "kube_node_info",
 ]);
 
 /** The series of a histogram count as the histogram. */

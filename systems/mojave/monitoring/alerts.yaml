@@ -1,182 +1,220 @@
 # Prometheus alerting rules. For the Prometheus operator, put `groups` under `spec` of a PrometheusRule.
+# Each installation is judged by itself. The series of one that is named mojave have no label `installation`.
 groups:
   - name: mojave
     rules:
       - alert: MojaveStandsStill
-        expr: (min(mojave_block_age_seconds) > 30 unless on () max(mojave_is_paused) > 0) or absent(mojave_height)
-        for: 30s
-        labels: { severity: critical }
+        expr: |
+          min by (namespace, installation) (mojave_block_age_seconds) > 30 unless on (namespace, installation) mojave_is_paused > 0
+          # Its pods are there, but none reports any more.
+          or group by (namespace, installation) (last_over_time(mojave_height[1d]) and on (namespace, pod) up)
+            unless on (namespace, installation) mojave_height
+        for: 45s
+        labels: { severity: critical, installation: &name "{{ or $labels.installation `mojave` }}" }
         annotations:
-          summary: The rollup makes no blocks.
-          action: "coracle status mojave shows who leads. kubectl exec POD -n 1sixtech -- mojave-sequencer health says what is wrong."
-      - alert: MojavePaused
-        expr: max(mojave_is_paused) > 0
-        for: 30m
-        labels: { severity: warning }
-        annotations:
-          summary: An operator paused the blocks half an hour ago.
-          action: "kubectl exec LEADER -n 1sixtech -- mojave-sequencer resume, once its reason is gone: mojave-sequencer status shows it."
-      - alert: MojaveUnprotected
-        expr: max(mojave_in_sync_members * mojave_is_leader) < 2
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The rollup makes no blocks."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows who leads. kubectl -n {{ $labels.namespace }} exec POD -- mojave-sequencer health says what is wrong."
+      # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
+      - alert: MojaveStandsStill
+        expr: |
+          group by (namespace, installation) (
+            (
+              # The first pod is gone, and its StatefulSet is not.
+              last_over_time(mojave_height[1d])
+                and on (namespace, pod) label_replace(kube_statefulset_replicas, "pod", "$1-0", "statefulset", "(.+)")
+              # Without kube-state-metrics, nothing tells that from an uninstall.
+              or last_over_time(mojave_height[1h]) unless on () kube_node_info
+            ) unless on (namespace, pod) up
+            or label_replace(up{job="mojave", pod=~".+-sequencer-deployment-0"}, "installation", "$1", "pod", "(?:mojave|(.+))-sequencer-deployment-0")
+              unless on (namespace, pod) last_over_time(mojave_height[1d])
+          ) unless on (namespace, installation) mojave_height
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: critical, installation: *name, reason: absent }
         annotations:
-          summary: One sequencer alone has every block. Without its disk they are lost.
-          action: "kubectl get pods -n 1sixtech -l app=mojave-sequencer: bring the other one back. It copies what it lacks by itself."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Its pods are gone, or Prometheus has never reached them."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} says whether they run. If they do, look at Prometheus' targets."
+          runbook: docs/guides/monitoring.md#all-pods-are-gone
+      - alert: MojavePaused
+        expr: max by (namespace, installation) (mojave_is_paused) > 0
+        for: 30m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: An operator paused the blocks half an hour ago."
+          action: "kubectl -n {{ $labels.namespace }} exec LEADER -- mojave-sequencer resume, once its reason is gone: mojave-sequencer status shows it."
+      - alert: MojaveUnprotected
+        expr: |
+          max by (namespace, installation) (mojave_in_sync_members * mojave_is_leader) < 2
+          # Unless it has been alone all day.
+          and count by (namespace, installation) (group by (namespace, installation, pod) (last_over_time(mojave_is_leader[1d]))) > 1
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: One sequencer alone has every block. Without its disk they are lost."
+          action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `mojave` }}-sequencer: bring the other one back. It copies what it lacks by itself."
       - alert: MojaveDataDamaged
         expr: mojave_data_damaged > 0
         for: 5m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has corrupt data, and is not repaired yet."
-          action: "coracle verify mojave names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-data-integrity.md."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has corrupt data, and is not repaired yet."
+          action: "coracle verify mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-data-integrity.md."
       - alert: MojaveDataDiverged
         expr: mojave_data_diverged > 0
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has other data than its peers, and nothing says who is right."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has other data than its peers, and nothing says who is right."
           action: "Pause the blocks and back up each sequencer before you choose one: see docs/guides/mojave-data-integrity.md."
       - alert: MojaveDataRepaired
         expr: increase(mojave_data_repairs_total[1d]) > 0
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} had corrupt data and has repaired itself. Its disk is suspect."
-          action: "coracle status mojave names the file. Look at the node's kernel log, and replace the disk if it happens again."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} had corrupt data and has repaired itself. Its disk is suspect."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the file. Look at the node's kernel log, and replace the disk if it happens again."
       - alert: MojaveLeadersChange
-        expr: sum(increase(mojave_terms_total[15m])) > 4
-        labels: { severity: warning }
+        expr: |
+          sum by (namespace, installation) (increase(mojave_terms_total[15m])) > 4
+          # Upgrades and drains replace pods, which hand over on purpose.
+          unless on (namespace, installation) (last_over_time(mojave_is_leader[15m]) unless on (namespace, instance) up)
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: The lead has changed hands again and again within a quarter of an hour.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The lead has changed hands again and again within a quarter of an hour."
           action: "The sequencers' logs say why each term ended: a slow disk, too little CPU, or an API server that does not answer."
       - alert: MojaveCommitsSlow
-        expr: histogram_quantile(0.99, sum by (le) (rate(mojave_commit_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (namespace, installation, le) (rate(mojave_commit_seconds_bucket[5m]))) > 0.5
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: It takes more than half a second until all sequencers have a block.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: It takes more than half a second until all sequencers have a block."
           action: "Every block waits for the disks of all sequencers in sync: look at their latency, and at the network between them."
       - alert: MojaveNodeBehind
         expr: mojave_node_behind_blocks > 10
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} has been behind the sequencers for five minutes."
-          action: "kubectl logs -n 1sixtech {{ $labels.pod }}: it lacks CPU, or reaches no sequencer."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has been behind the sequencers for five minutes."
+          action: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }}: it lacks CPU, or reaches no sequencer."
       - alert: MojaveProofsWait
-        expr: max(mojave_batches) - max(mojave_proven_batches) > 3
+        expr: max by (namespace, installation) (mojave_batches) - max by (namespace, installation) (mojave_proven_batches) > 3
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: More than three batches wait for a proof. Blocks go on.
-          action: "kubectl logs -n 1sixtech mojave-prover-0: it is not there, or batches come faster than it executes them."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: More than three batches wait for a proof. Blocks go on."
+          action: "kubectl -n {{ $labels.namespace }} logs {{ or $labels.installation `mojave` }}-prover-0: it is not there, or batches come faster than it executes them."
       - alert: MojaveCommitmentsWait
-        expr: max(mojave_uncommitted_batches) > 3 unless on () (max(mojave_is_idle) > 0 and max(mojave_settlement_waits) == 0)
+        expr: |
+          max by (namespace, installation) (mojave_uncommitted_batches) > 3
+            unless on (namespace, installation) (max by (namespace, installation) (mojave_is_idle) > 0 and max by (namespace, installation) (mojave_settlement_waits) == 0)
         for: 30m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: More than three batches are proven and not on Bitcoin. Blocks go on.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: More than three batches are proven and not on Bitcoin. Blocks go on."
           action: "mojave-sequencer health, in the leader's pod, says why: no coins for the fees, or no Bitcoin node that answers."
       - alert: MojaveThrottled
-        expr: max(mojave_is_throttled) > 0
+        expr: max by (namespace, installation) (mojave_is_throttled) > 0
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: Bitcoin can't keep up with the transactions, so the blocks take only a few.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Bitcoin can't keep up with the transactions, so the blocks take only a few."
           action: "mojave-sequencer settlement says whether commitments wait. If they don't, the load is more than Bitcoin takes: raise DATA_FEE_PERCENT."
       - alert: MojaveWithdrawalsInTrouble
-        expr: max(mojave_bridge_problem) > 0
+        expr: max by (namespace, installation) (mojave_bridge_problem) > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: Bitcoin refuses a payout, its node lacks blocks, or a withdrawal was returned because the bridge has too few coins.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Bitcoin refuses a payout, its node lacks blocks, or a withdrawal was returned because the bridge has too few coins."
           action: "mojave-sequencer bridge, in any sequencer's pod, says which."
       - alert: MojaveBridgeShortfall
-        expr: max(mojave_bridge_shortfall_btc > 0)
-        labels: { severity: critical }
+        expr: max by (namespace, installation) (mojave_bridge_shortfall_btc > 0)
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "The bridge lacks {{ $value }} BTC on Bitcoin."
-          action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave names the transfers."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The bridge lacks {{ $value }} BTC on Bitcoin."
+          action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the transfers."
       - alert: MojaveChainRefused
-        expr: max(mojave_node_checks_refused) > 0
+        expr: max by (namespace, installation) (mojave_node_checks_refused) > 0
         for: 5m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: A node refuses the chain, which has coins that Bitcoin does not back, or leaves out a forced transaction.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A node refuses the chain, which has coins that Bitcoin does not back, or leaves out a forced transaction."
           action: "The node's log and its /status say which. Unless Bitcoin has undone a deposit or the sequencers can't reach Bitcoin, treat their key as stolen."
       - alert: MojaveChecksWait
-        expr: max(mojave_node_checks_waiting) > 0
+        expr: max by (namespace, installation) (mojave_node_checks_waiting) > 0
         for: 30m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: A node can't check the chain against Bitcoin, and takes no block with a deposit meanwhile.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A node can't check the chain against Bitcoin, and takes no block with a deposit meanwhile."
           action: "The node's /status says why. Usually its Bitcoin node is down or behind."
       - alert: MojaveTransferWaits
-        expr: max(mojave_bridge_oldest_transfer_seconds) > 6 * 3600
+        expr: max by (namespace, installation) (mojave_bridge_oldest_transfer_seconds) > 6 * 3600
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: A deposit or a withdrawal has been under way for six hours.
-          action: "coracle status mojave shows which, and what it waits for."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A deposit or a withdrawal has been under way for six hours."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows which, and what it waits for."
       - alert: MojaveSignerCannotSign
         expr: mojave_signer_can_sign == 0 and mojave_signer_is_on == 1
         for: 30m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.pod }} could sign no payout. Withdrawals wait if too few others can."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} could sign no payout. Withdrawals wait if too few others can."
           action: "mojave-signer status, in its pod, says why. mojave-sequencer custody shows how many signers are left."
       - alert: MojaveSignerGone
-        expr: count(mojave_signer_is_on == 1) < max_over_time(count(mojave_signer_is_on == 1)[1d:5m])
+        expr: |
+          (count by (namespace, installation) (mojave_signer_is_on == 1) or 0 * group by (namespace, installation) (mojave_height))
+            < max_over_time(count by (namespace, installation) (mojave_signer_is_on == 1)[1d:5m])
         for: 30m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: Fewer signers answer than within the last day.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Fewer signers answer than within the last day."
           action: "mojave-sequencer custody shows which. If its key is lost, replace it before another one is."
       - alert: MojaveVaultShortfall
-        expr: max(mojave_signer_shortfall_btc > 0)
+        expr: max by (namespace, installation) (mojave_signer_shortfall_btc > 0)
         for: 10m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "A signer finds that the vault lacks {{ $value }} BTC, and signs no payout."
-          action: "Run coracle audit mojave. If no backup was restored, whoever has the sequencers' key may have minted coins."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A signer finds that the vault lacks {{ $value }} BTC, and signs no payout."
+          action: "Run coracle audit mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }}. If no backup was restored, whoever has the sequencers' key may have minted coins."
       - alert: MojaveDiskFilling
         expr: |
-          kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node|signer)-datadir-.*"}
-            / kubelet_volume_stats_capacity_bytes{persistentvolumeclaim=~"(sequencer|node|signer)-datadir-.*"} < 0.15
+          label_replace(
+            kubelet_volume_stats_available_bytes{persistentvolumeclaim=~"(sequencer|node|signer)-datadir-.*"}
+              / kubelet_volume_stats_capacity_bytes < 0.15,
+            "installation", "$1", "persistentvolumeclaim", "[a-z]+-datadir-(?:mojave|(.+))-(?:sequencer-deployment|node|signer)-[0-9]+"
+          )
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "Less than 15 % is free on {{ $labels.persistentvolumeclaim }}."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Less than 15 % is free on {{ $labels.persistentvolumeclaim }}."
           action: "Grow the claim, or prune old blocks with MIN_RETAIN_BLOCKS. A sequencer whose disk is full gives the lead to another."
   - name: mojave-backups
     rules:
       - alert: MojaveNoBackups
         expr: |
-          count by (namespace) (mojave_height)
-            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0
+          count by (namespace, installation) (mojave_height)
+            unless max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0
         for: 15m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "No agent reports a backup of mojave in {{ $labels.namespace }}."
-          action: "coracle status mojave -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: No agent reports a backup."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} says whether a destination is set, and why its agent fails."
           runbook: docs/guides/monitoring.md#no-backups
       - alert: MojaveBackupTooOld
         expr: |
-          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0)
-            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="mojave"}) + 3600
+          time() - (max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="mojave"}) > 0)
+            > 2 * max by (namespace, installation) (coracle_backup_interval_seconds{system="mojave"}) + 3600
         for: 3m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "A restore of mojave in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
-          action: "coracle status mojave -n {{ $labels.namespace }} shows the agent's error."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A restore would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows the agent's error."
           runbook: docs/guides/monitoring.md#backup-too-old
       - alert: MojaveBaseBackupOverdue
         expr: |
-          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="mojave"}) > 0)
-            > max by (namespace) (coracle_backup_base_interval_seconds{system="mojave"}) + 3600
+          time() - (max by (namespace, installation) (coracle_backup_last_base_timestamp_seconds{system="mojave"}) > 0)
+            > max by (namespace, installation) (coracle_backup_base_interval_seconds{system="mojave"}) + 3600
         for: 3m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "A scheduled base backup of mojave in {{ $labels.namespace }} is more than an hour late."
-          action: "coracle backup mojave -n {{ $labels.namespace }} takes one, or says why it fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A scheduled base backup is more than an hour late."
+          action: "coracle backup mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue

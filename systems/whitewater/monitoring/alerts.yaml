@@ -1,123 +1,151 @@
 # Prometheus alerting rules. For the Prometheus operator, put `groups` under `spec` of a PrometheusRule.
+# Each installation is judged by itself. The series of one that is named whitewater have no label `installation`.
 groups:
   - name: whitewater
     rules:
       - alert: WhitewaterNoLeader
-        expr: max(whitewater_is_leader) < 1 or absent(whitewater_is_leader)
-        for: 15s
-        labels: { severity: critical }
+        expr: |
+          max by (namespace, installation) (whitewater_is_leader) < 1
+          # Its pods are there, but none reports any more.
+          or group by (namespace, installation) (last_over_time(whitewater_is_leader[1d]) and on (namespace, pod) up)
+            unless on (namespace, installation) whitewater_is_leader
+        for: 45s
+        labels: { severity: critical, installation: &name "{{ or $labels.installation `whitewater` }}" }
         annotations:
-          summary: No member of whitewater leads; nothing can be written, and only stale reads are answered.
-          action: "kubectl get pods -l app=whitewater: more than half of the voters must be up and reach each other."
-      - alert: WhitewaterNoMajorityToSpare
-        expr: max(whitewater_inactive_members * on (instance) (whitewater_is_leader == 1)) > 0
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: No member of whitewater leads; nothing can be written, and only stale reads are answered."
+          action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `whitewater` }}: more than half of the voters must be up and reach each other."
+      # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
+      - alert: WhitewaterNoLeader
+        expr: |
+          group by (namespace, installation) (
+            (
+              # The first pod is gone, and its StatefulSet is not.
+              last_over_time(whitewater_is_leader[1d])
+                and on (namespace, pod) label_replace(kube_statefulset_replicas, "pod", "$1-0", "statefulset", "(.+)")
+              # Without kube-state-metrics, nothing tells that from an uninstall.
+              or last_over_time(whitewater_is_leader[1h]) unless on () kube_node_info
+            ) unless on (namespace, pod) up
+            or label_replace(up{job="whitewater", pod=~".+-0"}, "installation", "$1", "pod", "whitewater-0|(.+)-0")
+              unless on (namespace, pod) last_over_time(whitewater_is_leader[1d])
+          ) unless on (namespace, installation) whitewater_is_leader
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: critical, installation: *name, reason: absent }
         annotations:
-          summary: The leader has not heard a member for two minutes.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Its pods are gone, or Prometheus has never reached them."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says whether they run. If they do, look at Prometheus' targets."
+          runbook: docs/guides/monitoring.md#all-pods-are-gone
+      - alert: WhitewaterNoMajorityToSpare
+        expr: max by (namespace, installation) (whitewater_inactive_members and whitewater_is_leader == 1) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The leader has not heard a member for ten minutes."
           action: "whitewater members names it. Its pod, its disk, or the network; a lost disk is replaced by deleting claim and pod."
       - alert: WhitewaterLearnerStuck
-        expr: max(whitewater_learners * on (instance) (whitewater_is_leader == 1)) > 0
+        expr: max by (namespace, installation) (whitewater_learners and whitewater_is_leader == 1) > 0
         for: 30m
-        labels: { severity: info }
+        labels: { severity: info, installation: *name }
         annotations:
-          summary: A member has been a learner for half an hour.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A member has been a learner for half an hour."
           action: "Expected of ordinals from MAX_VOTERS on; of a lower one, look at its log and its disk."
       - alert: WhitewaterElections
-        expr: sum(increase(whitewater_elections_total[15m])) > 5
-        labels: { severity: warning }
+        expr: |
+          sum by (namespace, installation) (increase(whitewater_elections_total[15m])) > 5
+          # Upgrades and drains replace pods, which hand over on purpose.
+          unless on (namespace, installation) (last_over_time(whitewater_is_leader[15m]) unless on (namespace, instance) up)
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: More than five elections in 15 minutes.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: More than five elections in 15 minutes."
           action: "Look for slow disks (whitewater_append_seconds), starved pods, or an ELECTION_MS that is too short for the network."
       - alert: WhitewaterSlowCommits
-        expr: histogram_quantile(0.99, sum by (le) (rate(whitewater_commit_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (namespace, installation, le) (rate(whitewater_commit_seconds_bucket[5m]))) > 0.25
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: One write in a hundred takes longer than 250 ms.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: One write in a hundred takes longer than 250 ms."
           action: "Compare whitewater_append_seconds of the members: a majority's disks decide."
       - alert: WhitewaterQuota
-        expr: max(whitewater_store_bytes / (whitewater_store_quota_bytes > 0)) > 0.8
-        labels: { severity: warning }
+        expr: max by (namespace, installation) (whitewater_store_bytes / (whitewater_store_quota_bytes > 0)) > 0.8
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: The store has used 80 % of its quota; at 100 % writes are refused.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The store has used 80 % of its quota; at 100 % writes are refused."
           action: "Delete keys and compact (etcdctl compact), or raise QUOTA_MIB together with the memory limit."
       - alert: WhitewaterMemory
-        expr: max(whitewater_store_memory_ratio) > 0.8
-        labels: { severity: warning }
+        expr: max by (namespace, installation) (whitewater_store_memory_ratio) > 0.8
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: The store has used 80 % of the memory that it may have; at 100 % writes are refused.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The store has used 80 % of the memory that it may have; at 100 % writes are refused."
           action: "Delete keys and compact (etcdctl compact), or raise the memory limit."
       - alert: WhitewaterAlarm
-        expr: max(whitewater_alarms) > 0
-        labels: { severity: critical }
+        expr: max by (namespace, installation) (whitewater_alarms) > 0
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: An alarm is active, so writes are refused.
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: An alarm is active, so writes are refused."
           action: "etcdctl alarm list; that member's log names the limit. Make room, then etcdctl alarm disarm."
       - alert: WhitewaterDiskFilling
-        expr: min by (instance) (whitewater_disk_free_bytes) < 268435456
+        expr: min by (namespace, installation, instance, pod) (whitewater_disk_free_bytes) < 268435456
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "Less than 256 MiB is free at {{ $labels.instance }}; below DISK_RESERVE_MIB it takes no writes and gives up leadership."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Less than 256 MiB is free at {{ or $labels.pod $labels.instance }}; below DISK_RESERVE_MIB it takes no writes and gives up leadership."
           action: "Grow the claim."
       - alert: WhitewaterDataDamaged
-        expr: max by (instance) (whitewater_data_damaged) > 0
+        expr: max by (namespace, installation, instance, pod) (whitewater_data_damaged) > 0
         for: 2m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "The data of {{ $labels.instance }} is corrupt or incomplete, and not repaired yet."
-          action: "coracle verify whitewater names the file. A repair needs a majority of intact voters that are up."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The data of {{ or $labels.pod $labels.instance }} is corrupt or incomplete, and not repaired yet."
+          action: "coracle verify whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names the file. A repair needs a majority of intact voters that are up."
       - alert: WhitewaterDataDiverged
-        expr: max(whitewater_data_diverged) > 0
-        labels: { severity: critical }
+        expr: max by (namespace, installation) (whitewater_data_diverged) > 0
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: Members hold different data, and nothing says which one is right.
-          action: "coracle verify whitewater names them. Save a snapshot of each, then replace the disks of the wrong ones."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Members hold different data, and nothing says which one is right."
+          action: "coracle verify whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names them. Save a snapshot of each, then replace the disks of the wrong ones."
       - alert: WhitewaterDataRepaired
         expr: delta(whitewater_data_repairs_total[1d]) > 0
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.instance }} has repaired its data; its disk is suspect."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: {{ or $labels.pod $labels.instance }} has repaired its data; its disk is suspect."
           action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."
   - name: whitewater-backups
     rules:
       - alert: WhitewaterNoBackups
         expr: |
-          count by (namespace) (whitewater_is_leader)
-            unless max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0
+          count by (namespace, installation) (whitewater_is_leader)
+            unless max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0
         for: 15m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "No agent reports a backup of whitewater in {{ $labels.namespace }}."
-          action: "coracle status whitewater -n {{ $labels.namespace }} says whether a destination is set, and why its agent fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: No agent reports a backup."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says whether a destination is set, and why its agent fails."
           runbook: docs/guides/monitoring.md#no-backups
       - alert: WhitewaterBackupTooOld
         expr: |
-          time() - (max by (namespace) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0)
-            > 2 * max by (namespace) (coracle_backup_interval_seconds{system="whitewater"}) + 120
+          time() - (max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0)
+            > 2 * max by (namespace, installation) (coracle_backup_interval_seconds{system="whitewater"}) + 120
         for: 3m
-        labels: { severity: critical }
+        labels: { severity: critical, installation: *name }
         annotations:
-          summary: "A restore of whitewater in {{ $labels.namespace }} would lose the last {{ $value | humanizeDuration }}."
-          action: "coracle status whitewater -n {{ $labels.namespace }} shows the agent's error."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A restore would lose the last {{ $value | humanizeDuration }}."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} shows the agent's error."
           runbook: docs/guides/monitoring.md#backup-too-old
       - alert: WhitewaterBaseBackupOverdue
         expr: |
-          time() - (max by (namespace) (coracle_backup_last_base_timestamp_seconds{system="whitewater"}) > 0)
-            > max by (namespace) (coracle_backup_base_interval_seconds{system="whitewater"}) + 3600
+          time() - (max by (namespace, installation) (coracle_backup_last_base_timestamp_seconds{system="whitewater"}) > 0)
+            > max by (namespace, installation) (coracle_backup_base_interval_seconds{system="whitewater"}) + 3600
         for: 3m
-        labels: { severity: warning }
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "A scheduled base backup of whitewater in {{ $labels.namespace }} is more than an hour late."
-          action: "coracle backup whitewater -n {{ $labels.namespace }} takes one, or says why it fails."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A scheduled base backup is more than an hour late."
+          action: "coracle backup whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue
       - alert: WhitewaterBackupGap
         expr: |
-          sum by (namespace) (increase(coracle_backup_gaps_total{system="whitewater"}[1h])) > 0
-            or sum by (namespace) (coracle_backup_gaps_total{system="whitewater"} unless coracle_backup_gaps_total{system="whitewater"} offset 1h) > 0
-        labels: { severity: warning }
+          sum by (namespace, installation) (increase(coracle_backup_gaps_total{system="whitewater"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_gaps_total{system="whitewater"} unless coracle_backup_gaps_total{system="whitewater"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
         annotations:
-          summary: "The archived log of whitewater in {{ $labels.namespace }} has a gap, whose moments can't be restored."
-          action: "coracle backups whitewater -n {{ $labels.namespace }} shows the gap and its cause."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The archived log has a gap, whose moments can't be restored."
+          action: "coracle backups whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} shows the gap and its cause."
           runbook: docs/guides/monitoring.md#backup-gap

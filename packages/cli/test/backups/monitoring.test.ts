@@ -16,7 +16,7 @@ it.each(await systemNames())(
     const exported = await metrics.metrics();
     const files = ["alerts.yaml", "dashboard.json"].map((name) => read(`systems/${system}/monitoring/${name}`));
     for (const text of files)
-      for (const series of text.replaceAll("\\", "").match(/coracle_backup_.*?\}/g) ?? ["any series"])
+      for (const series of text.replaceAll("\\", "").match(/coracle_backup_\w+\{system="\w+"/g) ?? ["any series"])
         expect(exported).toContain(series);
     for (const [, page, anchor] of files[0].matchAll(/runbook: (.+)#(.+)/g))
       expect(read(page).toLowerCase()).toContain(`# ${anchor.replaceAll("-", " ")}\n`);

@@ -1,0 +1,224 @@
+/** Each installation is judged by itself. The series have the labels that the monitoring guide's scrape job gives. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { program, root, tempDir } from "@coracle/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { type Scenario, type Series, testRules } from "./promtool.ts";
+
+const folder = tempDir(beforeAll, afterAll);
+const promtool = program("promtool");
+const read = (system: string, file: string) => readFileSync(join(root, "systems", system, "monitoring", file), "utf8");
+
+type Metrics = Readonly<Record<string, string>>;
+
+interface System {
+  readonly outage: string;
+  readonly statefulSet: (installation: string) => string;
+  /** Of a healthy installation with one replica. */
+  readonly healthy: Metrics;
+  readonly faults: Readonly<Record<string, Metrics>>;
+}
+
+const SYSTEMS: Readonly<Record<string, System>> = {
+  kvstore: {
+    outage: "KvstoreNoPrimary",
+    statefulSet: (name) => name,
+    healthy: { kvstore_is_primary: "1", kvstore_in_sync_members: "1", kvstore_desired_members: "1" },
+    faults: {
+      KvstoreNoPrimary: { kvstore_is_primary: "0" },
+      KvstoreOneCopy: { kvstore_desired_members: "3" },
+      KvstoreWritesBlocked: { kvstore_writes_blocked: "1" },
+      KvstoreFailovers: { kvstore_promotions_total: "0+1" },
+    },
+  },
+  whitewater: {
+    outage: "WhitewaterNoLeader",
+    statefulSet: (name) => name,
+    healthy: { whitewater_is_leader: "1", whitewater_inactive_members: "0" },
+    faults: {
+      WhitewaterNoLeader: { whitewater_is_leader: "0" },
+      WhitewaterNoMajorityToSpare: { whitewater_inactive_members: "1" },
+      WhitewaterElections: { whitewater_elections_total: "0+1" },
+    },
+  },
+  blockchain: {
+    outage: "BlockchainDown",
+    statefulSet: (name) => (name === "blockchain" ? "miner" : `${name}-miner`),
+    healthy: { blockchain_height: "1+1", blockchain_peers_inbound: "0", blockchain_peers_outbound: "0" },
+    faults: { BlockchainStateFailed: { blockchain_chain_state: "1", blockchain_height: "900" } },
+  },
+  mezo: {
+    outage: "MezoHalted",
+    statefulSet: (name) => `${name}-node-0`,
+    healthy: { cometbft_consensus_latest_block_height: "1+9", mezo_data_repairs_total: "0", mezo_sidecar_failing: "0" },
+    faults: {
+      MezoHalted: { cometbft_consensus_latest_block_height: "7" },
+      MezoSidecarAway: { mezo_sidecar_failing: "_" },
+    },
+  },
+  mojave: {
+    outage: "MojaveStandsStill",
+    statefulSet: (name) => `${name}-sequencer-deployment`,
+    healthy: {
+      mojave_height: "1+9",
+      mojave_block_age_seconds: "1",
+      mojave_is_leader: "1",
+      mojave_in_sync_members: "1",
+    },
+    faults: {
+      MojaveStandsStill: { mojave_block_age_seconds: "99" },
+      MojaveLeadersChange: { mojave_terms_total: "0+1" },
+    },
+  },
+};
+
+interface Life {
+  readonly ordinal?: number;
+  readonly labels?: string;
+  /** The last minute in which it answers, and what `up` is afterwards. */
+  readonly until?: number;
+  readonly afterwards?: string;
+}
+
+function pod(system: string, where: string, metrics: Metrics, life: Life = {}): Series[] {
+  const { ordinal = 0, labels = "", until = 20, afterwards = "stale" } = life;
+  const [namespace, name] = where.split("/");
+  const podName = `${SYSTEMS[system].statefulSet(name)}-${ordinal}`;
+  const target = `job="${system}", namespace="${namespace}", pod="${podName}", instance="${podName}.${namespace}"`;
+  const own = [target, name !== system && `installation="${name}"`, labels].filter(Boolean).join();
+  return [
+    { series: `up{${target}}`, values: `1x${until} ${afterwards}` },
+    ...Object.entries(metrics).map(([metric, values]) => ({
+      series: `${metric}{${own}}`,
+      values: `${values}x${until} stale`,
+    })),
+  ];
+}
+
+function scenariosOf(system: string, name: string): Scenario[] {
+  const { outage, healthy, faults, statefulSet } = SYSTEMS[system];
+  const where = `shop/${name}`;
+  const neighbours = [`other/${name}`, "shop/queue"].flatMap((each) => pod(system, each, healthy));
+  const scenario = (what: string, series: Series[], ...alerts: string[]): Scenario => ({
+    name: `${name}: ${what}`,
+    series: [...neighbours, ...series],
+    alerts: alerts.map((alert) => `${alert} ${where}`),
+  });
+  const gone = pod(system, where, healthy, { until: 3 });
+  const kubeState = (values: string) => [
+    { series: "kube_node_info", values: "1x20" },
+    { series: `kube_statefulset_replicas{namespace="shop", statefulset="${statefulSet(name)}"}`, values },
+  ];
+  return [
+    scenario("healthy", pod(system, where, healthy)),
+    scenario("no longer answers", pod(system, where, healthy, { until: 3, afterwards: "0x20" }), outage),
+    scenario("never answered", pod(system, where, {}), outage),
+    scenario("all pods gone", [...gone, ...kubeState("3x20")], outage),
+    scenario("all pods gone, without kube-state-metrics", gone, outage),
+    scenario("uninstalled", [...gone, ...kubeState("3x4 stale")]),
+    ...Object.entries(faults).map(([alert, fault]) =>
+      scenario(alert, pod(system, where, { ...healthy, ...fault }), alert),
+    ),
+  ];
+}
+
+const cache = (metrics: Metrics, life?: Life) => pod("kvstore", "shop/cache", metrics, life);
+const primary = { kvstore_is_primary: "1" };
+const shard = (n: number, until = 20) => cache(primary, { ordinal: 3 * n, labels: `shard="${n}"`, until });
+const fullDisk = (claim: string): Series[] =>
+  Object.entries({ available: "1x20", capacity: "99x20" }).map(([kind, values]) => ({
+    series: `kubelet_volume_stats_${kind}_bytes{namespace="shop", persistentvolumeclaim="${claim}"}`,
+    values,
+  }));
+
+const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
+  kvstore: [
+    { name: "a shard is removed", series: [...shard(0), ...shard(1, 3)], alerts: [] },
+    { name: "shard 0 is gone", series: [...shard(0, 3), ...shard(1)], alerts: ["KvstoreNoPrimary shop/cache"] },
+    {
+      name: "two primaries",
+      series: [...cache(primary), ...cache(primary, { ordinal: 1 })],
+      alerts: ["KvstoreTwoPrimaries shop/cache"],
+    },
+    {
+      name: "upgrades and a drain",
+      series: [
+        ...cache({
+          kvstore_is_primary: "1 0 1",
+          kvstore_promotions_total: "0+1",
+          kvstore_replica_lag_seconds: "0+60x5 0",
+        }),
+        ...cache({ kvstore_is_primary: "0" }, { ordinal: 1, until: 1 }),
+      ],
+      alerts: [],
+    },
+  ],
+  whitewater: [
+    {
+      name: "a rolling upgrade",
+      series: [
+        ...pod("whitewater", "shop/a", {
+          whitewater_is_leader: "1",
+          whitewater_elections_total: "0+1",
+          whitewater_inactive_members: "1x6 0",
+        }),
+        ...pod("whitewater", "shop/a", { whitewater_is_leader: "0" }, { ordinal: 1, until: 1 }),
+      ],
+      alerts: [],
+    },
+  ],
+  blockchain: [
+    {
+      name: "two nodes without peers",
+      series: [0, 1].flatMap((ordinal) => pod("blockchain", "shop/a", SYSTEMS.blockchain.healthy, { ordinal })),
+      alerts: ["BlockchainNoPeers shop/a"],
+    },
+  ],
+  mezo: [
+    {
+      name: "full disks",
+      series: ["mezo-node-data-mezo-node-1-0", "mezo-node-data-a-node-1-0", "data-b-ethereum-0"].flatMap(fullDisk),
+      alerts: ["mezo", "a", "b"].map((name) => `MezoDiskFilling shop/${name}`),
+    },
+  ],
+  mojave: [
+    {
+      name: "full disks",
+      series: ["node-datadir-mojave-node-0", "sequencer-datadir-a-sequencer-deployment-1"].flatMap(fullDisk),
+      alerts: ["mojave", "a"].map((name) => `MojaveDiskFilling shop/${name}`),
+    },
+  ],
+};
+
+describe.each(Object.keys(SYSTEMS))("%s", (system) => {
+  const alerts = read(system, "alerts.yaml");
+
+  it.runIf(promtool)("only the right alerts fire, for the right installation", () => {
+    const scenarios = [...scenariosOf(system, system), ...scenariosOf(system, "cache"), ...SPECIAL[system]];
+    expect(testRules(folder, alerts, scenarios)).toBe("");
+  });
+
+  it("no rule aggregates over installations, and each names its own", () => {
+    for (const { expr, annotations } of parse(alerts).groups.flatMap(({ rules }) => rules)) {
+      expect(expr).not.toMatch(
+        /\b(min|max|sum|count|group|absent)( ?\(| by \((?!namespace, (installation|persistentv)))/,
+      );
+      expect(annotations.summary).toMatch(/\$labels.namespace.*\$labels.installation/);
+    }
+  });
+
+  it.runIf(promtool)("every query of the dashboard is valid, and shows only the chosen installation", () => {
+    const { panels, templating } = JSON.parse(read(system, "dashboard.json"));
+    const queries: string[] = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+    const selectors = new RegExp(`\\b(${system}|cometbft|coracle|process|kubelet)_\\w+(\\{.*?"\\})?`, "g");
+    for (const [selector] of queries.join("\n").matchAll(selectors))
+      expect(selector).toMatch(/namespace="\$namespace".*\{installation:raw\}/);
+    const rules = [...queries, templating.list.at(-1).query.query.replace("query_result", "")].map((query) => ({
+      record: "panel",
+      expr: query.replace(/\$__\w+/g, "5m").replace(/\$\{installation:raw\}/g, `${system}|`),
+    }));
+    const file = JSON.stringify({ groups: [{ name: "panels", rules }] });
+    expect(testRules(folder, file, [{ name: "empty", series: [], alerts: [] }])).toBe("");
+  });
+});
