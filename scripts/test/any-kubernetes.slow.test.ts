@@ -35,28 +35,38 @@ const matches = ({ matchLabels = {}, matchExpressions = [] }: Manifest, labels: 
 
 const kubectl = program("kubectl");
 
-it.runIf(kubectl).each(["aws", "azure", "google-cloud"])("all volumes get the storage of %s", async (cloud) => {
-  const folder = await mkdtemp(join(await realpath(tmpdir()), "clouds-"));
-  try {
-    const way = relative(folder, root);
-    const resources = folders
-      .map((name) => join(way, name))
-      .filter((name) => !/whitewater.*(api|container)/.test(name));
-    const overlay = { resources, components: [join(way, "clouds", cloud)] };
-    await writeFile(join(folder, "kustomization.yaml"), JSON.stringify(overlay));
-    const { stdout } = await promisify(execFile)("kubectl", ["kustomize", folder], { maxBuffer: 2 ** 24 });
-    const objects: Manifest[] = parseAllDocuments(stdout).map((document) => document.toJS());
-    const claims = objects.flatMap(({ kind, spec }) =>
-      kind === "PersistentVolumeClaim"
-        ? [spec]
-        : (spec?.volumeClaimTemplates ?? []).map((claim: Manifest) => claim.spec),
-    );
-    expect(claims.length).toBeGreaterThan(10);
-    for (const { storageClassName } of claims) expect(storageClassName).toBe("coracle-storage");
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-});
+it.runIf(kubectl).each(["aws", "aws-auto-mode", "azure", "google-cloud"])(
+  "all volumes get the storage of %s, and stores admit a mesh",
+  async (cloud) => {
+    const folder = await mkdtemp(join(await realpath(tmpdir()), "clouds-"));
+    try {
+      const way = relative(folder, root);
+      const resources = folders
+        .map((name) => join(way, name))
+        .filter((name) => !/whitewater.*(api|container)/.test(name));
+      const overlay = { resources, components: [join(way, "clouds", cloud), join(way, "clouds/istio")] };
+      await writeFile(join(folder, "kustomization.yaml"), JSON.stringify(overlay));
+      const { stdout } = await promisify(execFile)("kubectl", ["kustomize", folder], { maxBuffer: 2 ** 24 });
+      const objects: Manifest[] = parseAllDocuments(stdout).map((document) => document.toJS());
+      const claims = objects.flatMap(({ kind, spec }) =>
+        kind === "PersistentVolumeClaim"
+          ? [spec]
+          : (spec?.volumeClaimTemplates ?? []).map((claim: Manifest) => claim.spec),
+      );
+      expect(stdout.includes("provisioner: ebs.csi.eks.amazonaws.com")).toBe(cloud === "aws-auto-mode");
+      const inMesh = objects.filter((object) => JSON.stringify(object).includes('"port":15012'));
+      expect(inMesh.map(({ metadata }) => metadata.name).sort()).toEqual([
+        "kvstore-backup-netpol",
+        "kvstore-netpol",
+        "whitewater-netpol",
+      ]);
+      expect(claims.length).toBeGreaterThan(10);
+      for (const { storageClassName } of claims) expect(storageClassName).toBe("coracle-storage");
+    } finally {
+      await rm(folder, { recursive: true });
+    }
+  },
+);
 
 describe.each(folders)("%s", (folder) => {
   const objects = objectsIn(join(root, folder));

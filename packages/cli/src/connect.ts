@@ -87,10 +87,11 @@ async function connectionOf(config: KubeConfig): Promise<KubeConnection> {
   const cluster = config.getCurrentCluster();
   if (!cluster)
     throw new CliError(`Context ${config.getCurrentContext()} names a cluster that the kubeconfig does not have.`);
-  const { ca, cert, key, rejectUnauthorized } = await requestOptions(config);
+  const { ca, cert, key, rejectUnauthorized, agent } = await requestOptions(config);
   const text = (value: unknown): string | undefined => (value === undefined ? undefined : String(value));
   return {
     server: cluster.server,
+    ...(cluster.proxyUrl && typeof agent === "object" && { agent }),
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? "default",
     tls: defined({
       ca: text(ca),

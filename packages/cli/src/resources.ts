@@ -1,5 +1,5 @@
 /** Finds the resource that serves a kind. Asks the server once for each group version. */
-import type { KubeClient, Resource } from "@coracle/kube";
+import { isKubeError, type KubeClient, type Resource } from "@coracle/kube";
 import { CliError } from "./errors.ts";
 
 interface ResourceList {
@@ -20,6 +20,7 @@ export function resourceFinder(kube: KubeClient): ResourceFinder {
   };
   return async ({ apiVersion, kind }) => {
     const { resources } = await list(apiVersion).catch((cause) => {
+      if (!isKubeError(cause, "not-found")) throw cause;
       throw new CliError(`This cluster does not serve ${apiVersion} (for kind ${kind}): ${(cause as Error).message}`, {
         cause,
       });

@@ -54,7 +54,7 @@ class HttpTransport implements Transport {
     this.#base = parseServer(connection.server);
     this.#userAgent = userAgent;
     const pool = { keepAlive: true, maxSockets: MAX_CONNECTIONS, maxFreeSockets: 4 };
-    this.#agent = this.#base.protocol === "https:" ? new HttpsAgent(pool) : new HttpAgent(pool);
+    this.#agent = connection.agent ?? (this.#base.protocol === "https:" ? new HttpsAgent(pool) : new HttpAgent(pool));
   }
 
   async exchange(request: WireRequest): Promise<Buffer> {
@@ -104,7 +104,7 @@ class HttpTransport implements Transport {
     const first = await sendOnce(options, request.body, signal);
     if (first.message) return first.message;
     if (!first.wasStale || request.method !== "GET" || signal.aborted) throw first.error;
-    const second = await sendOnce({ ...options, agent: false }, request.body, signal);
+    const second = await sendOnce({ ...options, agent: this.#connection.agent ?? false }, request.body, signal);
     if (second.message) return second.message;
     throw second.error;
   }

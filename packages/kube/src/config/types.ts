@@ -1,3 +1,5 @@
+import type { Agent } from "node:http";
+
 /** How to reach one API server, and with which credentials. */
 export interface KubeConnection {
   /** `https://host:port`, or `http:` for a local proxy. May have a path prefix. */
@@ -6,6 +8,8 @@ export interface KubeConnection {
   readonly namespace: string;
   readonly tls: TlsSettings;
   readonly credentials: Credentials;
+  /** Makes all connections, such as through a proxy. Closing the client destroys it. Default: direct connections. */
+  readonly agent?: Agent;
 }
 
 export interface TlsSettings {

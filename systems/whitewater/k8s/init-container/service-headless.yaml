@@ -11,9 +11,14 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app: whitewater
+  # `tcp` keeps a service mesh from taking Raft's upgraded connections for plain HTTP.
   ports:
     - port: 8090
+      appProtocol: tcp
       name: raft
+    - port: 2379
+      appProtocol: tcp
+      name: etcd
 ---
 # Members find each other through this Service, even before they are ready. Kubernetes puts its address into their
 # environment, so this works without DNS.
@@ -31,5 +36,6 @@ spec:
     app: whitewater
   ports:
     - port: 8090
+      appProtocol: tcp
       targetPort: raft
       name: raft

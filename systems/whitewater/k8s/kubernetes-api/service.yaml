@@ -11,6 +11,7 @@ spec:
     app: whitewater
   ports:
     - port: 8090
+      appProtocol: tcp
       targetPort: 8090
 ---
 # For etcd's clients: etcdctl --endpoints whitewater-etcd:2379
@@ -27,5 +28,6 @@ spec:
     app: whitewater
   ports:
     - port: 2379
+      appProtocol: tcp
       targetPort: etcd
       name: etcd
