@@ -3,7 +3,8 @@ config:
   settingsExcept:
     [DATA_DIR, HOST, PORT, REPLICATION_PORT, BUS_PORT, HEALTH_PORT, SENTINEL_PORT, LEASE_NAME, MEMBERS_SECRET,
      SERVICE_NAME, MASTER_ORDINAL_FILE, SHARDS_FILE, MEMBERS_PER_SHARD_FILE, KVSTORE_PASSWORD, KVSTORE_PASSWORDS_FILE,
-     KVSTORE_TLS_DIR, SENTINEL_PASSWORD, SENTINEL_PASSWORDS_FILE, START_FROM_BACKUP]
+     KVSTORE_TLS_DIR, SENTINEL_PASSWORD, SENTINEL_PASSWORDS_FILE, START_FROM_BACKUP, EXTERNAL_PORT,
+     EXTERNAL_SENTINEL_PORT]
 config.kvstore-config: strings
 secrets.kvstore-auth: { propertyNames: { enum: [password, sentinel-password] } }
 secrets.kvstore-members: strings
@@ -11,6 +12,8 @@ sharding.shards: { type: integer, minimum: 0, maximum: 32 }
 sharding.membersPerShard: { type: integer, minimum: 0, maximum: 9 }
 sharding.statefulSetPerShard: { type: [boolean, "null"] }
 auth.password: { type: string, pattern: "^$|\\S" }
+externalAccess.type: { enum: [LoadBalancer, NodePort] }
+externalAccess.host: { type: string, pattern: "^([A-Za-z0-9.:-]|[{]pod[}])*$" }
 readService: service
 sentinelService: service
 backup.cronJob.size: quantity

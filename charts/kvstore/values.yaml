@@ -74,6 +74,17 @@ sentinelService:
   type: ClusterIP
   port: 26379
 
+# A Service for each pod, for clients outside the cluster that use Sentinel or shards. Needs a password.
+externalAccess:
+  enabled: false
+  # Or NodePort, which needs `host`.
+  type: LoadBalancer
+  # What members are announced as. Default: their load balancers. Here and in annotations, {pod} is the pod's name.
+  host: ""
+  annotations: {}
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+
 backup:
   # Nightly copies to a volume in the namespace. They don't depend on `url`.
   cronJob:
@@ -125,6 +136,8 @@ networkPolicy:
   # If this is false, or `from` lists peers, only those and pods with the label FULLNAME-client: "true" may connect.
   allowExternal: true
   from: []
+  # Admits the tunnel and the control plane of an Istio mesh.
+  istio: false
   # Further rules, such as for extraContainers.
   extraIngress: []
   extraEgress: []

@@ -83,6 +83,8 @@ networkPolicy:
   # If this is false, or `from` lists peers, only those and pods with the label FULLNAME-client: "true" may connect.
   allowExternal: true
   from: []
+  # Admits the tunnel and the control plane of an Istio mesh.
+  istio: false
   # Further rules, such as for extraContainers.
   extraIngress: []
   extraEgress: []

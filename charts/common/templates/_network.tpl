@@ -10,6 +10,11 @@
 {{- range $field := $fields }}
   {{- with get $ $field }}{{ $_ := set $spec $field . }}{{ end }}
 {{- end }}
+{{- /* kube-proxy lets everybody in by an IP family that has no range. Clouds refuse ranges of a family that the Service lacks. */}}
+{{- $ranges := $spec.loadBalancerSourceRanges }}
+{{- if and $ranges (not (regexMatch ":|/0" (join "," $ranges))) (regexMatch "IPv6|RequireDualStack" (print .ipFamilies .ipFamilyPolicy)) }}
+  {{- $_ := set $spec "loadBalancerSourceRanges" (append $ranges "fc00::/7") }}
+{{- end }}
 {{- toYaml $spec }}
 {{- end }}
 

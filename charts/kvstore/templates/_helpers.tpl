@@ -24,6 +24,7 @@
 {{- if .Values.tls.enabled }}{{ $_ := set $settings "TLS_REQUIRED" true }}{{ end }}
 {{- if .Values.tls.requireClientCertificate }}{{ $_ := set $settings "TLS_AUTH_CLIENTS" "yes" }}{{ end }}
 {{- if .Values.startFromBackup.enabled }}{{ $_ := set $settings "START_FROM_BACKUP" true }}{{ end }}
+{{- if .Values.externalAccess.enabled }}{{ $_ := set $settings "EXTERNAL_SERVICES" (print "coracle.dev/external-access=" .Installation) }}{{ end }}
 {{- with .Values.clusterDomain }}{{ $_ := set $settings "CLUSTER_DOMAIN" . }}{{ end }}
 {{- include "common.overlay" (list $settings .Values.config) }}
 {{- include "common.strings" (omit $settings "MASTER_ORDINAL" "SHARDS" "MEMBERS_PER_SHARD" "STATEFULSET_PER_SHARD") }}

@@ -7,6 +7,7 @@
  */
 import { isIP } from "node:net";
 import { hostname } from "node:os";
+import { clusterDomain } from "./cluster-domain.ts";
 import type { Environment } from "./request-guard.ts";
 
 /** Reserved for private use or for clusters: nobody can register names below them in public DNS. */
@@ -21,6 +22,7 @@ export function hostRule(listed: readonly string[], env: Environment): (host: st
   const parents = [env.POD_NAMESPACE, env.NAMESPACE, env.SERVICE_NAME?.split(".")[0]].filter(Boolean);
   const suffixes = [
     ...privateSuffixes,
+    `.svc.${clusterDomain(env).toLowerCase()}`,
     ...parents.map((parent) => `.${parent?.toLowerCase()}`),
     ...names.filter((name) => name.startsWith(".")),
   ];

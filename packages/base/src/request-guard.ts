@@ -9,6 +9,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { hostOf, hostRule } from "./allowed-hosts.ts";
 
+export { clusterDomain } from "./cluster-domain.ts";
+export { type SourceCheck, trustedNetworks } from "./trusted-networks.ts";
 export { hostOf };
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -31,17 +31,21 @@
 
 export { createSerialQueue } from "@coracle/base/async";
 export {
+  clusterDomain,
   type GuardedRequest,
   type RefusedRequest,
   type RequestGuard,
   type RequestGuardOptions,
   requestGuard,
+  type SourceCheck,
+  trustedNetworks,
 } from "@coracle/base/request-guard";
 export { type PodClock, systemClock } from "./clock.ts";
 export { describeConfig } from "./config/describe.ts";
 export { loadConfig } from "./config/load.ts";
 export { flagName } from "./config/names.ts";
 export { setting } from "./config/settings.ts";
+export { TRUSTED_NETWORKS_SETTING } from "./config/trusted-networks.ts";
 export type { ConfigOf, ConfigSources, ConfigSpec, Setting } from "./config/types.ts";
 export { handToAnnotation, incarnationAnnotation, type KeptSecretOptions, keptSecret, oneByOne } from "./deprecated.ts";
 export { type DiscoverOptions, discover } from "./discovery/discover.ts";
@@ -66,6 +70,7 @@ export type {
 } from "./election/types.ts";
 export { type EnsureSecretOptions, ensureSecret } from "./ensure-secret.ts";
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
+export { installationLabels } from "./health/installation-labels.ts";
 export { registerRpcMetrics } from "./health/rpc-metrics.ts";
 export { createHealth, serveHealth } from "./health/server.ts";
 export type { HealthCheck, HealthOptions, HealthReport, HealthServer } from "./health/types.ts";

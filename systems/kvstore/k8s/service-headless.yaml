@@ -24,3 +24,6 @@ spec:
     - name: sentinel
       port: 26379
       targetPort: sentinel
+    - name: bus
+      port: 5557
+      targetPort: bus

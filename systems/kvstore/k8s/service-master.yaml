@@ -20,7 +20,9 @@ metadata:
     load-balancer.hetzner.cloud/disable-public-network: "true"
 spec:
   type: LoadBalancer
-  # On other clusters, these ranges keep the internet out.
+  # Without a password, the server refuses public addresses. `Cluster` would hide them behind a node's address.
+  externalTrafficPolicy: Local
+  # These ranges apply to the load balancer, but not to its node port.
   loadBalancerSourceRanges: ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]
   # The role label already selects the primary. Waiting for readiness would only add a pause. After a long outage of the
   # API all pods count as not ready for a while, and new connections would be refused.

@@ -33,9 +33,15 @@ const SHARDS = {
   route: () => ({ kind: "unknown" }),
 } as unknown as Shards;
 
-function layoutFor(address: string, isEncrypted: boolean) {
+function layoutFor(address: string, isEncrypted: boolean, isExternal = false) {
   const log = { status: () => ({ id: "kvstore-0", primary: "kvstore-0" }) };
-  return layoutOf(SHARDS, { address, isEncrypted, server: { backend: { log } } } as unknown as Session);
+  const externalAddress = () => ({ host: "outside.example", port: 30_001 });
+  return layoutOf(SHARDS, {
+    address,
+    isEncrypted,
+    origin: { isExternal },
+    server: { backend: { log, externalAddress } },
+  } as unknown as Session);
 }
 
 it.each([
@@ -46,10 +52,17 @@ it.each([
   expect(layoutFor(address, isEncrypted).shards[0]?.members[0]?.client.host).toBe(host);
 });
 
+it("a client of the external port learns only the external name", () => {
+  expect(layoutFor("10.1.1.1:4000", true, true).shards[0]?.members[0]).toMatchObject({
+    client: { host: "outside.example", port: 30_001 },
+    hostname: undefined,
+  });
+});
+
 it("a shard without a primary is still listed with a node for its slots, and is reported as failed", () => {
   const layout = layoutFor("10.1.1.1:4000", false);
   const [, standIn] = layout.shards.flatMap(nodesOf).map((node) => nodeLine(node, layout.id).slice(41));
-  expect(standIn).toBe("10.0.0.2:5555@5557,kvstore-2.example master,fail - 0 0 3 connected 100-16383");
+  expect(standIn).toBe("10.0.0.2:5555@5557 master,fail - 0 0 3 connected 100-16383");
   expect(infoText(layout, 16_284)).toMatch(/state:ok\r\n.*slots_ok:100\r\n.*slots_fail:16284\r\n/s);
 });
 

@@ -5,7 +5,7 @@ import { serveHealth } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { monitorData } from "../src/node/member-data.ts";
-import { registerMetrics } from "../src/node/metrics.ts";
+import { registerDesiredMembers, registerMetrics } from "../src/node/metrics.ts";
 import type { Replica } from "../src/node/running-replica.ts";
 import { registerShardMetrics } from "../src/node/sharding/metrics.ts";
 import type { ShardsReport } from "../src/node/sharding/report.ts";
@@ -23,6 +23,7 @@ async function exported(shards?: number): Promise<{ names: string[]; text: strin
   const metrics = registerMetrics(health.metrics);
   const log = { status: () => ({ ...solo.log.status(), replicas: [replica] }) };
   metrics.observe({ ...solo, log, disk: { freeBytes: 1e9, refusal: () => "full" } } as unknown as Replica);
+  registerDesiredMembers(health.metrics, async () => 3);
   const guard = { problem: () => undefined, digests: () => [] };
   monitorData(guard as never, health, { id: "kvstore-0" } as never);
   const layout = shards === undefined ? null : { shards };

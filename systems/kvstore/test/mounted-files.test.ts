@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { readTextSync } from "@coracle/base/text";
 import { beforeEach, expect, it } from "vitest";
 import { readShardSettings } from "../src/node/sharding/shard-settings.ts";
-import { passwordsFrom } from "../src/server/passwords.ts";
+import { lockedWithout, passwordsFrom, passwordsOf } from "../src/server/passwords.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 let dir: string;
@@ -61,5 +61,29 @@ it("passwords stay valid if their file disappears before the first client comes"
   writeFileSync(file, "secret\n");
   const passwords = passwordsFrom(file, []);
   rmSync(file);
+  expect(passwords()).toEqual(["secret"]);
+});
+
+it("a line of white space is no password, and white space around one is warned of", () => {
+  const [file, warnings] = [join(dir, "password"), [] as string[]];
+  writeFileSync(file, " \nsecret \n\t\r\n");
+  expect(passwordsFrom(file, [], (message) => warnings.push(message))()).toEqual(["secret "]);
+  expect(warnings).toEqual([expect.stringContaining("begins or ends with white space")]);
+});
+
+it("white space alone neither opens the store nor logs anybody in", () => {
+  const file = join(dir, "password");
+  const running = passwordsFrom(file, []);
+  writeFileSync(file, " \n");
+  expect(running()).toEqual([expect.stringMatching(/^\S{36}$/)]);
+  expect(() => passwordsFrom(file, [])).toThrow("only white space");
+  expect(() => passwordsOf(" ", undefined)).toThrow("only white space");
+});
+
+it("a store that requires a password is locked until it has one", () => {
+  const set: string[] = [];
+  const passwords = lockedWithout(() => set);
+  expect(passwords()).toHaveLength(1);
+  set.push("secret");
   expect(passwords()).toEqual(["secret"]);
 });

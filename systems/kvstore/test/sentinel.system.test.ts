@@ -266,3 +266,13 @@ it("ioredis with failoverDetector closes if +switch-master arrives while it conn
   await redis.connect();
   expect(redis.stream.remotePort).toBe(c.server.port);
 });
+
+it("a public address needs a password for Sentinel, even where other clients don't", async () => {
+  let passwords: string[] = [];
+  await using member = await start({ isTrusted: () => false, storePasswords: () => passwords });
+  const ask = (...words: string[]) => talk(member.sentinel.port, resp(...words), resp(...ADDRESS), resp("QUIT"));
+  expect(await ask("AUTH", "x")).toMatch(/^(-DENIED .*\r\n){2}/);
+  passwords = ["secret"];
+  expect(await ask("PING")).toMatch(/^(-NOAUTH .*\r\n){2}/);
+  expect(await ask("AUTH", "secret")).toContain("b.kv");
+});

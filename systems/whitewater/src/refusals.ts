@@ -88,6 +88,10 @@ export const refusals = {
   "not-empty": [grpc.precondition, "whitewater: there are keys already"],
   // etcd's process ends in this case.
   "unknown-alarm": [grpc.invalid, "whitewater: there is no such alarm, or nothing such can be done with it"],
+  "protected-mode": [
+    grpc.denied,
+    "whitewater: public addresses are refused while authentication is off; turn it on, or add yours to TRUSTED_NETWORKS",
+  ],
   "auth-not-enabled": [grpc.precondition, "etcdserver: authentication is not enabled"],
   "root-user-not-exist": [grpc.precondition, "etcdserver: root user does not exist"],
   "root-role-not-exist": [grpc.precondition, "etcdserver: root user does not have root role"],

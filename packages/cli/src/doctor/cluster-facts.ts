@@ -123,6 +123,7 @@ function nodeFacts(node: Node, pods: readonly Pod[]): NodeFacts {
     images: (status?.images ?? []).flatMap(({ names = [] }) => names),
     isReady: trueCondition(node, "Ready") !== undefined,
     isSchedulable: !spec?.unschedulable && !spec?.taints?.some(({ effect }) => effect !== "PreferNoSchedule"),
+    podRanges: spec?.podCIDRs,
     architecture: status?.nodeInfo?.architecture ?? "",
     free: {
       cpu: quantity(status?.allocatable?.cpu) * 1000 - requested.cpu,

@@ -1,5 +1,6 @@
 /** The cluster checks of `coracle doctor`. A rule reports nothing if the user may not read the facts it needs. */
 
+import { trustedNetworks } from "@coracle/base/request-guard";
 import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
@@ -84,6 +85,19 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
       means: "whoever reaches a pod reaches all its ports, and the drills partition, minority and one-way cut nothing",
       fix: "install one that does, such as Calico or Cilium",
     },
+  publicPods({ nodes = [], systems }) {
+    const isPrivate = trustedNetworks("none");
+    const range = nodes
+      .flatMap(({ podRanges = [] }) => podRanges)
+      .find((each) => !isPrivate({ remoteAddress: each.split("/")[0] }));
+    if (range === undefined || !systems.some(({ name }) => ["kvstore", "whitewater"].includes(name))) return [];
+    return {
+      level: "warning",
+      what: `pods have public addresses, such as ${range}`,
+      means: "a store without a password takes its own /16 or /56 for the cluster, which may be too much or too little",
+      fix: "set a password, or set TRUSTED_NETWORKS to the range of all pods",
+    };
+  },
   apiPort(facts) {
     // A policy that allows 6443, the API's usual port, is meant to let pods reach the API.
     const blocksApi = ({ object }: DeployedObject): boolean =>

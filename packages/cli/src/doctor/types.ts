@@ -22,6 +22,8 @@ export interface NodeFacts {
   readonly isReady: boolean;
   readonly isSchedulable: boolean;
   readonly architecture: string;
+  /** Not every network plug-in records them. */
+  readonly podRanges?: readonly string[] | undefined;
   /** A kubelet lists only its 50 largest images. */
   readonly images: readonly string[];
   /** The resources that no pod has requested yet. */

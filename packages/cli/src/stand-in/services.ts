@@ -24,7 +24,9 @@ export async function urlsOf(kube: KubeClient, namespace: string, name: string, 
     throw new CliError(why, { exitCode: NOT_FOUND });
   });
   const { clusterIP, ports = [] } = service.spec ?? {};
-  const node = ports.some(({ nodePort }) => nodePort) ? await nodeAddress(kube) : undefined;
+  // With `Local`, a node's port leads only to its own pods, but that of 127.0.0.1 leads to all.
+  const anyNode = () => (service.spec?.externalTrafficPolicy === "Local" ? "127.0.0.1" : nodeAddress(kube));
+  const node = ports.some(({ nodePort }) => nodePort) ? await anyNode() : undefined;
   // The addresses of Services are this machine's own, so Services without node ports can be reached, too.
   const hosts = ports.flatMap(({ nodePort, port }) =>
     nodePort

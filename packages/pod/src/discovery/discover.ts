@@ -1,4 +1,6 @@
 /** The entry point of peer discovery: chooses a file, the Kubernetes API or DNS as the source. */
+
+import { clusterDomain as domainIn } from "@coracle/base/request-guard";
 import { connectKube, type KubeClient } from "@coracle/kube";
 import { type PodClock, systemClock } from "../clock.ts";
 import { PodError } from "../errors.ts";
@@ -33,7 +35,7 @@ export function discover(options: DiscoverOptions = {}): Discovery {
 function chooseSource(env: NonNullable<DiscoverOptions["env"]>, options: DiscoverOptions, clock: PodClock): PeerSource {
   const namespace = env.POD_NAMESPACE || env.NAMESPACE || "default";
   const portName = env.SERVICE_PORT_NAME || undefined;
-  const clusterDomain = env.CLUSTER_DOMAIN || "cluster.local";
+  const clusterDomain = domainIn(env);
   const zone = env.SERVICE_NAME ? zoneOf({ service: env.SERVICE_NAME, namespace, clusterDomain }) : undefined;
   const resolver = withQueryHook(options);
   const siblings = (): SiblingSearch | undefined =>

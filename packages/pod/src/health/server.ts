@@ -5,6 +5,7 @@ import type { Registry } from "prom-client";
 import { PodError } from "../errors.ts";
 import { listenHost } from "../listen-host.ts";
 import { Checks } from "./checks.ts";
+import { installationLabels } from "./installation-labels.ts";
 import { reportLoopDelay, UNUSED_SAMPLE_MS } from "./loop-delay.ts";
 import type { HealthCheck, HealthOptions, HealthServer } from "./types.ts";
 
@@ -36,6 +37,7 @@ async function createEndpoint(options: Pick<HealthOptions, "defaultMetrics" | "e
     collectDefaultMetrics,
   } = await import("prom-client").then((module) => module.default);
   const metrics = new MetricsRegistry();
+  metrics.setDefaultLabels(installationLabels(options.env));
   if (options.defaultMetrics !== false) {
     collectDefaultMetrics({ register: metrics, eventLoopMonitoringPrecision: UNUSED_SAMPLE_MS });
     reportLoopDelay(metrics, Gauge);

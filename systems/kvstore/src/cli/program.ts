@@ -2,6 +2,7 @@
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
+import { passwordsIn } from "../password-lines.ts";
 import { VERSION } from "../server/version.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { withProgress } from "./restore-progress.ts";
@@ -250,7 +251,7 @@ function addInitRole(command: Command): void {
 function targetOf(command: Command): Target {
   const { host, port, timeout, ...flags } = command.opts<GlobalOptions>();
   const tls = tlsTargetOf(flags, process.env);
-  return { host, port, timeoutMs: timeout, tls, password: process.env.KVSTORE_PASSWORD?.split(/\r?\n/)[0] };
+  return { host, port, timeoutMs: timeout, tls, password: passwordsIn(process.env.KVSTORE_PASSWORD)[0] };
 }
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);

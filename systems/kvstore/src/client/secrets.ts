@@ -1,3 +1,4 @@
+import { passwordsIn } from "../password-lines.ts";
 import { SECRET_FILES } from "../tls/policy.ts";
 import type { Target } from "./client.ts";
 
@@ -5,8 +6,7 @@ import type { Target } from "./client.ts";
 export async function credentialsFrom(
   readSecret: (name: string, key: string) => Promise<string | undefined>,
 ): Promise<Pick<Target, "password" | "tls">> {
-  // There may be several passwords, one per line.
-  const password = (await readSecret("kvstore-auth", "password"))?.split(/\r?\n/)[0];
+  const [password] = passwordsIn(await readSecret("kvstore-auth", "password"));
   const read = (file: keyof typeof SECRET_FILES) => readSecret("kvstore-tls", SECRET_FILES[file]);
   const cert = await read("cert");
   const tls = cert === undefined ? undefined : { members: { cert, key: await read("key"), ca: await read("ca") } };

@@ -22,9 +22,10 @@ import {
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
+import { followExternalAddresses } from "./external-addresses.ts";
 import { liveness, readiness } from "./health.ts";
 import { exitingOnSigterm, replicaPhase } from "./lifecycle.ts";
-import { registerMetrics } from "./metrics.ts";
+import { registerDesiredMembers, registerMetrics } from "./metrics.ts";
 import { PeerAuthRollout } from "./peer-auth.ts";
 import { PreferredPrimary } from "./preferred-primary.ts";
 import { startReplica } from "./replica.ts";
@@ -46,6 +47,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   const kube = await connectKube();
   const pods = configured.replicationEnabled ? discover({ kube, logger, port: configured.replicationPort }) : undefined;
   const secret = sharedSecret(configured, kube, identity.namespace, logger);
+  const external = externalAddresses(configured, kube, identity.namespace, logger);
   const sharding = await Sharding.join({ kube, identity, settings: configured, pods, health, logger });
   // Each shard elects its primary with a Lease of its own.
   const settings = { ...configured, leaseName: sharding.leaseName };
@@ -59,7 +61,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     peers: () => peers?.peers() ?? [],
     logger,
   });
-  const { secondCopy, firstStart } = safeguardsOf({ kube, identity, settings, logger }, sharding);
+  const { secondCopy, firstStart, readSize } = safeguardsOf({ kube, identity, settings, logger }, sharding);
   let replica: Replica | undefined;
   const election = createElection({
     access: kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace }),
@@ -94,6 +96,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       settings.sentinelPort ?? 0,
       () => pods?.peers() ?? [{ id: identity.name, host: identity.ip ?? "" }],
     ),
+    externalAddress: external?.addressOf,
     health,
     metrics: metrics.log,
   };
@@ -109,6 +112,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     logger,
   });
   metrics.observe(started);
+  registerDesiredMembers(health.metrics, settings.replicationEnabled ? readSize : async () => 1);
   health.ready("role", readiness(started, settings.readyLagMs));
   health.live("disk", liveness(settings.dataDir));
   announceRoles(started.log, logger);
@@ -129,6 +133,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     phases: [
       { name: "health", stop: () => health.stop() },
       { name: "peers", stop: () => pods?.stop() },
+      { name: "external-addresses", stop: () => external?.stop() },
       { name: "secret", stop: () => secret.stop() },
       { name: "label", stop: () => label.stop() },
       { name: "election", start: () => election.start(), stop: () => election.stop() },
@@ -153,6 +158,7 @@ function safeguardsOf(
     0;
   const ownersInShard = async () => (await volumeOwners(kube, identity, selector)).filter((pod) => topology.isOwn(pod));
   return {
+    readSize,
     secondCopy: new SecondCopy({
       isAutomatic: settings.minInSync === 0 && settings.replicationEnabled,
       readSize,
@@ -161,6 +167,14 @@ function safeguardsOf(
     firstStart: guardFirstStart({ id, peers: topology.peers, volumeOwners: ownersInShard }),
   };
 }
+
+const externalAddresses = (
+  { externalServices }: ServerSettings,
+  kube: KubeClient,
+  namespace: string,
+  logger: Logger,
+) =>
+  externalServices ? followExternalAddresses(kube, logger, { namespace, labelSelector: externalServices }) : undefined;
 
 function sharedSecret(
   { membersSecret: name }: ServerSettings,

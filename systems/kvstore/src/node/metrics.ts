@@ -125,6 +125,26 @@ export function registerMetrics(registry: Registry): Metrics {
   };
 }
 
+/** A scrape must not wait for the Kubernetes API, so each reports what the one before it has asked for. */
+export function registerDesiredMembers(registry: Registry, readSize: () => Promise<number>): void {
+  let isReading = false;
+  const gauge: Gauge = new Gauge({
+    name: "kvstore_desired_members",
+    help: "Members that the store, or each shard, should have; 0 until it is known",
+    registers: [registry],
+    collect() {
+      if (isReading) return;
+      isReading = true;
+      void readSize()
+        .then((size) => gauge.set(size))
+        .catch(() => undefined)
+        .finally(() => {
+          isReading = false;
+        });
+    },
+  });
+}
+
 function observe(registers: Registry[], replica: Replica): void {
   for (const [name, help, read] of TOTALS)
     new Counter({

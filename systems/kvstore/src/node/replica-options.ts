@@ -4,6 +4,7 @@ import type { HealthServer, Logger } from "@coracle/pod";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { Locate } from "../sentinel/group.ts";
 import type { Topology } from "../shards/topology.ts";
+import type { ExternalAddress } from "./external-addresses.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 
 export interface ReplicaOptions {
@@ -21,6 +22,8 @@ export interface ReplicaOptions {
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */
   readonly locate?: Locate;
+  /** With it, the ports for clients outside the cluster are opened. */
+  readonly externalAddress?: ExternalAddress | undefined;
   /** With it, the data is scrubbed and compared in the background, and its state is served there. */
   readonly health?: HealthServer | undefined;
   readonly metrics?: ReplicatedLogOptions["metrics"];

@@ -1,9 +1,10 @@
 /** Starts one member of a kvstore: its store, replicated log and Redis server. The caller supplies the election. */
 
+import { trustedNetworks } from "@coracle/pod";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import { queriesWith } from "../server/commands/commands.ts";
 import { ScanCursors } from "../server/cursors.ts";
-import { passwordsOf } from "../server/passwords.ts";
+import { lockedWithout, type Passwords, passwordsOf } from "../server/passwords.ts";
 import { startServer } from "../server/server.ts";
 import { openTlsTerminator } from "../server/tls-terminator.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
@@ -43,7 +44,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   try {
     const gate = openTlsTerminator(settings, logger);
     closers.push(() => gate?.certificate.stop());
-    const passwords = passwordsOf(settings.password, settings.passwordsFile);
+    const passwords = storePasswords(options);
     const monitor = health && monitorData(guard, health, options);
     const { store, log, disk, longWrites } = await openData(guard, options, { query, restart });
     closers.push(
@@ -69,6 +70,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
           return performance.now() - logChangedAt < SETTLING_MS;
         },
         clientAddress: options.clientAddress,
+        externalAddress: (id) => options.externalAddress?.(id, "client"),
         onDamage: (damage) => guard.onDamage(damage),
         dataProblem: () => guard.problem(),
       },
@@ -78,6 +80,8 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       logger,
       host,
       port: settings.port,
+      externalPort: options.externalAddress && settings.externalPort,
+      isTrusted: trustedNetworks(settings.trustedNetworks),
       maxClients: settings.maxClients,
       eviction: settings,
       idleTimeoutMs: settings.idleTimeoutSeconds * 1000,
@@ -131,6 +135,14 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     await closeAll(closers);
     throw error;
   }
+}
+
+function storePasswords({ settings, logger }: ReplicaOptions): Passwords {
+  const passwords = passwordsOf(settings.password, settings.passwordsFile, (message) => logger.warn(message));
+  if (!settings.passwordRequired) return passwords;
+  if (passwords().length === 0)
+    logger.warn("PASSWORD_REQUIRED is set, so clients are refused until there is a password");
+  return lockedWithout(passwords);
 }
 
 function shardsOf(

@@ -1,5 +1,6 @@
 /** Starts a member's Redis Sentinel port from its settings. */
 import type { PeerDirectory, ReplicatedLog } from "@coracle/lease-log";
+import { trustedNetworks } from "@coracle/pod";
 import { callOnce } from "../client/client.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";
 import { KvStoreError } from "../errors.ts";
@@ -33,21 +34,27 @@ export async function startSentinel(options: ReplicaOptions, parts: MemberCompon
     throw new KvStoreError("bad-config", "SENTINEL_MASTER_NAME may have only letters, digits, and . : - _");
   const locateSelf: Locate = (member, port, { reachedHost }) =>
     member === id ? { host: reachedHost, port: port === "client" ? parts.server.port : sentinel.port } : undefined;
+  const { locate = locateSelf, externalAddress } = options;
   const group: Group = {
     masterName: settings.sentinelMasterName,
     log: parts.log,
     peers: parts.peers,
-    locate: options.locate ?? locateSelf,
+    locate: (member, port, caller) =>
+      caller.isExternal ? externalAddress?.(member, port) : locate(member, port, caller),
     replicasAnswerReads: settings.readFromReplica !== "never",
     refusal: () => (parts.shards?.isOn ? HAS_SHARDS : undefined),
     switchover: () => switchover(options, parts),
   };
   const sentinel: Sentinel = new Sentinel({
     group,
-    passwords: passwordsOf(settings.sentinelPassword, settings.sentinelPasswordsFile),
+    passwords: passwordsOf(settings.sentinelPassword, settings.sentinelPasswordsFile, (message) =>
+      logger.warn(message),
+    ),
     storePasswords: parts.storePasswords,
     onDeniedLogIn: (client, user) => parts.server.users.deniedLogInElsewhere(client, user),
     gate: parts.gate,
+    externalPort: externalAddress && settings.externalSentinelPort,
+    isTrusted: trustedNetworks(settings.trustedNetworks),
     maxClients: settings.maxClients,
     logger,
   });

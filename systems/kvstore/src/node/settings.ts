@@ -1,5 +1,5 @@
 /** All settings of `kvstore server`. A flag such as `--data-dir` overrides the environment variable `DATA_DIR`. */
-import { type ConfigOf, setting } from "@coracle/pod";
+import { type ConfigOf, clusterDomain, setting, TRUSTED_NETWORKS_SETTING } from "@coracle/pod";
 import { MAX_SAMPLES, NO_EVICTION, POLICY_NAMES, parseBytes } from "../server/eviction/settings.ts";
 
 const MIB = 1024 * 1024;
@@ -116,6 +116,7 @@ export const SETTINGS = {
     help: "file with passwords, one a line, instead of KVSTORE_PASSWORD; it may be created and changed while the server runs",
     env: "KVSTORE_PASSWORDS_FILE",
   }),
+  passwordRequired: setting.boolean({ help: "while no password is set, refuse clients instead of serving them all" }),
   tlsDir: setting.string({
     help: "folder with tls.crt, tls.key and ca.crt for clients' TLS; it may be filled and changed while the server runs",
     env: "KVSTORE_TLS_DIR",
@@ -143,6 +144,11 @@ export const SETTINGS = {
   sentinelPasswordsFile: setting.string({
     help: "file with such passwords, instead of SENTINEL_PASSWORD; it may be created and changed while the server runs",
   }),
+  externalServices: setting.string({
+    help: "label selector of the Services, one for each pod, whose addresses are announced at the external ports (default: those ports are closed)",
+  }),
+  externalPort: portSetting("port for clients outside the cluster, who always need a password", 5558),
+  externalSentinelPort: portSetting("Sentinel's port for those clients", 26380),
   membersSecret: setting.string({
     help: "Kubernetes Secret by which members recognize each other; the first member fills in its empty key `secret` (default: anybody can connect as a member)",
   }),
@@ -151,7 +157,11 @@ export const SETTINGS = {
     help: "headless Service that gives members stable names",
     default: "kvstore-headless",
   }),
-  clusterDomain: setting.string({ help: "the cluster's DNS domain", default: "cluster.local" }),
+  clusterDomain: setting.string({
+    help: "the cluster's DNS domain; a pod finds it in /etc/resolv.conf",
+    default: clusterDomain(),
+  }),
+  trustedNetworks: TRUSTED_NETWORKS_SETTING,
 } as const;
 
 type AllSettings = ConfigOf<typeof SETTINGS>;

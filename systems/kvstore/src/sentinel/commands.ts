@@ -13,6 +13,7 @@ import {
 } from "../reply.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
 import { compileGlob } from "../server/glob.ts";
+import { PROTECTED_MODE } from "../server/listeners.ts";
 import { DEFAULT_USER } from "../server/session/client-state.ts";
 import { VERSION } from "../server/version.ts";
 import { replicasOf, sentinelsOf } from "./reports.ts";
@@ -161,6 +162,7 @@ export function answer(session: SentinelSession, word: string, args: Args): Repl
   const definition = COMMANDS.get(name);
   // A web page can make a browser send a request whose body has commands.
   if (name === "post" || name === "host:") session.isEnding = true;
+  if (session.isDenied && name !== "quit") return PROTECTED_MODE;
   if (!definition) return new ReplyError(`ERR unknown command '${word.slice(0, MAX_NAME_BYTES)}' on Sentinel's port`);
   if (!hasArity(definition, args.length + 1)) return wrongArity(name);
   return definition.isBeforeLogin || session.isAuthorized ? definition.run(session, args) : NO_AUTH;

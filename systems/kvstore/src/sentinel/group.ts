@@ -12,6 +12,8 @@ export interface Caller {
   readonly address: string;
   /** The name or address at which it has reached this member, as far as that shows. */
   readonly reachedHost: string;
+  /** It has come to the port for clients outside the cluster. */
+  readonly isExternal?: boolean;
 }
 
 /** The address at which the caller reaches a member's client port or Sentinel port. */

@@ -6,16 +6,17 @@
  * different one. They subscribe to it even on a replica (Lettuce to all channels), and must stay connected through a
  * failover to be notified.
  */
-import { createServer, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import type { Logger } from "@coracle/pod";
+import { type ListenerOptions, Listeners } from "../server/listeners.ts";
 import type { Passwords } from "../server/passwords.ts";
-import { listen, rejectConnection } from "../server/sockets.ts";
+import { rejectConnection } from "../server/sockets.ts";
 import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Group } from "./group.ts";
 import { SentinelSession } from "./session.ts";
 import { eventsBetween, type GroupView, isDown, nextView, type Primary } from "./view.ts";
 
-export interface SentinelOptions {
+export interface SentinelOptions extends ListenerOptions {
   readonly group: Group;
   /** If there are any, clients must log in before they ask. */
   readonly passwords: Passwords;
@@ -47,7 +48,7 @@ export class Sentinel {
   readonly #now: () => number;
   /** In order of connection. */
   readonly #sessions = new Set<SentinelSession>();
-  readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.#admit(socket));
+  readonly listeners: Listeners;
   readonly #unsubscribe: (() => void)[] = [];
   #lastId = 0;
   #confirming: Promise<boolean> | undefined;
@@ -55,6 +56,7 @@ export class Sentinel {
 
   constructor(options: SentinelOptions) {
     this.#options = options;
+    this.listeners = new Listeners(options, { noDelay: true, allowHalfOpen: true }, (socket) => this.#admit(socket));
     this.#now = options.now ?? (() => performance.now());
     this.group = options.group;
     this.passwords = options.passwords;
@@ -70,7 +72,7 @@ export class Sentinel {
 
   /** `port` 0 selects a free one. */
   async start(host: string, port: number): Promise<void> {
-    this.port = await listen(this.#server, host, port);
+    this.port = await this.listeners.listen(host, port);
     const { log, peers } = this.group;
     this.#unsubscribe.push(log.subscribe(this.#publishChanges), peers.subscribe(this.#publishChanges));
     this.#publishChanges();
@@ -80,7 +82,7 @@ export class Sentinel {
   stop(): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
       for (const unsubscribe of this.#unsubscribe) unsubscribe();
-      this.#server.close(() => resolve());
+      resolve(this.listeners.close());
       this.#options.gate?.drop(this.#accept);
       for (const session of this.#sessions) session.end();
     });

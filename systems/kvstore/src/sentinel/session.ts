@@ -41,6 +41,7 @@ export class SentinelSession {
   /** Set this to end the connection after the reply. */
   isEnding = false;
   readonly #socket: Socket;
+  readonly #isTrusted: boolean;
   readonly #caller: Caller;
   readonly #parser = new RequestParser(LIMITS);
   readonly #output = new OutputBuffer();
@@ -49,11 +50,13 @@ export class SentinelSession {
   constructor(id: number, socket: Socket & { readonly servername?: string | false | null }, sentinel: Sentinel) {
     this.id = id;
     this.sentinel = sentinel;
-    this.isAuthorized = sentinel.passwords().length === 0;
+    const { isTrusted, isExternal } = sentinel.listeners.originOf(socket);
+    this.#isTrusted = isTrusted;
+    this.isAuthorized = isTrusted && sentinel.passwords().length === 0;
     this.#socket = socket;
     const unmapped = (address = ""): string => address.replace(/^::ffff:/, "");
     const reachedHost = socket.servername || unmapped(socket.localAddress);
-    this.#caller = { address: unmapped(socket.remoteAddress), reachedHost };
+    this.#caller = { address: unmapped(socket.remoteAddress), reachedHost, isExternal };
     socket.on("data", (chunk) => {
       if (this.isEnding) return;
       this.#parser.push(chunk);
@@ -75,6 +78,11 @@ export class SentinelSession {
   /** If any password is set, SENTINEL FAILOVER needs a login, even where queries don't. */
   get mayAdminister(): boolean {
     return this.isLoggedIn || this.#passwords.length === 0;
+  }
+
+  /** Protected mode: the client needs a password, and none is set. */
+  get isDenied(): boolean {
+    return !this.#isTrusted && this.#passwords.length === 0;
   }
 
   get #passwords(): readonly string[] {

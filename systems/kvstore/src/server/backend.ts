@@ -2,6 +2,7 @@
 
 import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
 import type { LogStatus, MemberLog, ReplicatedLog } from "@coracle/lease-log";
+import type { Endpoint } from "../shards/topology.ts";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
@@ -25,6 +26,8 @@ export interface Backend {
   readonly isSettling: boolean;
   /** Where clients reach a member: `host:port` by its stable name. */
   clientAddress(id: string): string | undefined;
+  /** Where clients outside the cluster reach it, if they do. */
+  externalAddress?(id: string): Endpoint | undefined;
   /** Called when a command has met damaged data, on whichever thread. */
   onDamage?(damage: Damage): void;
   /** What is known to be wrong with this member's data. */

@@ -7,6 +7,7 @@ import { type Args, fullNameOf, hasArity, hasFlag, KEY_TOO_LONG, keyword } from 
 import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
+import { PROTECTED_MODE } from "./listeners.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import { DEFAULT_USER } from "./session/client-state.ts";
@@ -56,7 +57,7 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
   const refusal = checkSubcommand(command, args);
   if (refusal) return refusal;
   if (!session.isAuthenticated && !hasFlag(command, "no-auth"))
-    return new ReplyError("NOAUTH Authentication required.");
+    return session.isDenied ? PROTECTED_MODE : new ReplyError("NOAUTH Authentication required.");
   const denial =
     session.client.user === DEFAULT_USER || hasFlag(command, "no-auth")
       ? undefined

@@ -24,7 +24,7 @@ import { hasFlag } from "./command.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
 import { isScript } from "./session/command.ts";
-import { shouldDisconnectInstead } from "./session/read-access.ts";
+import { shouldDisconnectInstead, withExternalAddress } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { DROPPED, drained } from "./sockets.ts";
@@ -277,13 +277,16 @@ export class Connection {
   #answer({ calls }: CallGroup, replies: readonly Reply[]): void {
     for (let i = calls.length - 1; i >= replies.length; i--) this.#deferredCalls.push(calls[i] as Call);
     for (let i = 0; i < replies.length; i++) {
-      const reply = replies[i] ?? null;
+      let reply = replies[i] ?? null;
       if (reply instanceof ReplyError) {
         if (shouldDisconnectInstead(this.session, reply)) {
           this.session.isEnding = true;
           return;
         }
-        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
+        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) {
+          this.#retireSoon();
+          reply = withExternalAddress(this.session, reply);
+        }
       }
       // A CLIENT REPLY command is always the last one of its group.
       if (i === calls.length - 1)

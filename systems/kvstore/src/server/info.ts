@@ -12,9 +12,10 @@ import { keyspace } from "./info/keyspace.ts";
 import { replication } from "./info/replication.ts";
 import { isSubscribed } from "./session/channels.ts";
 import type { ServerContext } from "./session/context.ts";
+import type { Session } from "./session/session.ts";
 import { VERSION } from "./version.ts";
 
-const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {
+const SECTIONS: Readonly<Record<string, (server: ServerContext, session: Session) => Fields>> = {
   server: ({ runId, port, startedAt, router }) => ({
     redis_version: VERSION.redis,
     kvstore_version: VERSION.kvstore,
@@ -32,7 +33,7 @@ const SECTIONS: Readonly<Record<string, (server: ServerContext) => Fields>> = {
   memory,
   persistence,
   stats,
-  replication,
+  replication: (server, session) => replication(server, (id) => session.addressOf(id)),
   cpu,
   modules: () => ({}),
   commandstats: commandStats,
@@ -46,13 +47,13 @@ const NON_DEFAULT_SECTIONS = new Set(["modules", "commandstats", "latencystats"]
 const EVERYTHING = ["all", "everything"];
 
 /** The text of the named sections, or of `default` if none is named. `all` and `everything` are names too. */
-export function infoText(server: ServerContext, names: readonly string[]): string {
+export function infoText(session: Session, names: readonly string[]): string {
   const isDefault = names.length === 0 || names.includes("default");
   const isAll = names.some((name) => EVERYTHING.includes(name));
   const included = Object.keys(SECTIONS).filter(
     (name) => isAll || (isDefault && !NON_DEFAULT_SECTIONS.has(name)) || names.includes(name),
   );
-  return included.map((name) => section(name, SECTIONS[name]?.(server) ?? {})).join("\r\n");
+  return included.map((name) => section(name, SECTIONS[name]?.(session.server, session) ?? {})).join("\r\n");
 }
 
 function section(name: string, fields: Fields): string {

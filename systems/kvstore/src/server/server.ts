@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { createServer, type Server, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
@@ -22,6 +22,7 @@ import type { ScanCursors } from "./cursors.ts";
 import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
 import { ReplyFlusher } from "./flusher.ts";
 import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
+import { type ListenerOptions, Listeners, type Origin } from "./listeners.ts";
 import { MetadataWriter } from "./metadata.ts";
 import { OutputBudget } from "./output-budget.ts";
 import type { Passwords } from "./passwords.ts";
@@ -47,14 +48,14 @@ import { Tracking } from "./session/tracking.ts";
 import { Users } from "./session/users.ts";
 import { Waiters } from "./session/waiters.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
-import { isEncrypted, listen, rejectConnection } from "./sockets.ts";
+import { isEncrypted, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
 import type { TlsTerminator } from "./tls-terminator.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
 import { LongWrites } from "./writes/long-writes.ts";
 
-export interface ServerOptions {
+export interface ServerOptions extends ListenerOptions {
   readonly backend: Backend;
   readonly cursors: ScanCursors;
   readonly logger: ServerContext["logger"];
@@ -84,6 +85,7 @@ export interface ServerOptions {
 
 export interface KvServer {
   readonly port: number;
+  readonly externalPort?: number | undefined;
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
   readonly eviction: Pick<Eviction, "settings" | "evictor">;
@@ -129,11 +131,11 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const { workLimits = workLimitsOf(), longWrites = new LongWrites(options.backend.store, workLimits) } = options;
   const context = contextOf({ ...options, workLimits, longWrites }, connections);
   const { gate } = options;
-  const accepted = (socket: Socket): void => accept(socket, options, context, connections);
-  const server = createServer({ noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
+  const accepted = (socket: Socket): void => accept(socket, listeners.originOf(socket), options, context, connections);
+  const listeners = new Listeners(options, { noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
     gate ? gate.admit(onSharedBuffer(socket), accepted) : accepted(onSharedBuffer(socket)),
   );
-  const port = await listen(server, options.host, options.port);
+  const port = await listeners.listen(options.host, options.port);
   Object.assign(context, { port });
   const { shards } = options.backend;
   shards?.onSlotsLeft((slots) => notifySlotsMoved(context, slots));
@@ -149,6 +151,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const isDataFrozen = () => context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
   return {
     port,
+    externalPort: listeners.externalPort,
     stats: context.stats,
     users: context.users,
     eviction: context.eviction,
@@ -171,7 +174,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
       context.counterRates.stop();
       context.eviction.stop();
       gate?.drop(accepted);
-      stopped ??= stop(server, connections, retireClients, drainMs).then(async () => {
+      stopped ??= stop(listeners, connections, retireClients, drainMs).then(async () => {
         await Promise.all([context.longReads.stop(), longWrites.stop()]);
       });
       return stopped;
@@ -280,6 +283,7 @@ function contextOf(
 
 function accept(
   socket: Socket,
+  origin: Origin,
   { limits = DEFAULT_REQUEST_LIMITS, idleTimeoutMs = 0, loginTimeoutMs = 60_000 }: ServerOptions,
   context: ServerContext,
   connections: Map<Session, Connection>,
@@ -295,7 +299,7 @@ function accept(
     `${socket.remoteAddress}:${socket.remotePort}`,
     `${socket.localAddress}:${socket.localPort}`,
   ] as const;
-  const session = new Session(context.stats.connections, addresses, context, isEncrypted(socket));
+  const session = new Session(context.stats.connections, addresses, context, origin, isEncrypted(socket));
   const connection = new Connection(socket, session, limits);
   connections.set(session, connection);
   const deadline = setTimeout(() => {
@@ -337,12 +341,12 @@ function evictUnauthenticated(connections: Map<Session, Connection>): boolean {
 }
 
 async function stop(
-  server: Server,
+  listeners: Listeners,
   connections: ReadonlyMap<Session, Connection>,
   retireClients: () => void,
   drainMs: number,
 ): Promise<void> {
-  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+  const closed = listeners.close();
   retireClients();
   const drainTimer = setTimeout(() => {
     for (const connection of connections.values()) connection.destroy();

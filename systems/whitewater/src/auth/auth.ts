@@ -158,14 +158,16 @@ export function createAuth(options: AuthOptions): Auth {
 
   return {
     anonymous,
-    servicesFor(rule, { token, commonName }) {
+    servicesFor(rule, { token, commonName, isUntrusted }) {
+      if (isUntrusted && rule !== "open" && !store.accounts.isEnabled) throw refuse("protected-mode");
       if (rule === "open" || !store.accounts.isEnabled) return anonymous;
       if (token === undefined) return check(rule, commonName ? cachedServices({ user: commonName }) : anonymous);
       const found = tokens.find(token);
       if (found !== undefined && !(found instanceof Promise)) return check(rule, cachedServices(found));
-      return identify(token).then((identity) =>
-        check(rule, identity === undefined ? anonymous : cachedServices(identity)),
-      );
+      return identify(token).then((identity) => {
+        if (isUntrusted && identity === undefined) throw refuse("protected-mode");
+        return check(rule, identity === undefined ? anonymous : cachedServices(identity));
+      });
     },
     authenticate: (...credentials) => signIn.authenticate(...credentials),
     async stop() {

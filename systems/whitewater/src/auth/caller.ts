@@ -6,6 +6,8 @@ export interface Caller {
   readonly commonName: string | undefined;
   /** The caller's address. Attempts to guess passwords are slowed down per address. */
   readonly address: string;
+  /** It has neither a trusted address nor a verified certificate, and so is refused while authentication is off. */
+  readonly isUntrusted?: boolean;
 }
 
 /** What is known about a connection before any call. */

@@ -3,7 +3,7 @@
  * write them to a file.
  */
 import { replaceFile } from "@coracle/base/files";
-import { silentLogger } from "@coracle/pod";
+import { clusterDomain, silentLogger } from "@coracle/pod";
 import { WhitewaterError } from "../errors.ts";
 import { addressOf } from "../membership/pod-locations.ts";
 import { peerLines, startDiscovery } from "../node/peers.ts";
@@ -62,7 +62,7 @@ async function discoverOnce({ service, portName, namespace, selector, file, wait
       namespace,
       labelSelector: selector,
       peersFile: file,
-      clusterDomain: process.env.CLUSTER_DOMAIN || "cluster.local",
+      clusterDomain: clusterDomain(),
       port: Number(port),
     },
     undefined,

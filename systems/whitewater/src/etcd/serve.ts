@@ -9,12 +9,12 @@ import {
   type TlsOptions,
 } from "node:tls";
 import { residentBytes } from "@coracle/base";
-import { type RequestGuard, requestGuard } from "@coracle/pod";
+import { type RequestGuard, requestGuard, type SourceCheck, trustedNetworks } from "@coracle/pod";
 import type { Member } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
 import { WhitewaterError } from "../errors.ts";
 import { commonNameOf } from "../http/allowed-names.ts";
-import { trackSockets } from "../http/sockets.ts";
+import { hasVerifiedCertificate, trackSockets } from "../http/sockets.ts";
 import type { Kv } from "../kv/types.ts";
 import { createAuthInterceptor } from "./auth-interceptor.ts";
 import { CallStats } from "./call-stats.ts";
@@ -67,6 +67,8 @@ export interface ServeEtcdOptions {
   readonly leaderlessMs?: number;
   /** Checks Host and Origin of HTTP requests. Default: refuses other origins, and host names in public DNS. */
   readonly guard?: RequestGuard;
+  /** Who is served while authentication is off. Default: private networks. */
+  readonly isTrusted?: SourceCheck;
   readonly callStats?: CallStats;
   /** The metrics for Prometheus at `/metrics`. Default: the memory of this process. */
   readonly metrics?: () => Promise<string>;
@@ -91,7 +93,7 @@ const OVERHEAD_BYTES = 512 * 1024;
 
 export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> {
   const { maxRequestBytes = 1.5 * 1024 * 1024, maxConnections = 10_000, onFault = () => {} } = options;
-  const { callStats = new CallStats() } = options;
+  const { callStats = new CallStats(), isTrusted = trustedNetworks() } = options;
   const limits = { ...defaultLimits, maxMessageBytes: maxRequestBytes + OVERHEAD_BYTES, ...options.limits };
   const { context, release } = contextOf(options, maxRequestBytes, onFault);
   const { resolveMethod, methods } = createAuthInterceptor(options.auth, context, methodsOf);
@@ -114,7 +116,8 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
     socket.setNoDelay(true);
     socket.setKeepAlive(true, 30_000);
     const commonName = options.clientCertAuth === true ? certifiedName(socket) : undefined;
-    const client = { address: socket.remoteAddress ?? "", commonName };
+    const isUntrusted = !isTrusted(socket) && !hasVerifiedCertificate(socket);
+    const client = { address: socket.remoteAddress ?? "", commonName, isUntrusted };
     const handlers = {
       call: (call: Call) => openCall(call, client),
       web: (exchange: Exchange) => serveHttp(exchange, client),

@@ -34,6 +34,8 @@ export interface HttpContext {
   readonly macs?: MessageMacs | undefined;
   /** The members' secrets; see `request-proof.ts`. */
   readonly secrets?: (() => readonly string[]) | undefined;
+  /** Whether members without proof of those secrets are refused. */
+  readonly isProofRequired?: (() => boolean) | undefined;
   /** The peers that discovery has found. */
   peers(): readonly { readonly name: string; readonly address: string }[];
   /** The leader's HTTP address, for redirects. */

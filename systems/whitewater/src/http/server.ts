@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import type { Logger, RequestGuard } from "@coracle/pod";
+import { type Logger, type RequestGuard, type SourceCheck, trustedNetworks } from "@coracle/pod";
 import { tokenIn } from "../auth/caller.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { isAllowed } from "./allowed-names.ts";
@@ -14,7 +14,7 @@ import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { provenCall } from "./request-proof.ts";
 import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
 import { findRoute, type Route } from "./routes.ts";
-import { trackSockets } from "./sockets.ts";
+import { hasVerifiedCertificate, trackSockets } from "./sockets.ts";
 import { followTls, readTls, type TlsFiles } from "./tls.ts";
 
 export interface HttpLimits {
@@ -32,6 +32,8 @@ export interface HttpOptions {
   readonly limits: HttpLimits;
   /** Keeps web pages of other sites out. */
   readonly guard: RequestGuard;
+  /** Who is served while authentication is off. Default: private networks. */
+  readonly isTrusted?: SourceCheck;
   readonly context: HttpContext;
   readonly logger: Logger;
 }
@@ -64,11 +66,13 @@ class Listener implements HttpServer {
   /** Peers' connections after the upgrade to Raft. Node's server no longer closes them, so `stop` does. */
   readonly #upgraded = new Set<Duplex>();
   readonly #runningRequests = new Set<AbortController>();
+  readonly #isTrustedSource: SourceCheck;
   #isStopping = false;
   #stopFollowingTls = (): void => undefined;
 
   constructor(options: HttpOptions) {
     this.#options = options;
+    this.#isTrustedSource = options.isTrusted ?? trustedNetworks();
     const { tls, limits } = options;
     const headersTimeout = Math.min(HEADERS_TIMEOUT_MS, limits.requestMs);
     const http = {
@@ -178,7 +182,8 @@ class Listener implements HttpServer {
       if (route.isForPeers && !call.isPeer) return notAPeer();
       const token = tokenIn((name) => [request.headers[name]].flat()[0]);
       const proven = route.takesProof && context.secrets && provenCall(context.secrets, call, Date.now());
-      const caller = proven ? "member" : { token, commonName: undefined, address: call.address };
+      const isUntrusted = !this.#isTrustedSource(request.socket) && !hasVerifiedCertificate(request.socket);
+      const caller = proven ? "member" : { token, commonName: undefined, address: call.address, isUntrusted };
       return route.run(await contextForCaller(context, route.access, caller), proven || call);
     };
     await write(response, await run().catch(errorResponse));
@@ -201,8 +206,9 @@ class Listener implements HttpServer {
   }
 
   #isPeer(socket: Socket | Duplex): boolean {
-    const { tls } = this.#options;
-    if (tls === undefined) return true;
+    const { tls, context } = this.#options;
+    // Unless members must prove their secret afterwards, only their address speaks for them.
+    if (tls === undefined) return context.isProofRequired?.() === true || this.#isTrustedSource(socket as Socket);
     const secured = socket as TLSSocket;
     return secured.authorized === true && isAllowed(tls.allowed, secured.getPeerCertificate());
   }
@@ -259,4 +265,8 @@ const tooMany = (limit: number) =>
   failure(429, "overloaded", `${limit} requests are under way already.`, { "retry-after": "1" });
 
 const notAPeer = () =>
-  failure(403, "forbidden", "This path is for members: it takes a member's certificate, of the cluster's CA.");
+  failure(
+    403,
+    "forbidden",
+    "This path is for members: it takes a member's certificate, of the cluster's CA. Without TLS or a secret, it takes a private address or one in TRUSTED_NETWORKS.",
+  );

@@ -1,4 +1,5 @@
 import type { Server, Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 
 /**
  * Returns a function that closes all of the server's TCP connections. That includes those still in the TLS handshake,
@@ -14,3 +15,7 @@ export function trackSockets(server: Server): () => void {
     for (const socket of sockets) socket.destroy();
   };
 }
+
+/** `authorized` alone also holds for a client without a certificate that resumes a session. */
+export const hasVerifiedCertificate = (socket: Socket): boolean =>
+  socket instanceof TLSSocket && socket.authorized && socket.getPeerCertificate().raw !== undefined;

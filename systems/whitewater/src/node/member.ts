@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
-import { type Discovery, type Logger, listenHost, logSink } from "@coracle/pod";
+import { type Discovery, type Logger, listenHost, logSink, trustedNetworks } from "@coracle/pod";
 import { type Member, openRaft, type Raft, type RaftMember, type RaftMetrics, type RaftOptions } from "@coracle/raft";
 import { type Auth, createAuth } from "../auth/auth.ts";
 import type { Tokens } from "../auth/tokens.ts";
@@ -151,6 +151,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     // After the timeout it serves even without a leader, so that its data can still be backed up.
     ready: catchUp(raft, AbortSignal.timeout(CATCH_UP_MS)).then(() => untilStateIsSound(raft, stopped.signal)),
     onFault: (error) => logger.error("an etcd call failed unexpectedly", { error }),
+    isTrusted: trustedNetworks(settings.trustedNetworks),
     clientCertAuth: settings.clientCertAuth,
     ...(clientTls && { tls: clientTls.adapt(readTls(clientTls.files)) }),
   });

@@ -19,6 +19,7 @@ import {
   privateFolder,
   requestGuard,
   runPod,
+  trustedNetworks,
 } from "@coracle/pod";
 import { openJwt } from "../auth/jwt.ts";
 import { parseTokenOption } from "../auth/token-option.ts";
@@ -211,6 +212,7 @@ class Server {
       tls,
       limits: { maxConnections, maxRequests, maxBodyBytes: maxRequestKib * 1024, requestMs },
       guard,
+      isTrusted: trustedNetworks(this.#settings.trustedNetworks),
       logger: this.#logger,
       context: {
         member: () => this.#member,
@@ -219,6 +221,7 @@ class Server {
         peers: () => source.peers().map((peer) => ({ name: peer.id, address: addressOf(peer) })),
         macs: peerAuth?.macs,
         secrets: peerAuth?.proof.secrets,
+        isProofRequired: peerAuth?.proof.isRequired,
         leaderAddress: () => this.#leaderAddress(locations),
         statusFields: () => ({ name, address, member: memberRecord.record.disk, pid: process.pid }),
         health,

@@ -1,5 +1,5 @@
 /** The settings of `whitewater server`. A flag such as `--data-dir` overrides its variable, such as `DATA_DIR`. */
-import { type ConfigOf, setting } from "@coracle/pod";
+import { type ConfigOf, clusterDomain, setting, TRUSTED_NETWORKS_SETTING } from "@coracle/pod";
 import { MAX_COST } from "../auth/passwords.ts";
 
 export const SETTINGS = {
@@ -16,7 +16,11 @@ export const SETTINGS = {
   servicePortName: setting.string({ help: "for discovery by DNS: the name of the Service's port" }),
   labelSelector: setting.string({ help: "for discovery by the Kubernetes API: the label selector of the pods" }),
   peersFile: setting.string({ help: 'discovery by a file: {"peers":["host:port"]}' }),
-  clusterDomain: setting.string({ help: "the cluster's DNS domain", default: "cluster.local" }),
+  clusterDomain: setting.string({
+    help: "the cluster's DNS domain; a pod finds it in /etc/resolv.conf",
+    default: clusterDomain(),
+  }),
+  trustedNetworks: TRUSTED_NETWORKS_SETTING,
   advertise: setting.string({
     help: "host:port at which other members reach this pod (default: its stable DNS name, or POD_IP)",
   }),

@@ -19,6 +19,7 @@ import { createStore } from "../../src/store/store.ts";
 export interface RunningServer {
   readonly port: number;
   readonly kv: ReturnType<typeof createKv>;
+  readonly auth: ReturnType<typeof createAuth>;
   readonly store: ReturnType<typeof createStore>;
   /** Connects with its first call, without TLS. `stop` closes it. */
   readonly client: RawClient;
@@ -28,7 +29,14 @@ export interface RunningServer {
 type Overrides = Partial<
   Pick<
     ServeEtcdOptions,
-    "maxRequestBytes" | "maxWatches" | "limits" | "progressIntervalMs" | "tls" | "guard" | "clientCertAuth"
+    | "maxRequestBytes"
+    | "maxWatches"
+    | "limits"
+    | "progressIntervalMs"
+    | "tls"
+    | "guard"
+    | "clientCertAuth"
+    | "isTrusted"
   >
 > &
   Partial<Pick<KvOptions, "quotaBytes" | "memory" | "nowMs">> &
@@ -59,6 +67,7 @@ export async function startServer(overrides: Overrides = {}): Promise<RunningSer
     port: server.port,
     client,
     kv,
+    auth,
     store,
     async stop() {
       client.close();

@@ -1,5 +1,5 @@
 /** Metrics of shards. Once a store has shards, all metrics of a member get the label `shard`. */
-import type { HealthServer } from "@coracle/pod";
+import { type HealthServer, installationLabels } from "@coracle/pod";
 import { Gauge } from "prom-client";
 import type { Topology } from "../../shards/topology.ts";
 import type { ShardsReport } from "./report.ts";
@@ -27,7 +27,8 @@ export function registerShardMetrics(
 ): void {
   const registers = [registry];
   const setShardLabel = (): void => {
-    if (topology.wanted() !== undefined) registry.setDefaultLabels({ shard: String(topology.shard) });
+    if (topology.wanted() !== undefined)
+      registry.setDefaultLabels({ ...installationLabels(), shard: String(topology.shard) });
   };
   topology.subscribe(setShardLabel);
   setShardLabel();

@@ -68,10 +68,10 @@ export class User {
   }
 
   /** Whether the user may log in with this password. Takes the same time for every wrong password. */
-  mayLogIn(password: Uint8Array): boolean {
+  mayLogIn(password: Uint8Array, isTrusted: boolean): boolean {
     const given = hashOf(password);
     const isKnown = [...this.#hashes].map((hash) => areSame(hash, given)).includes(true);
-    return this.#isOn && (this.#needsNoPassword || isKnown);
+    return this.#isOn && ((this.#needsNoPassword && isTrusted) || isKnown);
   }
 
   /** Why the user may not run the command, if so. As in Redis, it comes from the selector that passed most checks. */

@@ -3,6 +3,7 @@ import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wro
 import { parseInteger } from "../../store/numbers.ts";
 import { andThen, type MaybePromise } from "../../turns.ts";
 import { type Args, at, keyword } from "../command.ts";
+import { PROTECTED_MODE } from "../listeners.ts";
 import { isOneOf } from "../passwords.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
@@ -29,6 +30,7 @@ function logIn(session: Session, user: Buffer | undefined, password: Buffer): Re
 /** Logs in as the user `default`, whose passwords come from the settings. Undefined for a wrong password. */
 function logInDefault(session: Session, user: Buffer | undefined, password: Buffer): Reply | undefined {
   const expected = session.server.passwords();
+  if (expected.length === 0 && !session.origin.isTrusted) return PROTECTED_MODE;
   // As in Redis: with no password configured, `AUTH password` is an error, but `AUTH default anything` succeeds.
   if (expected.length === 0 && !user)
     return new ReplyError(
@@ -65,6 +67,7 @@ function hello(session: Session, args: Args): Reply {
   }
   const reply = login && logIn(session, login[0], at(login, 1));
   if (reply instanceof ReplyError) return reply;
+  if (!session.isAuthenticated && session.isDenied) return PROTECTED_MODE;
   if (!session.isAuthenticated)
     return new ReplyError(
       "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time",
@@ -96,7 +99,7 @@ function resetState(session: Session): Reply {
   session.respVersion = 2;
   session.database = 0;
   session.name = "";
-  session.isAuthenticated = session.server.passwords().length === 0;
+  session.isAuthenticated = session.needsNoLogIn;
   return new SimpleString("RESET");
 }
 

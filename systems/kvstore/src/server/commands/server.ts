@@ -15,9 +15,9 @@ import { containerCommand } from "./container.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
 
 /** In Redis' format: `["master", offset, replicas]` or `["slave", host, port, state, offset]`. */
-function role({ server }: Session): Reply {
-  const { log, clientAddress } = server.backend;
-  const status = log.status();
+function role(session: Session): Reply {
+  const clientAddress = (id: string) => session.addressOf(id);
+  const status = session.server.backend.log.status();
   if (status.role === "primary") return ["master", status.last.index, describeReplicas(status, clientAddress)];
   const { host, port } = splitAddress((status.primary && clientAddress(status.primary)) ?? "");
   return ["slave", host, port, Number.isFinite(status.staleMs) ? "connected" : "connect", status.applied.index];
@@ -87,10 +87,10 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     arity: -1,
     flags: ["@dangerous"],
     summary: "Tells about the server, in sections.",
-    run: ({ server }, args) =>
+    run: (session, args) =>
       new VerbatimString(
         infoText(
-          server,
+          session,
           args.map((arg) => arg.toString().toLowerCase()),
         ),
       ),

@@ -9,7 +9,7 @@ import type { Fields } from "./fields.ts";
 
 type AddressOf = (id: string) => string | undefined;
 
-export function replication({ backend }: ServerContext): Fields {
+export function replication({ backend }: ServerContext, addressOf: AddressOf): Fields {
   const status = backend.log.status();
   const common = {
     role: status.role === "primary" ? "master" : "slave",
@@ -23,8 +23,8 @@ export function replication({ backend }: ServerContext): Fields {
     kvstore_blocked: writesBlocked(backend) ?? "",
   };
   return status.role === "primary"
-    ? { ...common, ...asMaster(status, backend.clientAddress) }
-    : { ...common, ...asSlave(status, backend.clientAddress, backend.store.isRestoring) };
+    ? { ...common, ...asMaster(status, addressOf) }
+    : { ...common, ...asSlave(status, addressOf, backend.store.isRestoring) };
 }
 
 function asMaster(status: LogStatus, addressOf: AddressOf): Fields {

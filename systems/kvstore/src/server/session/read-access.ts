@@ -63,3 +63,10 @@ async function barrier(backend: Backend): Promise<ReplyError | undefined> {
     return failureReply(backend, error);
   }
 }
+
+/** Without shards, MOVED is made with the primary's name in the cluster, which is of no use outside. */
+export function withExternalAddress(session: Session, moved: ReplyError): ReplyError {
+  const primary = session.origin.isExternal ? session.server.backend.log.status().primary : undefined;
+  const address = primary && session.addressOf(primary);
+  return address ? new ReplyError(`MOVED 0 ${address}`) : moved;
+}

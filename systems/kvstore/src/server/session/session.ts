@@ -16,6 +16,7 @@ import {
   reportDamage,
 } from "../access.ts";
 import { type ReadCommand, replyToWrite, runReadMetered, type WriteCommand } from "../command.ts";
+import type { Origin } from "../listeners.ts";
 import type { Proposal, WriteBarrier } from "../proposal.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
@@ -34,6 +35,7 @@ export class Session {
   readonly localAddress: string;
   readonly server: ServerContext;
   readonly isEncrypted: boolean;
+  readonly origin: Origin;
   readonly connectedAt = Date.now();
   readonly transaction: Transaction;
   readonly client = new ClientState();
@@ -70,15 +72,33 @@ export class Session {
     id: number,
     [address, localAddress]: readonly [string, string],
     server: ServerContext,
+    origin: Origin,
     isEncrypted = false,
   ) {
     this.id = id;
     this.address = address;
     this.localAddress = localAddress;
     this.server = server;
+    this.origin = origin;
     this.isEncrypted = isEncrypted;
     this.transaction = new Transaction(server.watchers);
-    this.isAuthenticated = server.passwords().length === 0;
+    this.isAuthenticated = this.needsNoLogIn;
+  }
+
+  get needsNoLogIn(): boolean {
+    return this.origin.isTrusted && this.server.passwords().length === 0;
+  }
+
+  /** Whether protected mode keeps this client from being the user `default`, who has no password. */
+  get isDenied(): boolean {
+    return !this.origin.isTrusted && this.server.passwords().length === 0;
+  }
+
+  /** Where this client reaches a member, as `host:port`. */
+  addressOf(id: string): string | undefined {
+    const { backend } = this.server;
+    const external = this.origin.isExternal ? backend.externalAddress?.(id) : undefined;
+    return external ? `${external.host}:${external.port}` : backend.clientAddress(id);
   }
 
   /** Sends a message that the client has not asked for. `recipients` is how many clients get the same one. */

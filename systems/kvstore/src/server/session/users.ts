@@ -97,7 +97,7 @@ export class Users {
 
   /** Returns whether the log-in succeeded. */
   logIn(session: Session, name: string, password: Buffer): boolean {
-    if (!this.stored.find(this.#parts, name)?.mayLogIn(password)) return false;
+    if (!this.stored.find(this.#parts, name)?.mayLogIn(password, session.origin.isTrusted)) return false;
     session.client.user = name;
     session.isAuthenticated = true;
     return true;
