@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { createReadStream } from "node:fs";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createClient, loadConnection } from "@coracle/kube";
+import { createClient, INSTALLATION_VARIABLE, loadConnection } from "@coracle/kube";
 import { BackupError } from "./errors.ts";
 import type { BackupContext, SaveOptions } from "./module.ts";
 import { pipeThrough } from "./pods/in-cluster.ts";
@@ -48,8 +48,9 @@ async function connect(backups: FolderBackups, recovery: RecoveryContext): Promi
   const { log } = recovery;
   const connection = await loadConnection();
   const kube = createClient(connection, { userAgent: `${backups.name}-backup-agent` });
+  const access = { kube, namespace: connection.namespace, installation: process.env[INSTALLATION_VARIABLE] };
   const contextWith = (signal: AbortSignal): BackupContext => {
-    return { kube, namespace: connection.namespace, pipe: pipeThrough(connection, signal), log, say: log }; // Former name
+    return { ...access, pipe: pipeThrough(connection, signal), log, say: log }; // Former name
   };
   let store = "";
   let identifiedAt = Number.NEGATIVE_INFINITY;

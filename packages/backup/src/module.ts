@@ -10,6 +10,8 @@ export interface BackupContext {
   readonly namespace: string;
   /** The name of the installation, for `nameIn` of `@coracle/kube`. Default: the name of the system. */
   readonly installation?: string | undefined;
+  /** Reads what the manifests have under this Secret and key, from where this installation has it. */
+  readSecret?(name: string, key: string): Promise<string | undefined>;
   /** How long one step may wait for pods. Default: five minutes. */
   readonly timeoutMs?: number;
   /** Runs a command in a container and connects its standard streams. */

@@ -16,6 +16,8 @@ export interface DrillContext {
   readonly namespace: string;
   /** The name of the installation, for `nameIn` of `@coracle/kube`. Default: the name of the system. */
   readonly installation?: string | undefined;
+  /** Reads what the manifests have under this Secret and key, from where this installation has it. */
+  readSecret?(name: string, key: string): Promise<string | undefined>;
   /** The name of the members' StatefulSet or Deployment. */
   readonly statefulSet: string;
   /** Selects the members' pods. */

@@ -51,7 +51,7 @@ function createSecretCache(context: DrillContext): Access["secret"] {
   const known = new Map<string, Promise<string | undefined>>();
   return (name, key) => {
     const id = `${name}/${key}`;
-    const value = known.get(id) ?? readSecret(context, name, key);
+    const value = known.get(id) ?? context.readSecret?.(name, key) ?? readSecret(context, name, key);
     known.set(id, value);
     value.catch(() => known.delete(id));
     return value;

@@ -4,7 +4,7 @@ import { readWhole } from "../format/objects.ts";
 import { decodeEvents, type EventsRecord, MAX_RECORD_BYTES } from "../format/records.ts";
 import { collect, prefetch } from "../prefetch.ts";
 import { formatStore, type StoreListing, summarizeStore } from "./listing.ts";
-import { type Access, loadCatalogues } from "./load.ts";
+import { type Access, loadCatalogues, noBackupsText } from "./load.ts";
 import { storeNamed } from "./plan.ts";
 
 export interface BackupListing {
@@ -32,7 +32,7 @@ export async function listBackups(
     stores.push(summarizeStore(catalogue, await loadEvents(options, catalogue.root, warnings)));
   }
   stores.sort((a, b) => (a.restorableAtMs ?? 0) - (b.restorableAtMs ?? 0));
-  const title = stores.length > 0 ? `Backups of ${system} at ${url}` : `There are no backups of ${system} at ${url}.`;
+  const title = stores.length > 0 ? `Backups of ${system} at ${url}` : await noBackupsText(options, system);
   return { text: [title, ...stores.map(formatStore), ...warnings].join("\n\n"), system, url, stores, warnings };
 }
 

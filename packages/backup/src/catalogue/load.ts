@@ -99,3 +99,10 @@ export async function isAbsent({ destination, signal }: Access, key: string): Pr
     throw error;
   }
 }
+
+export async function noBackupsText({ destination, signal }: Access, system: string): Promise<string> {
+  // The credentials may be good for one installation only.
+  const others = (await destination.neighbours?.(signal).catch(() => undefined)) ?? [];
+  const text = `There are no backups of ${system} at ${destination.url}.`;
+  return others.length === 0 ? text : [`${text} Other installations have theirs at:`, ...others].join("\n  ");
+}

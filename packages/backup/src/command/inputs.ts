@@ -2,7 +2,8 @@
 import type { Readable, Writable } from "node:stream";
 import { codeOf } from "@coracle/base";
 import { decodeText, readText } from "@coracle/base/text";
-import { openDestination } from "../destination/open.ts";
+import { INSTALLATION_VARIABLE } from "@coracle/kube";
+import { openBackups, openOwnBackups } from "../destination/installation.ts";
 import type { Destination } from "../destination/types.ts";
 import { parseIdentities, parseRecipients } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
@@ -17,8 +18,11 @@ export interface CommandIo {
 const MAX_KEY_BYTES = 64 << 10;
 const KEY_LINE = /^\s*AGE-SECRET-KEY-.*\r?\n/m;
 
-export function destinationOf(env: NodeJS.ProcessEnv, url = env.BACKUP_URL?.trim()): Promise<Destination> {
-  if (url) return openDestination(url, { env });
+/** This installation's part of `BACKUP_URL`, or what it reads at `from`. */
+export function destinationOf(system: string, env: NodeJS.ProcessEnv, from?: string): Promise<Destination> {
+  const url = from ?? env.BACKUP_URL?.trim();
+  const open = from === undefined ? openOwnBackups : openBackups;
+  if (url) return open(url, { system, name: env[INSTALLATION_VARIABLE] }, { env });
   throw new BackupError(
     "bad-setting",
     "No destination is set. Set BACKUP_URL to file:///FOLDER or s3://BUCKET/PREFIX.",

@@ -55,7 +55,7 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
       toTimeMs: flags.toTime === undefined ? undefined : parseTime(flags.toTime),
       identities: await readIdentities(flags.backupKey, io),
     };
-    using destination = await destinationOf(io.env, flags.from);
+    using destination = await destinationOf(system.name, io.env, flags.from);
     using interrupt = listenForInterrupt();
     const options = {
       ...target,

@@ -18,7 +18,7 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     retentionMs: env.BACKUP_RETENTION?.trim() ? parseRetention(env.BACKUP_RETENTION) : undefined,
     scratch: env.BACKUP_SCRATCH ? join(env.BACKUP_SCRATCH, `${system.name}-backup-agent`) : undefined,
   };
-  using destination = await destinationOf(env);
+  using destination = await destinationOf(system.name, env);
   const health = await serveHealth({ env });
   try {
     health.hold("starting");

@@ -110,6 +110,6 @@ async function restore({ system, options, flags, io: { env } }: Call) {
       "refused",
       "The present data can't be archived first, because BACKUP_URL is not set. Set it, or add --no-backup.",
     );
-  using destination = await destinationOf(env);
+  using destination = await destinationOf(system.name, env);
   return await restoreBackup(system, { ...options, keepIn: { destination, recipients: await recipientsOf(env) } });
 }

@@ -23,6 +23,8 @@ export interface Destination extends Disposable {
   folders(folder: string, signal?: AbortSignal): Promise<readonly string[]>;
   /** Ignores keys that don't exist. If it fails, any of the objects may be gone. */
   delete(keys: readonly string[], signal?: AbortSignal): Promise<void>;
+  /** The URLs of the backups that other installations of the system have in the same folder or bucket. */
+  neighbours?(signal?: AbortSignal): Promise<readonly string[]>;
 }
 
 export interface ListOptions {

@@ -9,6 +9,7 @@ import { formatTime } from "../units.ts";
 import { fillFolder } from "./folder.ts";
 import { checkKey, type HistoryAccess, HistoryReader } from "./history.ts";
 import { checkNoUnlistedLog, findUnlistedBases } from "./unlisted.ts";
+import { noBackupsText } from "../catalogue/load.ts";
 
 export interface ArchiveOptions extends Access, RecoveryTarget, ScratchOptions {
   /** age private keys, for encrypted backups. */
@@ -42,7 +43,7 @@ export async function prepareRecovery(system: BackupSystem, options: ArchiveOpti
   const { destination, signal, identities = [], log = () => undefined } = options;
   const catalogues = await loadCatalogues(options, system.name);
   if (catalogues.length === 0)
-    throw new BackupError("missing", `There are no backups of ${system.name} at ${destination.url}.`);
+    throw new BackupError("missing", await noBackupsText(options, system.name));
   const plan = planRecovery(catalogues, options, Date.now());
   if (options.toTimeMs === undefined) {
     await checkNoUnlistedLog(plan, options);

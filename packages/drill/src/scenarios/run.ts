@@ -11,13 +11,14 @@ import { type DataChecks, DataWatch } from "../storage/data-watch.ts";
 import { waitUntilNone } from "../wait.ts";
 import { mergeVerdicts } from "./steps.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
+import { INSTALLATION_LABEL, type KubeObject } from "@coracle/kube";
 
 export interface RunScenariosOptions {
   readonly system: string;
   /** Name of the cluster, for the report. */
   readonly cluster: string;
   readonly plugin: ScenarioPlugin<unknown>;
-  readonly context: Pick<ScenarioContext, "kube" | "namespace" | "exec" | "reach" | "findLosses" | "ownFolder">;
+  readonly context: Pick<ScenarioContext, "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "ownFolder">;
   readonly scenarios: readonly string[];
   readonly seed: number;
   readonly timeoutMs: number;
@@ -123,9 +124,12 @@ function contextOf(
 ): ScenarioContext {
   const { context, holdMs, timeoutMs, signal } = options;
   const pause = (forMs: number): Promise<void> => delay(forMs, undefined, signal && { signal });
+  const isOwn = ({ metadata }: KubeObject): boolean =>
+    context.installation === undefined ||
+    context.installation === (metadata?.labels?.[INSTALLATION_LABEL] ?? options.system);
   const pods = async () => {
     const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
-    return items.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+    return items.filter((pod) => pod.metadata?.deletionTimestamp === undefined && isOwn(pod));
   };
   // The cause is only a hint, so an API that does not answer must not end the wait.
   const findCause = () => pods().then(findUnschedulable, () => undefined);
