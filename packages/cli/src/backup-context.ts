@@ -1,11 +1,13 @@
 /** Loads a system's `BackupModule`, and gives it access to the system's pods. */
 import { pathToFileURL } from "node:url";
-import type { BackupContext, BackupModule } from "@coracle/backup";
+import type { BackupContext, BackupModule, BackupResult } from "@coracle/backup";
 import { officialConfig } from "./connect.ts";
-import { namespaceOf, type SystemDeployment } from "./deployment.ts";
+import { installationAccess, namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { forwardPorts, pipeInPod } from "./pod-streams.ts";
 import type { System } from "./systems.ts";
+import { resolve } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 
 export const backupModuleOf = async ({ backup }: System): Promise<BackupModule | undefined> =>
   backup === undefined ? undefined : ((await import(pathToFileURL(backup).href)) as BackupModule);
@@ -25,7 +27,7 @@ export async function backupContextOf(
     const forwards = await forwardPorts(config, namespace, [pod], port);
     return { ...forwards.reach(pod, port), stop: () => forwards.stop() };
   };
-  const access = { kube: deployment.kube, namespace, pipe, forwardPort };
+  const access = { kube: deployment.kube, namespace, pipe, forwardPort, ...installationAccess(deployment) };
   return withLog({ ...access, ...(timeoutMs !== undefined && { timeoutMs }) }, log);
 }
 
@@ -34,7 +36,19 @@ export function withLog(context: Omit<BackupContext, "log" | "say">, log: Backup
 }
 
 /** Says where a backup was taken. The embedded cluster goes by name, since its address may change with a restart. */
-export async function originOf(clusterRef: ClusterRef, namespace: string): Promise<string> {
-  if (clusterRef.context === undefined) return `namespace ${namespace} of the embedded cluster`;
-  return `namespace ${namespace} of ${(await officialConfig(clusterRef)).getCurrentCluster()?.server}`;
+export async function originOf(clusterRef: ClusterRef, { installation }: System, namespace: string): Promise<string> {
+  const place = `${installation === undefined ? "" : `installation ${installation} in `}namespace ${namespace}`;
+  if (clusterRef.context === undefined) return `${place} of the embedded cluster`;
+  return `${place} of ${(await officialConfig(clusterRef)).getCurrentCluster()?.server}`;
 }
+
+/** Records a backup's origin, since all installations share one folder. Older backups lack it. */
+export const ORIGIN_FILE = "coracle-origin";
+
+export async function recordOrigin(parent: string, saved: BackupResult, origin: string): Promise<void> {
+  if ("folder" in saved && typeof saved.folder === "string")
+    await replaceFile(resolve(parent, saved.folder, ORIGIN_FILE), `${origin}\n`);
+}
+
+/** Undefined for the installation that is named after its system. */
+export const installationIn = (origin: string): string | undefined => /^installation (\S+)/.exec(origin)?.[1];

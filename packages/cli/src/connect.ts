@@ -36,7 +36,10 @@ export async function connectEmbedded(home: Home, namespace?: string): Promise<C
 }
 
 /** Connects to the cluster that `--context` names, otherwise to the embedded one. */
-export async function connect({ home, context, namespace }: ClusterRef): Promise<ClusterClient> {
+export const connect = async (clusterRef: ClusterRef): Promise<ClusterClient> =>
+  Object.assign(await connectToCluster(clusterRef), { flagRelease: clusterRef.release });
+
+async function connectToCluster({ home, context, namespace }: ClusterRef): Promise<ClusterClient> {
   if (context === undefined) return connectEmbedded(home, namespace);
   const config = await userConfig(context);
   return clientOf(await connectionOf(config), namespace, config.getContextObject(context)?.namespace || undefined);

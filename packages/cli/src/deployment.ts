@@ -3,9 +3,9 @@
  * "Deployment" here means this whole set, not Kubernetes' kind.
  */
 
-import { type Resource, resources } from "@coracle/kube";
+import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { Pod } from "kubernetes-types/core/v1.js";
+import type { Pod, Volume } from "kubernetes-types/core/v1.js";
 import { definedResource } from "./definitions.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
 import { chooseMove, type ScopedClient } from "./namespaces/choose.ts";
@@ -14,6 +14,11 @@ import { selectorText } from "./objects.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
+import type { Role } from "kubernetes-types/rbac/v1.js";
+import type { ClusterRef } from "./hints.ts";
+import { isOfNeighbour } from "./installations/labels.ts";
+import type { FoundInstallation } from "./installations/list.ts";
+import { secretReader } from "./installations/secrets.ts";
 
 export interface DeployedObject {
   readonly object: Manifest;
@@ -31,6 +36,13 @@ export interface SystemDeployment {
   readonly namespaces: readonly string[];
   /** Set if it is not in the namespace of its manifests. */
   readonly move?: Move | undefined;
+  /** The installation's name, which by default is the system's. */
+  readonly installation: string;
+  /** Whether a chart has made it, and labelled its objects. */
+  readonly isLabelled?: boolean;
+  /** The system's other installations in its namespace. */
+  readonly neighbours?: readonly FoundInstallation[];
+  readonly secretMounts?: ReadonlyMap<string, Volume>;
 }
 
 /**
@@ -53,12 +65,36 @@ export async function planDeployment(
     return placed ? item(placed, resource, namespace ?? move?.to ?? kube.namespace) : [];
   });
   const items = (await Promise.all(planned)).flat();
-  return { system, kube, items, move, namespaces: [...new Set(items.map((each) => each.namespace))].filter(Boolean) };
+  const namespaces = [...new Set(items.map((each) => each.namespace))].filter(Boolean);
+  return { system, kube, items, move, namespaces, installation: system.name };
 }
 
 /** The namespace of its members. */
 export const namespaceOf = (deployment: SystemDeployment): string =>
   ofKind(deployment, "StatefulSet")[0]?.namespace ?? deployment.namespaces[0] ?? deployment.kube.namespace;
+
+/** The `--release` that later commands need, whatever else is installed or deleted until then. */
+export const releaseOf = ({ system, installation, neighbours = [] }: SystemDeployment): string | undefined =>
+  neighbours.length > 0 ? installation : system.installation;
+
+/** Names the namespace and the installation that a built-in system was found in. */
+export const refOf = (clusterRef: ClusterRef, deployment: SystemDeployment): ClusterRef =>
+  deployment.system.folder === undefined
+    ? { ...clusterRef, namespace: namespaceOf(deployment), release: releaseOf(deployment) }
+    : clusterRef;
+
+/** What the modules of a built-in system need to know about the installation. */
+export const installationAccess = (deployment: SystemDeployment) =>
+  deployment.system.bin !== undefined && {
+    installation: deployment.installation,
+    readSecret: secretReader(deployment.kube, namespaceOf(deployment), deployment.secretMounts),
+  };
+
+/** The Leases that its Roles name. */
+export const leasesOf = (deployment: SystemDeployment): string[] =>
+  ofKind(deployment, "Role")
+    .flatMap(({ object }) => (object as Role).rules ?? [])
+    .flatMap((rule) => (rule.resources?.includes("leases") ? (rule.resourceNames ?? []) : []));
 
 export const objectsOf = ({ items }: SystemDeployment): Manifest[] => items.map(({ object }) => object);
 
@@ -91,7 +127,10 @@ export async function podsOf(deployment: SystemDeployment): Promise<Pod[]> {
     })),
   ];
   const lists = await Promise.all(selections.map((selection) => deployment.kube.list(resources.pods, selection)));
-  return lists.flatMap(({ items }) => [...items]).sort(byName);
+  // The selector of a first shard also selects the pods of the others.
+  const pods = new Map(lists.flatMap(({ items }) => items.map((pod) => [`${pod.metadata?.namespace}/${nameOf(pod)}`, pod] as const)));
+  const { system } = deployment;
+  return [...pods.values()].filter((pod) => system.bin === undefined || !isOfNeighbour(system, pod)).sort(byName);
 }
 
 export const byName = (a: Pod, b: Pod): number =>

@@ -32,6 +32,7 @@ export const folderOf = (system: System, { home, context }: ClusterRef, move?: M
     home.dir,
     ...(context === undefined ? [] : ["contexts", encodeURIComponent(context)]),
     ...(move ? ["namespaces", move.to] : []),
+    ...(system.installation ? ["installations", system.installation] : []),
     system.name,
   );
 

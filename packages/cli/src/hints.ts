@@ -11,6 +11,8 @@ export interface ClusterRef {
   readonly context: string | undefined;
   /** The namespace that the user has named with `--namespace`. */
   readonly namespace?: string | undefined;
+  /** The installation or Helm release that the user has named with `--release`. */
+  readonly release?: string | undefined;
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -55,8 +57,16 @@ export const contextFlag = (context: string | undefined): string =>
   context === undefined ? "" : ` --context ${quoted(context)}`;
 
 /** The flags with which another command reaches the same installation. */
-export const targetFlags = ({ context, namespace }: ClusterRef): string =>
-  `${contextFlag(context)}${namespace === undefined ? "" : ` --namespace ${namespace}`}`;
+export const targetFlags = ({ context, namespace, release }: ClusterRef): string =>
+  `${contextFlag(context)}${namespace ? ` --namespace ${namespace}` : ""}${release ? ` --release ${release}` : ""}`;
+
+/** Completes the commands that pods and modules suggest. Without `--release`, they would reach a neighbour. */
+export function withTargetFlags(text: string, system: string, clusterRef: ClusterRef): string {
+  if (clusterRef.release === undefined) return text;
+  return text.replace(/\bcoracle [a-z-]+ ([a-z]+)(?![\w-]|.* --release )/g, (command, name) =>
+    name === system ? command + targetFlags(clusterRef) : command,
+  );
+}
 
 /** The `kubectl` command for that cluster. Includes `$KUBECONFIG`, since it may only have been set for a single command. */
 export function kubectlCommand({ home, context }: ClusterRef, env: Variables = process.env): string {

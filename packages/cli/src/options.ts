@@ -26,3 +26,12 @@ export function namespaceOption(value: string | boolean | undefined): string | u
 
 /** The namespace of the embedded cluster that `coracle env --namespace` has chosen for this shell. */
 export const shellNamespace = (): string | undefined => namespaceOption(process.env.CORACLE_NAMESPACE || undefined);
+
+export function releaseOption(value: string | boolean | undefined): string | undefined {
+  if (value === undefined) return undefined;
+  if (/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(String(value))) return String(value);
+  throw usageError(`--release takes the name of an installation or a Helm release, not ${JSON.stringify(value)}.`);
+}
+
+/** The installation on the embedded cluster that `coracle env --release` has chosen for this shell. */
+export const shellRelease = (): string | undefined => releaseOption(process.env.CORACLE_RELEASE || undefined);

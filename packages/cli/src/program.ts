@@ -5,8 +5,10 @@ import { removeAbandonedScratch } from "./backups/scratch.ts";
 import { commands } from "./commands/commands.ts";
 import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { coracleHome } from "./home.ts";
-import { namespaceOption, shellNamespace } from "./options.ts";
+import { namespaceOption, releaseOption, shellNamespace, shellRelease } from "./options.ts";
 import { createOutput } from "./output.ts";
+import { withTargetFlags } from "./hints.ts";
+import { usageError } from "./errors.ts";
 
 const groups: Readonly<Record<string, string>> = {
   cluster: "the embedded cluster",
@@ -56,9 +58,21 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
       .filter((arg): arg is string => typeof arg === "string");
     const context = options.context as string | undefined;
     const namespace = namespaceOption(options.namespace) ?? (context === undefined ? shellNamespace() : undefined);
+    const release = releaseOption(options.release) ?? (context === undefined ? shellRelease() : undefined);
+    if (options.release !== undefined && args[0] !== undefined) await requireBuiltIn(args[0]);
     const output = createOutput(options.json === true);
     const home = coracleHome();
     await removeAbandonedScratch(home);
-    await definition.run({ home, context, namespace, options, output }, args);
+    const clusterRef = { home, context, namespace, release };
+    await definition.run({ ...clusterRef, options, output }, args).catch((error: unknown) => {
+      if (release !== undefined && error instanceof Error && error.message.includes("coracle "))
+        error.message = withTargetFlags(error.message, args[0] ?? "", clusterRef);
+      throw error;
+    });
   });
+}
+
+async function requireBuiltIn(system: string): Promise<void> {
+  const names = await (await import("./systems.ts")).systemNames();
+  if (!names.includes(system)) throw usageError(`--release is for ${names.join(", ")}, and not for ${system}.`);
 }

@@ -9,10 +9,10 @@ import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";
 import { officialConfig } from "./connect.ts";
 import { dataPodsOf } from "./data-pods.ts";
-import { type DeployedObject, getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { type DeployedObject, getCurrent, ofKind, podsOf, releaseOf, type SystemDeployment } from "./deployment.ts";
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
-import { aligned, type ClusterRef, coracleCommand, kubectlCommand } from "./hints.ts";
+import { aligned, type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
 import { type DataStatus, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
 import { openAddress } from "./listeners.ts";
 import { ignoring } from "./objects.ts";
@@ -22,6 +22,8 @@ import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
+import { titleOf } from "./installations/labels.ts";
+import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 
 export interface PodSummary {
   readonly name: string;
@@ -54,6 +56,10 @@ export interface ServiceAddress {
 
 export interface Summary {
   readonly system: string;
+  /** Only if it is not named after the system. */
+  readonly installation?: string;
+  /** What commands need as `--release`, if anything. */
+  readonly release?: string | undefined;
   readonly namespaces: readonly string[];
   readonly ready: number;
   readonly pods: readonly PodSummary[];
@@ -72,7 +78,7 @@ export interface Summary {
   readonly backups?: BackupStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
-  /** What the pods list as `warnings` in their details, and what the loss of one node or zone would stop. */
+  /** What the pods list as `warnings` in their details, and what earlier installations have left. */
   readonly warnings?: readonly string[];
 }
 
@@ -104,6 +110,8 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const hints = pods.length === 0 ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
   return {
     system: deployment.system.name,
+    ...(deployment.system.installation && { installation: deployment.installation }),
+    release: releaseOf(deployment),
     namespaces: deployment.namespaces,
     ready: pods.filter(({ ready }) => ready).length,
     pods,
@@ -119,7 +127,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(data.length > 0 && { data }),
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
-    warnings: [...listedIn(pods, "warnings"), ...spreadWarnings],
+    warnings: [...listedIn(pods, "warnings"), ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []), ...(await unusedClaimWarnings(deployment))],
   };
 }
 
@@ -227,7 +235,8 @@ function fillPlaceholders(line: string, { deployment, pods, addresses, clusterRe
     port: String(addresses[0]?.port ?? ""),
     url: addresses[0] ? new URL(`http://${addresses[0].host}:${addresses[0].port}`).origin : "",
   };
-  const env = deployment.move ? `{coracle} env --namespace ${deployment.move.to}` : "{coracle} env";
+  const scope = { namespace: deployment.move?.to, release: deployment.system.installation };
+  const env = `{coracle} env${targetFlags({ ...clusterRef, ...scope })}`;
   return line
     .replace("{coracle} env", env)
     .replace(/\{(coracle|kubectl|leader|namespace|host|port|url)\}/g, (_, key: string) => values[key] as string);
@@ -260,7 +269,7 @@ export function summaryText(summary: Summary): string {
     ...(summary.backups ? backupLines(summary.backups) : []),
   ];
   return [
-    `${summary.system}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
+    `${titleOf({ ...summary, name: summary.system })}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
     "",
     table([head, ...rows]),
     ...(reasons.length > 0 ? ["", "Not ready", ...reasons] : []),

@@ -13,6 +13,8 @@ import type { ShellRule } from "./shell-rule.ts";
 
 export interface System {
   readonly name: string;
+  /** Set if the rules below have the names of an installation that is not named after the system; see `namedSystem`. */
+  readonly installation?: string;
   /** The file or folder with the manifests. */
   readonly manifests: string;
   /** The same, for a user's own manifests. Unlike `name`, it is an absolute path. */

@@ -6,7 +6,8 @@ import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Container, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 import type { Manifest } from "../manifests.ts";
 import { parseImage } from "../releases.ts";
-import { type AgentSettings, agentName, annotationsOf, MOUNT_PATH } from "./settings.ts";
+import { type AgentSettings, annotationsOf, MOUNT_PATH } from "./settings.ts";
+import { agentName } from "../installations/labels.ts";
 
 export interface AgentInputs {
   readonly system: { readonly name: string };

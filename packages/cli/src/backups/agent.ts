@@ -7,7 +7,8 @@ import { CliError } from "../errors.ts";
 import { getFromPod } from "../metrics.ts";
 import { ignoring } from "../objects.ts";
 import { whyNotReady } from "../why-not-ready.ts";
-import { type AgentSettings, agentName, asSeenHere, settingsIn } from "./settings.ts";
+import { type AgentSettings, asSeenHere, settingsIn } from "./settings.ts";
+import { agentName } from "../installations/labels.ts";
 
 const HEALTH_PORT = 8080;
 

@@ -5,8 +5,8 @@ import { CliError } from "../errors.ts";
 import { type WaitOptions, waitUntilServing } from "../wait.ts";
 import { askAgent } from "./agent.ts";
 import type { AgentPlan } from "./install.ts";
-import { agentName } from "./settings.ts";
 import { type BackupStatus, statusFrom } from "./status.ts";
+import { agentName } from "../installations/labels.ts";
 
 const POLL_MS = 250;
 /** A new pod's network and permissions may lag. A destination that fails for longer is set up wrongly. */

@@ -2,15 +2,11 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import type { BackupResult } from "@coracle/backup";
 import { columns } from "@coracle/base/cli";
-import { replaceFile } from "@coracle/base/files";
+import { installationIn, ORIGIN_FILE } from "../backup-context.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import type { System } from "../systems.ts";
-
-/** Records a backup's cluster and namespace, since all clusters share one folder. Older backups lack it. */
-const ORIGIN_FILE = "coracle-origin";
 
 export interface LocalBackup {
   readonly folder: string;
@@ -19,11 +15,6 @@ export interface LocalBackup {
 }
 
 export const backupsDir = ({ dir }: Home): string => join(dir, "backups");
-
-export async function recordOrigin(parent: string, saved: BackupResult, origin: string): Promise<void> {
-  if ("folder" in saved && typeof saved.folder === "string")
-    await replaceFile(resolve(parent, saved.folder, ORIGIN_FILE), `${origin}\n`);
-}
 
 /** The names begin with the system and the time, so the last one is the newest. */
 export async function backupsIn(parent: string, system: System): Promise<LocalBackup[]> {
@@ -45,8 +36,8 @@ export function existingPath(home: Home, from: string): string | undefined {
 }
 
 /**
- * `latest` rejects if the newest backup is from another cluster or namespace. It does not fall back to an older one: the
- * newest may be from this same cluster under another address.
+ * `latest` rejects if the newest backup with this installation's name is from another cluster or namespace. It does not
+ * fall back to an older one: the newest may be from this same cluster under another address.
  */
 export async function findLocalBackup(home: Home, system: System, from: string, origin: string): Promise<string> {
   const named = existingPath(home, from);
@@ -54,12 +45,12 @@ export async function findLocalBackup(home: Home, system: System, from: string, 
   if (from.includes("/")) throw new CliError(`${resolve(from)} does not exist. Nothing was changed.`);
   const backups = await backupsIn(backupsDir(home), system);
   const rows = backups.map((each) => [basename(each.folder), each.origin]);
-  const latest = backups.at(-1);
+  const latest = backups.findLast((each) => installationIn(each.origin) === system.installation) ?? backups.at(-1);
   if (from !== "latest" || !latest) {
     const names = rows.map(([name]) => name).join(", ");
     throw new CliError(`There is no backup ${from} in ${backupsDir(home)}. There are: ${names || "none"}.`);
   }
-  if (!latest.origin || latest.origin === origin) return latest.folder;
+  if (latest.origin ? latest.origin === origin : system.installation === undefined) return latest.folder;
   throw new CliError(
     `The newest backup was not taken in ${origin}. Nothing was changed. Choose one with --from NAME:\n${columns(rows)}`,
   );

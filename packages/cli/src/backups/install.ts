@@ -17,8 +17,11 @@ import { inApplyOrder } from "../order.ts";
 import { resourceFinder } from "../resources.ts";
 import { type Agent, findAgent } from "./agent.ts";
 import { agentObjects, FOLDER_LABEL } from "./agent-objects.ts";
-import { agentName } from "./settings.ts";
 import type { Setup, SetupFlags } from "./setup.ts";
+import { agentName } from "../installations/labels.ts";
+import { namingOf } from "../named-system.ts";
+import { renameManifest } from "../installations/rename.ts";
+import { withoutOthers } from "../ownership.ts";
 
 const volumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 const claims = resources.persistentVolumeClaims;
@@ -65,7 +68,8 @@ const inBase64 = (values: Readonly<Record<string, string>>): Record<string, stri
   Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Buffer.from(value).toString("base64")]));
 
 async function manifestsOf({ system, move }: SystemDeployment): Promise<Manifest[]> {
-  const manifests = await readManifests(system.backupAgent as string);
+  const plain = await readManifests(system.backupAgent as string);
+  const manifests = plain.map((object) => renameManifest(namingOf(system), object));
   return move ? manifests.flatMap((object) => moveManifest(object, move, true) ?? []) : manifests;
 }
 
@@ -136,7 +140,7 @@ export async function removeAgent(deployment: SystemDeployment, { keepsSettings 
     metadata: { name: agentName(system), namespace },
   }));
   const objects = [...(await manifestsOf(deployment)), ...(keepsSettings ? [] : settings)];
-  const items = (await planOnly(deployment, objects)).items.toReversed();
+  const items = (await withoutOthers(deployment, (await planOnly(deployment, objects)).items)).toReversed();
   for (const item of items)
     await kube
       .delete(item.resource, item.object.metadata.name, { namespace, propagation: "Background" })
@@ -147,9 +151,9 @@ export async function removeAgent(deployment: SystemDeployment, { keepsSettings 
 
 /** The PVs have the policy `Retain`, so the files stay. */
 async function removeFolderVolumes(deployment: SystemDeployment, except?: string): Promise<void> {
-  const { kube, system } = deployment;
+  const { kube, installation } = deployment;
   const namespace = namespaceOf(deployment);
-  const { items } = await kube.list(claims, { namespace, labelSelector: `${FOLDER_LABEL}=${system.name}` });
+  const { items } = await kube.list(claims, { namespace, labelSelector: `${FOLDER_LABEL}=${installation}` });
   for (const name of items.map(nameOf).filter((each) => each !== except)) {
     await kube.delete(claims, name, { namespace }).catch(ignoring("not-found"));
     await kube.delete(volumes, name).catch(ignoring("not-found"));

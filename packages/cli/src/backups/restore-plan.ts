@@ -1,7 +1,7 @@
 /** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
 import { basename, join } from "node:path";
 import type { BackupContext, BackupModule, BackupResult, Loss, Restart } from "@coracle/backup";
-import { type FetchResult, fetchBackup, openDestination, type RestoreResult } from "@coracle/backup/archive";
+import { type FetchResult, fetchBackup, openBackups, type RestoreResult } from "@coracle/backup/archive";
 import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
@@ -15,6 +15,8 @@ import { runBackupJob } from "./jobs.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
 import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
+import { namingOf } from "../named-system.ts";
+import { titleOf } from "../installations/labels.ts";
 
 /** Runs part of a command under a title, below which its progress is shown. Without one, only the progress is. */
 export type RunStep = <T>(title: string | undefined, run: (context: BackupContext) => Promise<T>) => Promise<T>;
@@ -58,7 +60,7 @@ export const planRestore = (inputs: RestoreInputs): Promise<RestorePlan> => plan
 
 async function planLocal(inputs: RestoreInputs): Promise<RestorePlan> {
   const { clusterRef, deployment, from } = inputs;
-  const origin = await originOf(clusterRef, namespaceOf(deployment));
+  const origin = await originOf(clusterRef, deployment.system, namespaceOf(deployment));
   return planFolder(inputs, await findLocalBackup(clusterRef.home, deployment.system, from, origin));
 }
 
@@ -76,7 +78,7 @@ async function planFolder(inputs: RestoreInputs, folder: string): Promise<Restor
 
 async function planUrl(inputs: RestoreInputs): Promise<RestorePlan> {
   const system = await backupSystemOf(inputs.deployment.system);
-  using destination = await openDestination(inputs.from);
+  using destination = await openBackups(inputs.from, namingOf(inputs.deployment.system));
   return await planRebuilt(inputs, destination.url, ({ log }, target) =>
     fetchBackup(system, { ...inputs.selection, ...target, destination, log }),
   );
@@ -113,7 +115,7 @@ async function planWithAgent(inputs: RestoreInputs): Promise<RestorePlan> {
   const agent = await findAgent(deployment);
   if (!agent)
     throw new CliError(
-      `${deployment.system.name} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
+      `${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
     );
   const selection = await withOwnStore(agent, inputs.selection);
   // Only the module knows --only and --force, and can restart members between the backup's check and its load.
@@ -144,7 +146,7 @@ async function planInPod(inputs: RestoreInputs, agent: Agent): Promise<RestorePl
   // An agent that fails, for example at a lost shard or a full bucket, can't archive the present data.
   const status = await askAgent(agent).catch(() => undefined);
   const keepsReplaced = !inputs.skipsBackup && status?.state === "ok";
-  const scope = selection.shard === undefined ? deployment.system.name : `shard ${selection.shard}`;
+  const scope = selection.shard === undefined ? titleOf(deployment.system) : `shard ${selection.shard}`;
   return {
     name: momentIn(urlOf(agent.settings), selection.toTimeMs),
     findings: checked ? [checked.text] : [],

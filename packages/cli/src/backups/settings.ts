@@ -20,9 +20,6 @@ export const HOST_NAME = "host.coracle.internal";
 const FOLDER_ANNOTATION = "coracle.dev/backup-folder";
 const CLAIM_ANNOTATION = "coracle.dev/backup-claim";
 
-/** The name of the agent's Deployment, ConfigMap and Secret, and its label `app`. */
-export const agentName = (system: { readonly name: string }): string => `${system.name}-backup-agent`;
-
 export function settingsIn({ metadata, data = {} }: ConfigMap): AgentSettings {
   // Somebody may have edited the URL, and left the annotations.
   const annotations = data.BACKUP_URL?.startsWith("file:") ? metadata?.annotations : undefined;

@@ -8,7 +8,7 @@ import { cronJobs } from "./jobs.ts";
 
 export type BackupStatus =
   /** No destination is set. `inClusterAgeMs` is the age of the last backup that the system's CronJob took. */
-  | { readonly state: "none"; readonly inClusterAgeMs?: number }
+  | { readonly state: "none"; readonly inClusterAgeMs?: number; readonly isChart?: true }
   | { readonly state: "unknown"; readonly problem: string }
   | { readonly state: "pending"; readonly url: string; readonly problem?: string }
   | {
@@ -46,15 +46,16 @@ async function statusWithoutAgent(deployment: SystemDeployment): Promise<BackupS
       .get(cronJobs, system.restore.cronJob, { namespace: namespaceOf(deployment) })
       .catch(ignoring("not-found", "forbidden")));
   const takenAt = cronJob?.status?.lastSuccessfulTime;
-  return { state: "none", ...(takenAt && { inClusterAgeMs: Math.max(0, Date.now() - Date.parse(takenAt)) }) };
+  return { state: "none", ...(deployment.isLabelled && { isChart: true }), ...(takenAt && { inClusterAgeMs: Math.max(0, Date.now() - Date.parse(takenAt)) }) };
 }
 
 export function backupLines(status: BackupStatus): string[] {
   if (status.state === "unknown") return [`Backups: unknown: ${status.problem}`];
   if (status.state === "none") {
     const { inClusterAgeMs: ageMs } = status;
+    const setting = status.isChart ? "the chart's value backup.url" : "--backup-to of coracle up";
     const inside = ageMs === undefined ? "" : `; the CronJob's last is ${ageText(ageMs)} old`;
-    return [`Backups: none scheduled outside the cluster (see --backup-to of coracle up)${inside}`];
+    return [`Backups: none scheduled outside the cluster (see ${setting})${inside}`];
   }
   // An agent that can't read the destination does not know what an earlier one wrote.
   const reach = status.state === "pending" ? "none confirmed yet" : `restorable up to ${ageText(status.ageMs)} ago`;

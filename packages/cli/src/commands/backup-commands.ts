@@ -1,5 +1,5 @@
 /** The rows of the command table that set up, take and restore backups. */
-import { context, keepOptions, namespace, variant } from "./common-options.ts";
+import { context, keepOptions, namespace, release, variant } from "./common-options.ts";
 import type { CommandDefinition, CommandOption } from "./types.ts";
 
 const timeout: CommandOption = {
@@ -8,7 +8,7 @@ const timeout: CommandOption = {
 };
 const store: CommandOption = {
   flags: "--store <id>",
-  description: "which installation, if the destination has several",
+  description: "which store's backups, if the destination has several",
 };
 const backupKey: CommandOption = { flags: "--backup-key <file>", description: "the private key of encrypted backups" };
 
@@ -17,9 +17,10 @@ export const upCommand: CommandDefinition = {
   summary: "apply a system (or a file or folder of manifests), and wait until it serves",
   options: [
     context,
-    namespace,
+    namespace, release,
     variant,
     { flags: "--timeout <seconds>", description: "how long to wait (default 300)" },
+{ flags: "--force", description: "apply the manifests even over what Helm, Argo CD or Flux manages" },
     {
       flags: "--backup-to <url>",
       description: "back up to s3://BUCKET/PREFIX or file:///FOLDER from now on; off ends that",
@@ -51,7 +52,7 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "take a backup now",
     options: [
       context,
-      namespace,
+      namespace, release,
       timeout,
       {
         flags: "--out <folder>",
@@ -69,7 +70,7 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "show what can be restored, with gaps and mass deletions",
     options: [
       context,
-      namespace,
+      namespace, release,
       { flags: "--from <url>", description: "read this destination, without a cluster (default: the installed one)" },
       store,
       { flags: "--verify", description: "restore into a scratch folder, and compare digests" },
@@ -88,7 +89,7 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "replace a running system's data with a backup, and keep what it replaces",
     options: [
       context,
-      namespace,
+      namespace, release,
       {
         flags: "--from <name>",
         description: "a backup's name or path, a destination's URL, or agent for the installed one (default latest)",

@@ -10,6 +10,7 @@ import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
 
 export async function findSystemWithBackups(name: string): Promise<System> {
   const system = await findSystem(name);
@@ -28,9 +29,9 @@ export async function requireInstalled(clusterRef: ClusterRef, deployment: Syste
     );
     if (!isAbsent) return;
   }
-  const command = `${coracleCommand(clusterRef.home)} up ${name}${targetFlags(clusterRef)}`;
+  const command = deployment.isLabelled ? "helm upgrade --install" : `${coracleCommand(clusterRef.home)} up ${name}${targetFlags(clusterRef)}`;
   throw new CliError(
-    `${name} is not up in namespace ${namespaceOf(deployment)}. Nothing was changed. Bring it up first: ${command}`,
+    `${titleOf(deployment.system)} is not up in namespace ${namespaceOf(deployment)}. Nothing was changed. Bring it up first: ${command}`,
   );
 }
 

@@ -1,11 +1,11 @@
 /** `coracle backup`: by the system's module or by a Job from its CronJob, and by its agent, if it has one. */
 import { resolve } from "node:path";
 import type { BackupContext, BackupResult } from "@coracle/backup";
-import { backupModuleOf, originOf } from "../backup-context.ts";
+import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { findAgent } from "../backups/agent.ts";
 import { runInAgent } from "../backups/agent-command.ts";
 import { transferTimeout, withinTimeout } from "../backups/archive.ts";
-import { backupsDir, recordOrigin } from "../backups/folders.ts";
+import { backupsDir } from "../backups/folders.ts";
 import { runBackupJob } from "../backups/jobs.ts";
 import { urlOf } from "../backups/settings.ts";
 import { connect } from "../connect.ts";
@@ -16,6 +16,7 @@ import { ignoring } from "../objects.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
 
 export async function backup(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const { options, output } = call;
@@ -29,8 +30,8 @@ export async function backup(call: CommandContext, [name = ""]: readonly string[
   const deployment = await findDeployment(kube, system);
   await requireInstalled(call, deployment);
   const step = stepsOf(call, deployment);
-  const title = `Back up ${name} in namespace ${namespaceOf(deployment)}`;
-  const saved = await step(title, (context) => save(call, system, context));
+  const title = `Back up ${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)}`;
+  const saved = await step(title, (context) => save(call, deployment.system, context));
   // The agent only takes complete backups, to its own destination.
   const isPlain = options.out === undefined && options.keys !== false && options.allowMissingSlots !== true;
   const agent = isPlain ? await findAgent(deployment).catch(ignoring("forbidden")) : undefined;
@@ -56,6 +57,6 @@ async function save(call: CommandContext, system: System, context: BackupContext
   if (!module) return runBackupJob(context, system, { verb: "backup" }, flags, transferTimeout(call.options.timeout));
   const parent = typeof out === "string" ? resolve(out) : backupsDir(call.home);
   const saved = await module.save(context, { parent, withKeys: keys !== false, allowMissingSlots });
-  await recordOrigin(parent, saved, await originOf(call, context.namespace));
+  await recordOrigin(parent, saved, await originOf(call, system, context.namespace));
   return saved;
 }

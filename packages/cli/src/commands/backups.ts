@@ -3,7 +3,7 @@ import { join } from "node:path";
 import {
   type BackupListing,
   listBackups,
-  openDestination,
+  openBackups,
   type VerifyResult,
   verifyBackups,
 } from "@coracle/backup/archive";
@@ -27,6 +27,7 @@ import { runStep } from "../progress.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
 
 interface Query extends Selection {
   readonly verb: "list" | "verify";
@@ -66,11 +67,13 @@ type VolumeListing = { readonly names: readonly string[] } | { readonly problem:
 
 /** Undefined without a CronJob. The wait is short, because the rest of the listing may be needed urgently. */
 async function readVolume(call: CommandContext, system: System): Promise<VolumeListing | undefined> {
-  const { restore, bin } = system;
-  if (!restore || (call.context === undefined && !(await runningDaemon(call.home)))) return undefined;
-  if (bin === undefined) return { problem: `only ${system.name} itself knows their names.` };
+  if (!system.restore || (call.context === undefined && !(await runningDaemon(call.home)))) return undefined;
+  if (system.bin === undefined) return { problem: `only ${system.name} itself knows their names.` };
   using kube = await connect(call);
-  const step = stepsOf(call, await findDeployment(kube, system));
+  const deployment = await findDeployment(kube, system);
+  const { restore } = deployment.system;
+  if (!restore) return undefined;
+  const step = stepsOf(call, deployment);
   const timeoutMs = timeoutOption(call.options.timeout, 30);
   const names = await step("Read the CronJob's PVC", (context) =>
     listByJob({ ...context, timeoutMs }, restore).catch(ignoring("not-found")),
@@ -90,12 +93,12 @@ function sectionOf(title: string, folders: readonly LocalBackup[]): string[] {
 }
 
 async function readDestination(
-  { home }: CommandContext,
+  { home, release }: CommandContext,
   system: System,
   url: string,
   { verb, ...query }: Query,
 ): Promise<Answer> {
-  using destination = await openDestination(url);
+  using destination = await openBackups(url, { system: system.name, name: release });
   return await runStep<Answer>(`${TITLES[verb]} ${destination.url}`, async (log) => {
     if (verb === "list") return listBackups(system.name, { ...query, destination });
     const scratch = await scratchFolder(home);
@@ -113,7 +116,7 @@ async function askInstalled(call: CommandContext, system: System, { verb, ...que
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
   const agent = await findAgent(deployment);
-  if (!agent) return without(`${system.name} in namespace ${namespaceOf(deployment)} has no backup agent.`);
+  if (!agent) return without(`${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)} has no backup agent.`);
   const step = stepsOf(call, deployment);
   return await step(`${TITLES[verb]} ${urlOf(agent.settings)}`, (context) =>
     runInAgent<Answer>({ ...query, agent, context }, verb),

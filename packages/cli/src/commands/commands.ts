@@ -1,6 +1,6 @@
 /** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
 import { backupCommands, upCommand } from "./backup-commands.ts";
-import { context, keepOptions, namespace, variant } from "./common-options.ts";
+import { context, keepOptions, namespace, release, variant } from "./common-options.ts";
 import type { CommandDefinition } from "./types.ts";
 
 const dryRun = { flags: "--dry-run", description: "show what would be deleted and lost, and change nothing" };
@@ -17,8 +17,8 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "status [system]",
     summary: "show the pods, roles and addresses of running systems",
-    options: [context, namespace, { flags: "-w, --watch", description: "refresh every two seconds" }],
-    examples: ["coracle status", "coracle status kvstore --json", "coracle status kvstore --watch"],
+    options: [context, namespace, release, { flags: "-w, --watch", description: "refresh every two seconds" }],
+    examples: ["coracle status", "coracle status kvstore --json", "coracle status kvstore --watch", "coracle status kvstore -n shop --release cache"],
     json: true,
     run: async (...call) => (await import("./status.ts")).status(...call),
   },
@@ -35,7 +35,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "delete a system but keep its volumes and their data",
     options: [
       context,
-      namespace,
+      namespace, release,
       variant,
       { flags: "--delete-data", description: "delete its PVCs, Secrets and own namespace too, after keeping a copy" },
       ...keepOptions,
@@ -57,7 +57,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "print the logs of all pods of a system",
     options: [
       context,
-      namespace,
+      namespace, release,
       variant,
       { flags: "-f, --follow", description: "keep printing new lines" },
       { flags: "--tail <lines>", description: "how many of each pod's last lines to print (default 50)" },
@@ -80,7 +80,7 @@ export const commands: readonly CommandDefinition[] = [
       "inject faults into a running system (or a folder of manifests) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
     options: [
       context,
-      namespace,
+      namespace, release,
       {
         flags: "--fault <names>",
         description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
@@ -133,7 +133,7 @@ export const commands: readonly CommandDefinition[] = [
       "check all members' files for corruption now, and compare their data (exit code 1 if one is damaged or differs, 3 without a verdict)",
     options: [
       context,
-      namespace,
+      namespace, release,
       { flags: "--timeout <seconds>", description: "how long to wait without progress (default 60)" },
     ],
     examples: ["coracle verify kvstore", "coracle verify mezo --context staging --json"],
@@ -146,7 +146,7 @@ export const commands: readonly CommandDefinition[] = [
       "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",
     options: [
       context,
-      namespace,
+      namespace, release,
       { flags: "--shards <count>", description: "how many shards" },
       { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
       {
@@ -164,7 +164,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "hand leadership to another pod without losing a write",
     options: [
       context,
-      namespace,
+      namespace, release,
       { flags: "--to <pod>", description: "the next leader (default: an in-sync replica)" },
       { flags: "--shard <number>", description: "in which shard (default: that of --to, or else 0)" },
     ],
@@ -177,7 +177,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "give a member an empty disk, after checking that the others have all its data",
     options: [
       context,
-      namespace,
+      namespace, release,
       { flags: "--claim <name>", description: "replace only this PVC of the pod" },
       dryRun,
       { flags: "--force", description: "go on although something is lost; the old volume is then retained" },
@@ -192,7 +192,7 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "transfer <system> <id>",
     summary: "show how far a deposit or withdrawal of a bridge is, by its number or its transaction's hash",
-    options: [context, namespace],
+    options: [context, namespace, release],
     examples: ["coracle transfer mezo 1", "coracle transfer mojave 0 --json"],
     json: true,
     run: async (...call) => (await import("./bridge.ts")).transfer(...call),
@@ -200,7 +200,7 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "audit <system>",
     summary: "compare both chains of a bridge (exit code 1 if they differ, 3 if one can't be read)",
-    options: [context, namespace],
+    options: [context, namespace, release],
     examples: ["coracle audit mezo", "coracle audit mojave --context staging --json"],
     json: true,
     run: async (...call) => (await import("./bridge.ts")).audit(...call),
@@ -324,6 +324,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "print the settings that a shell needs for kubectl and the systems' own commands",
     options: [
       { ...namespace, description: "let coracle and the systems' own commands use this namespace" },
+{ ...release, description: "let them use this installation or Helm release" },
       {
         flags: "--as <program>",
         description:

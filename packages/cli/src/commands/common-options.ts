@@ -14,6 +14,10 @@ export const namespace: CommandOption = {
   flags: "-n, --namespace <name>",
   description: "the system's namespace (default: the context's, or else that of its manifests)",
 };
+export const release: CommandOption = {
+  flags: "--release <name>",
+  description: "which installation, by its name or its Helm release (default: the one named after the system)",
+};
 /** For commands that keep a copy of what they delete or replace. */
 export const keepOptions: readonly CommandOption[] = [
   { flags: "--no-backup", description: "keep no copy of the present data" },

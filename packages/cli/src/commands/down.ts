@@ -19,6 +19,9 @@ import { isClaim, usedBy } from "../removal/inventory.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
+import { findExactly } from "../find-deployment.ts";
+import { findManager } from "../ownership.ts";
 
 /** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
 export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
@@ -28,13 +31,16 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   using kube = await connect(call);
   const deployment = await deploymentOf(call, kube, name);
   const namespace = namespaceOf(deployment);
-  const target = `${name} in namespace ${namespace}`;
+  const title = titleOf(deployment.system);
+  const target = `${title} in namespace ${namespace}`;
   const plan = await planRemoval(deployment, deletesData);
   const context = await backupContextOf(call, deployment, { timeoutMs });
   const losses = await lossesOf(deployment, context, plan);
-  const { toDelete, notes } = plan;
+  const { toDelete } = plan;
+  const manager = await findManager(deployment);
+  const notes = [...plan.notes, ...(manager ? [managerNote(manager)] : [])];
   const names = toDelete.map(itemName);
-  const report = { system: name, namespace, losses, notes };
+  const report = { system: name, installation: deployment.installation, namespace, losses, notes };
   if (options.dryRun === true)
     return output.result({ ...report, isDryRun: true, wouldDelete: names }, () =>
       [[`Would delete ${target}`, ...names].join("\n  "), ...notes, lossesText(losses), "Nothing was changed."].join(
@@ -58,19 +64,24 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
     throw error;
   }
   output.result({ ...report, deleted: names, dataDeleted: deletesData, kept }, () =>
-    [outcomeText(name, namespace, deletesData, plan, kept), ...notes, keptText(kept)].filter(Boolean).join("\n"),
+    [outcomeText(title, namespace, deletesData, plan, kept), ...notes, keptText(kept)].filter(Boolean).join("\n"),
   );
 }
 
-/** Unlike other commands, `down` never searches: run twice, it would find the neighbour. */
 async function deploymentOf(call: CommandContext, kube: ScopedClient, name: string): Promise<SystemDeployment> {
   const system = await findSystem(name, call.options.variant as string | undefined);
   const planned = await planDeployment(kube, system);
-  refuseMismatch(kube, system, namespaceOf(planned));
+  const deletesData = call.options.deleteData === true;
+  const found = await findExactly(planned, { needsOwnName: deletesData });
+  refuseMismatch(kube, system, namespaceOf(found));
   // Generated objects hold a chain's keys, which are needed as long as its data is kept.
-  const generated = call.options.deleteData === true ? await existingGeneratedObjects(planned, call) : [];
-  return generated.length === 0 ? planned : planDeployment(kube, system, generated, namespaceOf(planned));
+  const generated = deletesData && !found.isLabelled ? await existingGeneratedObjects(found, call) : [];
+  if (generated.length === 0) return found;
+  return { ...found, ...(await planDeployment(kube, system, generated, namespaceOf(found))) };
 }
+
+const managerNote = (manager: string): string =>
+  `It is managed by ${manager}, whose next upgrade or sync brings it back. To end that, uninstall it there too.`;
 
 /** A module counts what it can't see as lost, so it is not asked about a system of which nothing is left. */
 async function lossesOf(

@@ -24,7 +24,7 @@ import { backupContextOf } from "../backup-context.ts";
 import { connect } from "../connect.ts";
 import { recordFile } from "../dashboard/record-file.ts";
 import { dataPodsOf } from "../data-pods.ts";
-import { podsOf, type SystemDeployment } from "../deployment.ts";
+import { podsOf, refOf, type SystemDeployment } from "../deployment.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
@@ -42,6 +42,7 @@ import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { namedPlugin } from "../named-system.ts";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
@@ -67,11 +68,15 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
   // Not `once`: the library that restores the terminal's cursor ends the process if it finds no other listener.
   for (const signal of STOP_SIGNALS) process.on(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : "kill";
-  const record = new DrillRecord(recordFile(call, system), String(options.fault ?? usual));
+  const finding = findDeployment(kube, system, { isDestructive: true });
+  // The dashboard also shows why a drill could not begin.
+  const found = await finding.catch(() => undefined);
+  const file = recordFile(found?.system.installation ? refOf(call, found) : call, found?.system ?? system);
+  const record = new DrillRecord(file, String(options.fault ?? usual));
   let drillContext: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
-    const deployment = await findDeployment(kube, system, { isDestructive: true });
+    const deployment = await finding;
     const dataChecks = system.integrity && dataChecksOf(deployment, call, abort.signal);
     const backupContext = await backupContextOf(call, deployment);
     drillContext = {
@@ -79,13 +84,15 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
     };
     await rememberFolder(home, system);
-    const cluster = context === undefined ? "embedded cluster" : `context ${context}`;
-    const ownFolder = folderOf(system, call, deployment.move);
-    const done = await run({ drillContext, dataChecks, system, ownFolder, cluster, signal: abort.signal, record });
+    const { installation } = deployment.system;
+    const place = context === undefined ? "embedded cluster" : `context ${context}`;
+    const cluster = installation === undefined ? place : `${place}, installation ${installation}`;
+    const ownFolder = folderOf(deployment.system, call, deployment.move);
+    const done = await run({ drillContext, dataChecks, system: deployment.system, ownFolder, cluster, signal: abort.signal, record });
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
-    const files = await writeReport(done, (options.out as string | undefined) ?? join(home.dir, "drills"));
+    const files = await writeReport(done, installation, (options.out as string | undefined) ?? join(home.dir, "drills"));
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
     if (broken.length > 0 || hasNoVerdict) process.exitCode = hasNoVerdict ? NO_VERDICT : 1;
   } catch (error) {
@@ -122,7 +129,7 @@ const shortName = ({ name, folder }: System): string => basename(folder ?? name)
 
 /** Names the namespace, which may differ from the one in the system's manifests. */
 const titleOf = ({ system, drillContext }: DrillRun, faults: readonly string[], seed: number): string =>
-  `Drill ${shortName(system)} in namespace ${drillContext.namespace}: ${faults.join(", ")} (seed ${seed})`;
+  `Drill ${system.installation ?? shortName(system)} in namespace ${drillContext.namespace}: ${faults.join(", ")} (seed ${seed})`;
 
 interface DrillResult {
   readonly report: DrillReport | ScenarioReport;
@@ -138,7 +145,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
   return async (drillRun) => {
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
-    const drillOptions = { system: shortName(system), cluster, plugin, context, ...settings, ...start, signal };
+    const drillOptions = { system: shortName(system), cluster, plugin: namedPlugin(system, plugin), context, ...settings, ...start, signal };
     const lineOf = createProgressFormatter();
     const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
       const progress = (now: DrillProgress): void => {
@@ -251,9 +258,9 @@ function mixOf(shares: readonly string[]): Record<string, number> {
   return Object.fromEntries(entries);
 }
 
-async function writeReport({ report, page }: DrillResult, folder: string): Promise<string[]> {
+async function writeReport({ report, page }: DrillResult, installation: string | undefined, folder: string): Promise<string[]> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const base = join(folder, `${report.system}-${report.startedAt.replaceAll(/[-:]|\.\d+/g, "")}`);
+  const base = join(folder, `${installation ?? report.system}-${report.startedAt.replaceAll(/[-:]|\.\d+/g, "")}`);
   const files = [`${base}.json`];
   await writeFile(`${base}.json`, `${JSON.stringify(report, undefined, 2)}\n`);
   if (page !== undefined) {

@@ -19,7 +19,7 @@ export async function logs(call: CommandContext, [name = ""]: readonly string[])
   const tailLines = numberOption("--tail", options.tail, { min: 0, max: 1_000_000, otherwise: 50 });
   using kube = await connect(call);
   const system = await findSystem(name, options.variant as string | undefined);
-  const pods = await podsOf(await findDeployment(kube, system));
+  const pods = await podsOf(await findDeployment(kube, system, { prefersUp: true }));
   if (pods.length === 0) throw new CliError(`${name} has no pods. Bring it up: coracle up ${name}`);
   const width = Math.max(...pods.map(({ metadata }) => metadata?.name?.length ?? 0));
   await Promise.all(pods.map((pod) => printLog(kube, pod, width, { follow: options.follow === true, tailLines })));

@@ -6,7 +6,7 @@ import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from
 import { type RestoreFlags, restoreRequestOf } from "../backups/restore-request.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { getCurrent, namespaceOf, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
+import { getCurrent, namespaceOf, ofKind, podsOf, refOf, type SystemDeployment } from "../deployment.ts";
 import { type CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { coracleCommand, quoted, targetFlags } from "../hints.ts";
@@ -15,6 +15,7 @@ import { type Kept, keepCopies } from "../losses/keep.ts";
 import { ignoring } from "../objects.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
 
 const UNCHANGED = "Nothing was changed.";
 
@@ -22,18 +23,21 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   const system = await findSystemWithBackups(name);
   const request = await restoreRequestOf(call.home, system, call.options as RestoreFlags);
   const { shard } = request.selection;
-  const scope = request.only ?? (shard === undefined ? name : `shard ${shard} of ${name}`);
+  const scopeIn = (whole: string) => request.only ?? (shard === undefined ? whole : `shard ${shard} of ${whole}`);
+  const scope = scopeIn(name);
   if (!request.isConfirmed && !request.isDryRun && !process.stdin.isTTY) throw notConfirmed(call, name, scope);
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system, { isDestructive: true });
   await requireInstalled(call, deployment);
-  const inputs = { ...request, clusterRef: call, deployment, step: stepsOf(call, deployment) };
+  // A chart may have left out the CronJob.
+  const source = request.source === "job" && !deployment.system.restore ? "local" : request.source;
+  const inputs = { ...request, source, clusterRef: call, deployment, step: stepsOf(call, deployment) };
   if (request.from === "latest" && (await findAgent(deployment).catch(ignoring("forbidden"))))
     process.stderr.write(
       "This does not read the backup agent's destination. For that, use --from agent or --to-time.\n",
     );
   const plan = await planRestore(inputs);
-  const target = `${scope} in namespace ${namespaceOf(deployment)}`;
+  const target = `${scopeIn(titleOf(deployment.system))} in namespace ${namespaceOf(deployment)}`;
   if (request.isDryRun) return showDryRun(call, inputs, plan, target);
 
   for (const line of previewOf(plan)) process.stderr.write(`${line}\n`);
@@ -129,10 +133,10 @@ async function isHealthy(deployment: SystemDeployment): Promise<boolean> {
 }
 
 function undoCommand(call: CommandContext, { deployment }: RestoreInputs, { args }: Replaced): string {
-  const { name, folder } = deployment.system;
+  const { name } = deployment.system;
   const { only, shard, backupKey } = call.options;
   const same = wordsOf({ only, shard, ...(args.includes("--to-time") && { backupKey }) });
-  const target = targetFlags(folder === undefined ? { ...call, namespace: namespaceOf(deployment) } : call);
+  const target = targetFlags(refOf(call, deployment));
   return `${coracleCommand(call.home)} restore ${[name, ...args, ...same].map(quoted).join(" ")}${target}`;
 }
 

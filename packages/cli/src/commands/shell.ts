@@ -14,7 +14,7 @@ export async function kubeconfig({ home, output }: CommandContext): Promise<void
   output.result({ kubeconfig: home.kubeconfig }, () => home.kubeconfig);
 }
 
-export async function env({ home, output, options: { as, namespace } }: CommandContext): Promise<void> {
+export async function env({ home, output, options: { as, namespace, release } }: CommandContext): Promise<void> {
   const standIns = as === undefined ? [] : standInFolders(String(as));
   // The systems' clients, such as `kvstore`. First come wrappers that look up the running system's address.
   const commands = ["packages/cli/shell", "bin"].map((path) => join(programsRoot, path));
@@ -25,7 +25,8 @@ export async function env({ home, output, options: { as, namespace } }: CommandC
   const files = [...(as === undefined ? [] : [home.contextsFile]), home.kubeconfig];
   // Without the flag, the shell goes back to the usual namespaces.
   const scope = namespace || process.env.CORACLE_NAMESPACE ? { CORACLE_NAMESPACE: String(namespace ?? "") } : undefined;
-  const values = { KUBECONFIG: files.join(delimiter), CORACLE_HOME: home.dir, ...scope };
+  const named = release || process.env.CORACLE_RELEASE ? { CORACLE_RELEASE: String(release ?? "") } : undefined;
+  const values = { KUBECONFIG: files.join(delimiter), CORACLE_HOME: home.dir, ...scope, ...named };
   output.result({ ...values, pathPrefix: folders }, () =>
     [
       ...Object.entries(values).map(([name, value]) => `export ${name}=${quoted(String(value))}`),

@@ -1,16 +1,17 @@
 /** `coracle status`: shows the pods, roles and addresses of running systems. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
-import { isKubeError } from "@coracle/kube";
+import { ifFound } from "@coracle/kube";
 import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { type ClusterRef, targetFlags } from "../hints.ts";
+import { findAllDeployments, findDeployment } from "../find-deployment.ts";
+import { type ClusterRef, targetFlags, withTargetFlags } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
-import { findSystem, systemNames } from "../systems.ts";
+import { findSystem, type System, systemNames } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import type { SystemDeployment } from "../deployment.ts";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */
@@ -27,7 +28,7 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
     const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
-      () => `${start}${statusText(summaries, name, targetFlags(call))}${activeFaults}`,
+      () => `${start}${statusText(summaries, name, call)}${activeFaults}`,
     );
     if (isWatching) await delay(PAUSE_MS);
   } while (isWatching);
@@ -48,7 +49,7 @@ async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<S
   const names = [...(await systemNames()), ...(await knownFolders(clusterRef.home))];
   // A folder whose files are wrong, or a system in several namespaces, must not hide the others.
   const summaries = names.map((name) =>
-    summariesOf(kube, name, clusterRef).catch((error: Error) => {
+    summariesOf(kube, name, clusterRef, findAllDeployments).catch((error: Error) => {
       if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
       process.stderr.write(`${name} is left out. ${error.message}\n`);
       return [];
@@ -62,22 +63,27 @@ async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<S
   });
 }
 
-async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRef): Promise<Summary[]> {
-  try {
-    const system = await findSystem(name);
-    const deployment = await findDeployment(kube, system);
-    const summary = await summarize(deployment, clusterRef);
-    if (summary.pods.length > 0) await rememberFolder(clusterRef.home, system);
-    return [summary];
-  } catch (error) {
-    if (isKubeError(error, "not-found")) return [];
-    throw error;
-  }
+type Finder = (kube: KubeClient, system: System) => Promise<SystemDeployment | SystemDeployment[]>;
+
+const findOne: Finder = (kube, system) => findDeployment(kube, system, { prefersUp: true });
+
+async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRef, find = findOne): Promise<Summary[]> {
+  const system = await findSystem(name);
+  const found = [await find(kube, system)].flat().map((each) => summarize(each, clusterRef).catch(ifFound));
+  const summaries = (await Promise.all(found)).filter((summary) => summary !== undefined);
+  if (summaries.some(({ pods }) => pods.length > 0)) await rememberFolder(clusterRef.home, system);
+  return summaries;
 }
 
-function statusText(summaries: readonly Summary[], name: string | undefined, cluster: string): string {
-  if (summaries.some(({ pods }) => pods.length > 0)) return summaries.map(summaryText).join("\n\n");
+function statusText(summaries: readonly Summary[], name: string | undefined, clusterRef: ClusterRef): string {
+  const textOf = (summary: Summary): string => {
+    const { system, namespaces, release } = summary;
+    return withTargetFlags(summaryText(summary), system, { ...clusterRef, namespace: namespaces[0], release });
+  };
+  if (summaries.some(({ pods }) => pods.length > 0)) return summaries.map(textOf).join("\n\n");
+  const installation = summaries[0]?.installation ?? clusterRef.release ?? name;
+  if (installation !== name) return `${installation} has no pods. Its chart brings it up: helm upgrade --install`;
   return name === undefined
-    ? `No system is up. Bring one up: coracle up kvstore${cluster}`
-    : `${name} is not up. Bring it up: coracle up ${name}${cluster}`;
+    ? `No system is up. Bring one up: coracle up kvstore${targetFlags(clusterRef)}`
+    : `${name} is not up. Bring it up: coracle up ${name}${targetFlags(clusterRef)}`;
 }

@@ -22,6 +22,8 @@ import { summarize, summaryText } from "../summary.ts";
 import { findSystem, type System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { findExactly } from "../find-deployment.ts";
+import { refuseOverwrite } from "../ownership.ts";
 
 /**
  * Starts a system, either on the cluster of `--context` or on the embedded cluster, which is started if necessary. Then
@@ -41,7 +43,10 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
     return { daemon, client: await connect(call) };
   });
   using kube = client;
-  const deployment = await withShards(await planDeployment(kube, system));
+  const planned = await planDeployment(kube, system);
+  const found = await findExactly(planned);
+  await refuseOverwrite(found, options.force === true);
+  const deployment = await withShards({ ...planned, neighbours: found.neighbours ?? [] });
   const mismatch = contextMismatch(kube, system, namespaceOf(deployment));
   if (mismatch) process.stderr.write(`${mismatch}\n`);
   await refuseDowngrade(deployment);

@@ -10,6 +10,7 @@ import { timeoutOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { titleOf } from "../installations/labels.ts";
 
 const EXIT_CODES = { intact: 0, damaged: 1, inconclusive: NO_VERDICT };
 /** Without a terminal, each line of progress stays. */
@@ -31,7 +32,7 @@ export async function verify(call: CommandContext, [name = ""]: readonly string[
 async function verifySystem(call: CommandContext, system: System, timeoutMs: number): Promise<Verification> {
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
-  return await runStep(`Checking and comparing the members of ${system.name}`, (report) => {
+  return await runStep(`Checking and comparing the members of ${titleOf(deployment.system)}`, (report) => {
     let shownAt = performance.now();
     const onProgress = (line: string): void => {
       if (!isLive() && performance.now() - shownAt < PLAIN_PROGRESS_MS) return;

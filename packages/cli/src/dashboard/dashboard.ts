@@ -8,9 +8,10 @@ import type { ClusterRef } from "../hints.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { DrillLauncher } from "./drill-launcher.ts";
-import { folderGroups, type Group, type GroupPods, podsByGroup, systemGroups, wantedPods } from "./groups.ts";
+import { folderGroups, type Group, type GroupPods, podsByGroup, systemGroups, wantedPods, withChartGroups } from "./groups.ts";
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
+import { installationOf } from "../installations/labels.ts";
 
 const DEBOUNCE_MS = 50;
 const MAX_SECONDS = 86_400;
@@ -24,7 +25,9 @@ export class Dashboard {
   #systems: readonly Group[];
   readonly #state: ClusterState;
   readonly #views = new Map<string, View>();
-  readonly #drill: DrillLauncher;
+  readonly #drill = new DrillLauncher();
+  /** The StatefulSets of charts that `#systems` knows of. */
+  #chartSets = "";
   #timer: NodeJS.Timeout | undefined;
 
   /** Rejects with CliError or KubeError if the cluster can't be reached. */
@@ -42,7 +45,6 @@ export class Dashboard {
     this.#logKube = logKube;
     this.#builtIn = systems;
     this.#systems = systems;
-    this.#drill = new DrillLauncher(clusterRef);
     this.#state = new ClusterState(kube, clusterRef.context === undefined, {
       changed: () => {
         this.#timer ??= setTimeout(() => this.#update(), DEBOUNCE_MS);
@@ -60,16 +62,14 @@ export class Dashboard {
 
   /** Shows a group of pods to a page until the page closes. If there is no such group, shows the first one. */
   async show(id: string, page: Writable): Promise<void> {
-    // Folders come and go while the dashboard runs. While the API does not answer, the known ones stay.
-    const folders = await folderGroups(this.#kube, this.#clusterRef.home).catch(() => undefined);
-    if (folders) this.#systems = [...this.#builtIn, ...folders];
+    await this.#findSystems();
     if (page.destroyed) return;
     const all = podsByGroup(this.#state.pods, this.#systems);
     const { group, pods } = all.get(id) ?? [...all.values()][0] ?? { group: emptyGroup, pods: [] };
     const access = { kube: this.#kube, config: () => officialConfig(this.#clusterRef) };
     const view =
       this.#views.get(group.id) ??
-      new View({ group, state: this.#state, clusterRef: this.#clusterRef, logKube: this.#logKube, ...access });
+      new View({ group, state: this.#state, clusterRef: this.#refOf(group), logKube: this.#logKube, ...access });
     this.#views.set(group.id, view);
     view.join(page, pods, this.#rowsOf(all));
   }
@@ -92,10 +92,11 @@ export class Dashboard {
   }
 
   startDrill(system: string, fault: string): void {
-    if (!this.#systems.some(({ id, deployment }) => id === system && deployment?.system.drill))
+    const group = this.#systems.find(({ id }) => id === system);
+    if (!group?.deployment?.system.drill)
       throw new CliError(`There is no drill for ${system}.`);
     if (!/^[a-z][a-z-]*$/.test(fault)) throw new CliError(`There is no fault ${fault}.`);
-    this.#drill.start(system, fault);
+    this.#drill.start(this.#refOf(group), group.deployment.system.name, fault);
   }
 
   async endDrill(): Promise<void> {
@@ -110,6 +111,7 @@ export class Dashboard {
     clearTimeout(this.#timer);
     this.#state.stop();
     for (const view of this.#views.values()) view.stop();
+    this.#views.clear();
     await this.#drill.stop();
     this.#kube.close();
     this.#logKube.close();
@@ -121,10 +123,25 @@ export class Dashboard {
     return name;
   }
 
+  #refOf({ scope }: Group): ClusterRef {
+    return { ...this.#clusterRef, release: undefined, ...scope };
+  }
+
+  /** Releases and folders come and go while the dashboard runs. While the API does not answer, the known ones stay. */
+  async #findSystems(): Promise<void> {
+    this.#chartSets = chartSetsIn(this.#state);
+    const found = await Promise.all([
+      this.#chartSets ? withChartGroups(this.#builtIn) : this.#builtIn,
+      folderGroups(this.#kube, this.#clusterRef.home),
+    ]).catch(() => undefined);
+    if (found) this.#systems = found.flat();
+  }
+
   #update(): void {
     this.#timer = undefined;
     const open = [...this.#views.values()].filter(({ isOpen }) => isOpen);
     if (open.length === 0) return;
+    if (chartSetsIn(this.#state) !== this.#chartSets) void this.#findSystems().then(() => this.#update());
     const all = podsByGroup(this.#state.pods, this.#systems);
     for (const view of open) view.update(all.get(view.group.id)?.pods ?? [], this.#rowsOf(all));
   }
@@ -138,6 +155,9 @@ export class Dashboard {
     }));
   }
 }
+
+const chartSetsIn = ({ statefulSets }: ClusterState): string =>
+  statefulSets.flatMap((set) => (installationOf(set) ? set.metadata?.uid : [])).sort().join();
 
 /** What pages show while the cluster has no pods. */
 const emptyGroup: Group = { id: "", title: "", workloads: [] };

@@ -33,28 +33,23 @@ export async function drillChoice(system: System, clusterRef: ClusterRef): Promi
 }
 
 export class DrillLauncher {
-  readonly #clusterRef: ClusterRef;
   #child: ChildProcess | undefined;
-
-  constructor(clusterRef: ClusterRef) {
-    this.#clusterRef = clusterRef;
-  }
 
   get isRunning(): boolean {
     return this.#child !== undefined;
   }
 
   /** Throws CliError if a drill that was started here is still running. */
-  start(system: string, fault: string): void {
+  start({ home, context, namespace, release }: ClusterRef, system: string, fault: string): void {
     if (this.#child) throw new CliError("A drill is running already. Stop it first.");
-    const { home, context, namespace } = this.#clusterRef;
     const cluster = context === undefined ? [] : ["--context", context];
     if (namespace !== undefined) cluster.push("--namespace", namespace);
+    if (release !== undefined) cluster.push("--release", release);
     const child = spawn(process.execPath, [program, ...drillArguments(system, fault), ...cluster], {
       stdio: "ignore",
       // Ctrl-C in a terminal reaches all processes of a group. The drill must only get the signal from `stop`.
       detached: true,
-      env: { ...process.env, CORACLE_HOME: home.dir },
+      env: { ...process.env, CORACLE_HOME: home.dir, CORACLE_RELEASE: "" },
     });
     this.#child = child;
     const ended = (): void => {

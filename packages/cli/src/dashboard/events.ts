@@ -18,6 +18,9 @@ type Times = Pick<Event, "lastTimestamp" | "eventTime" | "metadata" | "series">;
 export const timeOf = ({ series, lastTimestamp, eventTime, metadata }: Times): string =>
   String(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? "");
 
+/** What controllers append: an ordinal, or hashes without vowels. So `kvstore-2-0` is no pod of `kvstore`. */
+const GENERATED_SUFFIX = /^(-\d+|(-[^aeiou-]{5,10}){0,2})$/;
+
 /** Whether an event is about one of the pods or workloads. Pods that have gone count as well: their events explain why. */
 export const isAbout = (
   { involvedObject: { namespace, name = "" } = {} }: Event,
@@ -25,4 +28,4 @@ export const isAbout = (
   workloads: readonly Workload[],
 ): boolean =>
   pods.some((pod) => pod.namespace === namespace && pod.name === name) ||
-  workloads.some((each) => each.namespace === namespace && `${name}-`.startsWith(`${each.name}-`));
+  workloads.some((each) => each.namespace === namespace && name.startsWith(each.name) && GENERATED_SUFFIX.test(name.slice(each.name.length)));

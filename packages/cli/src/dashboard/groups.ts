@@ -6,11 +6,13 @@ import type { KubeClient } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
-import { byName, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
+import { byName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { knownFolders } from "../known-folders.ts";
 import { findSystem, systemNames } from "../systems.ts";
+import { titleOf } from "../installations/labels.ts";
+import { installationsIn, openInstallation } from "../find-deployment.ts";
 
 export interface Workload {
   readonly namespace: string;
@@ -24,6 +26,8 @@ export interface Group {
   /** Undefined for the other pods of a namespace. */
   readonly deployment?: SystemDeployment;
   readonly workloads: readonly Workload[];
+  /** The flags with which commands reach an installation of a chart. */
+  readonly scope?: { readonly namespace: string; readonly release: string };
 }
 
 /** All systems that this cluster could run. */
@@ -41,15 +45,35 @@ export async function folderGroups(kube: KubeClient, home: Home): Promise<readon
   return groups.flatMap((group) => (group?.deployment?.system.service ? group : []));
 }
 
+/** The `builtIn` groups, and one for each installation of a chart, which replaces a built-in one that has its pods. */
+export async function withChartGroups(builtIn: readonly Group[]): Promise<readonly Group[]> {
+  const groups = builtIn.map(async (plain) => {
+    const planned = plain.deployment as SystemDeployment;
+    const found = await installationsIn(planned, "*");
+    const opened = found.filter(({ isUp, isLabelled }) => isUp && isLabelled).map((each) => openInstallation(planned, each, found));
+    const charts = (await Promise.all(opened)).map((deployment): Group => {
+      const [namespace, release] = [namespaceOf(deployment), deployment.installation];
+      const group = { ...plain, deployment, workloads: workloadsOf(deployment) };
+      if (release === plain.id && namespace === namespaceOf(planned)) return group;
+      const title = `${titleOf(deployment.system)} in ${namespace}`;
+      return { ...group, id: `${plain.id}/${namespace}/${release}`, title, scope: { namespace, release } };
+    });
+    return charts.some(({ id }) => id === plain.id) ? charts : [plain, ...charts];
+  });
+  return (await Promise.all(groups)).flat();
+}
+
+const workloadsOf = (deployment: SystemDeployment): Workload[] =>
+  ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet").map(({ object, namespace }) => ({
+    namespace,
+    name: object.metadata.name,
+    selector: (object as StatefulSet).spec?.selector ?? {},
+  }));
+
 async function groupOf(kube: KubeClient, name: string): Promise<Group | undefined> {
   try {
     const deployment = await planDeployment(kube, await findSystem(name));
-    const workloads = ofKind(deployment, "StatefulSet", "Deployment", "DaemonSet").map(({ object, namespace }) => ({
-      namespace,
-      name: object.metadata.name,
-      selector: (object as StatefulSet).spec?.selector ?? {},
-    }));
-    return { id: name, title: basename(name), deployment, workloads };
+    return { id: name, title: basename(name), deployment, workloads: workloadsOf(deployment) };
   } catch (error) {
     // The cluster does not have a kind that the system needs, or the files of a folder are wrong.
     if (error instanceof CliError) return undefined;

@@ -3,12 +3,13 @@ import { readdir, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import type { BackupContext, Loss, SaveOptions } from "@coracle/backup";
 import { syncPath } from "@coracle/base/files";
-import { backupModuleOf } from "../backup-context.ts";
-import type { SystemDeployment } from "../deployment.ts";
+import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
+import { refOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, contextFlag, coracleCommand, quoted, targetFlags } from "../hints.ts";
 import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
+import { titleOf } from "../installations/labels.ts";
 
 export interface Kept {
   readonly kind: "data" | "keys" | "volumes" | "cluster";
@@ -74,7 +75,7 @@ async function keepKeys(
   const { system } = deployment;
   const saveKeys = (await backupModuleOf(system))?.saveKeys;
   if (!saveKeys) throw new CliError("its backup module has no saveKeys");
-  const folder = await createKeptFolder(home, `${basename(system.folder ?? system.name)}-keys-${context.namespace}`);
+  const folder = await createKeptFolder(home, `${basename(system.folder ?? system.installation ?? system.name)}-keys-${context.namespace}`);
   try {
     const { text } = await withStatefulSets(deployment, () =>
       saveKeys(context, { folder, contextFlag: contextFlag(kubeContext) }),
@@ -90,10 +91,11 @@ async function keepKeys(
 
 async function keepData(
   clusterRef: ClusterRef,
-  { system }: SystemDeployment,
+  deployment: SystemDeployment,
   context: BackupContext,
   options: Omit<SaveOptions, "parent">,
 ): Promise<Kept> {
+  const { system } = deployment;
   const module = await backupModuleOf(system);
   if (!module) throw new CliError("it has no backup module");
   const parent = await openKeptDir(clusterRef.home);
@@ -101,12 +103,13 @@ async function keepData(
   if (!("folder" in saved) || typeof saved.folder !== "string")
     return { kind: "data", folder: parent, text: saved.text };
   const folder = resolve(parent, saved.folder);
-  const flags = targetFlags(system.folder === undefined ? { ...clusterRef, namespace: context.namespace } : clusterRef);
+  await recordOrigin(parent, saved, await originOf(clusterRef, system, context.namespace));
+  const flags = targetFlags(refOf(clusterRef, deployment));
   const restore = `${coracleCommand(clusterRef.home)} restore ${quoted(system.name)}${flags} --from ${quoted(folder)}`;
   return {
     kind: "data",
     folder,
     ...("missing" in saved && Array.isArray(saved.missing) && saved.missing.length > 0 && { isIncomplete: true }),
-    text: `The former data is saved. To bring it back while ${system.name} is up: ${restore}`,
+    text: `The former data is saved. To bring it back while ${titleOf(system)} is up: ${restore}`,
   };
 }

@@ -68,7 +68,9 @@ function listOf(stored: readonly DeployedObject[]): string {
   const namespaces = [...new Set(stored.map(({ namespace }) => namespace))];
   const objects = stored.map(({ object, namespace }) => {
     const { metadata, status: _, ...content } = object as PersistentVolumeClaim;
-    return { ...content, metadata: { name: metadata?.name, namespace, labels: metadata?.labels } };
+    // Without these, Helm would refuse to install the release again.
+    const ownership = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.includes("helm.sh/"));
+    return { ...content, metadata: { name: metadata?.name, namespace, labels: metadata?.labels, annotations: Object.fromEntries(ownership) } };
   });
   const items = [...namespaces.map((name) => ({ kind: "Namespace", metadata: { name } })), ...objects];
   return JSON.stringify({

@@ -5,10 +5,12 @@ import type { Manifest } from "../manifests.ts";
 import { isInstalledIn } from "./installed.ts";
 import type { Move } from "./move.ts";
 
-/** A client that knows which namespace the user has named. */
+/** A client that knows which namespace and installation the user has named. */
 export interface ScopedClient extends KubeClient {
   /** From `--namespace`. */
   readonly flagNamespace?: string | undefined;
+  /** From `--release`. */
+  readonly flagRelease?: string | undefined;
   /** From the kubeconfig, if the context has one. */
   readonly contextNamespace?: string | undefined;
 }
@@ -20,7 +22,7 @@ interface System {
 }
 
 /** minikube and others write `default` into their contexts, so that does not tell what the user wants. */
-const isDeliberate = (namespace: string | undefined): namespace is string =>
+export const isDeliberate = (namespace: string | undefined): namespace is string =>
   namespace !== undefined && namespace !== "default";
 
 /** Undefined if the manifests stay as they are. */

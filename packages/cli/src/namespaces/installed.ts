@@ -1,5 +1,5 @@
 /** Recognizes an installation of some manifests in a cluster. */
-import { type KubeClient, nameOf, resources } from "@coracle/kube";
+import { type KubeClient, type KubeObject, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Manifest } from "../manifests.ts";
 import { ignoring } from "../objects.ts";
@@ -12,17 +12,17 @@ const setsOf = (objects: readonly Manifest[]) => objects.filter(({ kind }) => ki
 /** Numbered StatefulSets, such as mezo's validators, come and go. */
 export const isNumbered = (name: string): boolean => NUMBER.test(name);
 
-/** The StatefulSets of these manifests in a namespace, or with `*` in all. None if the user may not list them. */
-export async function statefulSetsIn(
-  kube: KubeClient,
-  objects: readonly Manifest[],
-  namespace: string,
-): Promise<StatefulSet[]> {
-  const found = await kube.list(resources.statefulSets, { namespace }).catch(ignoring("forbidden"));
-  return (found?.items ?? []).filter((set) =>
-    setsOf(objects).some((own) => namePatternOf(own) === namePatternOf(set) && appOf(own) === appOf(set)),
-  );
-}
+export const isStatefulSetOf = (objects: readonly Manifest[], set: StatefulSet): boolean =>
+  setsOf(objects).some((own) => namePatternOf(own) === namePatternOf(set) && appOf(own) === appOf(set));
+
+/** Whether a shard or a validator has made the PVC. Its StatefulSet may be gone, but has left its label `app`. */
+export const isClaimOfNumberedSet = (objects: readonly Manifest[], claim: KubeObject): boolean =>
+  setsOf(objects).some((set) => {
+    const stem = isNumbered(nameOf(set)) && nameOf(set) !== appOf(set) ? nameOf(set).replace(NUMBER, "") : `${nameOf(set)}-shard`;
+    const [, prefix] = /^(.*)-\d+-\d+$/.exec(nameOf(claim)) ?? [];
+    const isNamedSo = set.spec?.volumeClaimTemplates?.some((template) => prefix === `${nameOf(template)}-${stem}`);
+    return isNamedSo && claim.metadata?.labels?.app === appOf(set);
+  });
 
 /** Whether one of these StatefulSets makes a PVC of that name. */
 export const isClaimOf = (objects: readonly Manifest[], claim: string): boolean =>
@@ -39,7 +39,8 @@ export async function isInstalledIn(
   objects: readonly Manifest[],
   namespace: string,
 ): Promise<boolean> {
-  if ((await statefulSetsIn(kube, objects, namespace)).length > 0) return true;
+  const sets = await kube.list(resources.statefulSets, { namespace }).catch(ignoring("forbidden"));
+  if (sets?.items.some((set) => isStatefulSetOf(objects, set))) return true;
   const claims = await kube.list(resources.persistentVolumeClaims, { namespace }).catch(ignoring("forbidden"));
   return claims?.items.some((claim) => isClaimOf(objects, nameOf(claim))) ?? false;
 }

@@ -4,7 +4,6 @@ import { rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { BackupContext, Loss } from "@coracle/backup";
 import { renameDurably } from "@coracle/base/files";
-import { nameOf, resources } from "@coracle/kube";
 import { backupContextOf } from "../backup-context.ts";
 import { connectEmbedded } from "../connect.ts";
 import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
@@ -16,8 +15,8 @@ import type { Home } from "../home.ts";
 import { findLosses } from "../losses/find.ts";
 import { type KeepOptions, type Kept, keepCopies } from "../losses/keep.ts";
 import { createKeptFolder } from "../losses/kept-folder.ts";
-import { readManifests } from "../manifests.ts";
-import { isClaimOf } from "../namespaces/installed.ts";
+import { titleOf } from "../installations/labels.ts";
+import { installationsIn, openInstallation } from "../find-deployment.ts";
 import { findSystem, systemNames } from "../systems.ts";
 
 /** The user's settings stay. Resolves with the copies that were kept. */
@@ -66,24 +65,22 @@ async function keepAllKeys(home: Home): Promise<Kept[]> {
 export async function clusterLosses(home: Home): Promise<Loss[]> {
   if (!(await runningDaemon(home))) return [];
   return forEachInstallation(home, async ({ system }, { namespace }, losses) =>
-    losses.map((loss) => ({ ...loss, text: `${system.name} in namespace ${namespace}: ${loss.text}` })),
+    losses.map((loss) => ({ ...loss, text: `${titleOf(system)} in namespace ${namespace}: ${loss.text}` })),
   );
 }
 
-/** Finds the built-in systems by their PVCs, and so also those that are down. */
+/** Visits the installations of the built-in systems, also those that are down. */
 async function forEachInstallation<T>(
   home: Home,
   visit: (deployment: SystemDeployment, context: BackupContext, losses: readonly Loss[]) => Promise<readonly T[]>,
 ): Promise<T[]> {
   using kube = await connectEmbedded(home);
-  const claims = (await kube.list(resources.persistentVolumeClaims, { namespace: "*" })).items;
   const results: T[] = [];
   for (const name of await systemNames()) {
-    const system = await findSystem(name);
-    const manifests = await readManifests(system.manifests);
-    const own = claims.filter((claim) => isClaimOf(manifests, nameOf(claim)));
-    for (const namespace of new Set(own.map(({ metadata }) => metadata?.namespace))) {
-      const deployment = await planDeployment(kube, system, [], namespace);
+    const planned = await planDeployment(kube, await findSystem(name));
+    const found = await installationsIn(planned, "*");
+    for (const each of found) {
+      const deployment = await openInstallation(planned, each, found, { keepsPlanned: true });
       const context = await backupContextOf({ home, context: undefined }, deployment);
       results.push(...(await visit(deployment, context, await findLosses(deployment, context, { kind: "delete" }))));
     }

@@ -1,11 +1,11 @@
 /** Lists what a namespace holds, and tells a system's own objects from those of others. */
 import { type KubeClient, nameOf, type Resource, resource, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { Role } from "kubernetes-types/rbac/v1.js";
-import { type DeployedObject, itemName, objectsOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { isOfNeighbour } from "../installations/labels.ts";
+import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment.ts";
 import { podSpecOf } from "../doctor/pod-spec.ts";
 import type { Manifest } from "../manifests.ts";
-import { isClaimOf } from "../namespaces/installed.ts";
+import { isClaimOf, isClaimOfNumberedSet } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 
 /** The kinds that run something or hold data. A namespace in which others have one of these is not deleted. */
@@ -49,28 +49,32 @@ export function isOccupant(deployment: SystemDeployment, { object }: DeployedObj
     ({ kind, name }) =>
       kind in OCCUPYING || objectsOf(deployment).some((own) => own.kind === kind && nameOf(own) === name),
   );
+  // A release that was uninstalled may have left nothing but its keys.
+  if (object.kind === "Secret") return deployment.system.bin !== undefined && isOfNeighbour(deployment.system, object);
   return object.kind in OCCUPYING && !isPart && status?.phase !== "Succeeded" && !metadata?.deletionTimestamp;
 }
 
-/** What the manifests name, the PVCs of their StatefulSets, and the pods that backups and restores have left. */
-export function isOwn(deployment: SystemDeployment, item: DeployedObject): boolean {
-  const { system, items } = deployment;
-  const { object, namespace } = item;
-  if (items.some((own) => isSame(own, item))) return true;
-  if (isClaim(item))
-    return isClaimOf(
-      items.filter((own) => own.namespace === namespace).map((own) => own.object),
-      nameOf(object),
-    );
-  const app = (object as Pod).metadata?.labels?.app;
-  return ["Pod", "Job"].includes(object.kind) && ["backup", "restore"].some((task) => app === `${system.name}-${task}`);
-}
-
-/** The Leases that its Roles name, and the Secrets and ConfigMaps that its pods use, as `kind/name`. */
-export function stateOf(deployment: SystemDeployment): string[] {
-  const rules = ofKind(deployment, "Role").flatMap(({ object }) => (object as Role).rules ?? []);
-  const leases = rules.flatMap((rule) => (rule.resources?.includes("leases") ? (rule.resourceNames ?? []) : []));
-  return [...leases.map((name) => `lease/${name}`), ...deployment.items.flatMap(usedBy)];
+/** What is `listed`, the PVCs of the StatefulSets, and the pods that backups and restores have left. */
+export function ownAmong(
+  deployment: SystemDeployment,
+  listed: readonly DeployedObject[],
+  found: readonly DeployedObject[],
+): DeployedObject[] {
+  const { system, installation, isLabelled, items } = deployment;
+  const isListed = (item: DeployedObject): boolean => listed.some((own) => isSame(own, item));
+  const unlisted = found.filter((item) => !isListed(item)).map(({ object }) => object);
+  return found.filter((item) => {
+    const { object, namespace } = item;
+    if (isListed(item)) return true;
+    if (system.bin !== undefined && isOfNeighbour(system, object)) return false;
+    const app = (object as Pod).metadata?.labels?.app;
+    if (["Pod", "Job"].includes(object.kind)) return [`${installation}-backup`, `${installation}-restore`].includes(app ?? "");
+    // Somebody else's StatefulSet may have taken the name of one that was uninstalled.
+    if (!isClaim(item) || isClaimOf(unlisted, nameOf(object))) return false;
+    const own = items.filter((each) => each.namespace === namespace).map((each) => each.object);
+    if (system.installation !== undefined && !`${app}-`.startsWith(`${installation}-`)) return false;
+    return isClaimOf(own, nameOf(object)) || ((isLabelled || system.shards) && isClaimOfNumberedSet(own, object));
+  });
 }
 
 /** The Secrets, ConfigMaps and PVCs that the pods of a workload use, as `kind/name`. */

@@ -3,14 +3,15 @@ import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { destinationClaimOf } from "../backups/agent.ts";
 import { FOLDER_LABEL } from "../backups/agent-objects.ts";
-import { agentName } from "../backups/settings.ts";
-import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, leasesOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { readManifests } from "../manifests.ts";
 import { isCreatedByUp } from "../namespaces/create.ts";
 import { isClaimOf } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 import { inApplyOrder } from "../order.ts";
-import { inventoryOf, isClaim, isOccupant, isOwn, isSame, stateOf, usedBy } from "./inventory.ts";
+import { inventoryOf, isClaim, isOccupant, isSame, ownAmong, usedBy } from "./inventory.ts";
+import { agentName, isOfNeighbour } from "../installations/labels.ts";
+import { listedObjects } from "./listed.ts";
 
 export interface RemovalPlan {
   /** In the order of their deletion: workloads first. They need not all exist. */
@@ -44,29 +45,29 @@ export async function planRemoval(deployment: SystemDeployment, deletesData: boo
 }
 
 /** Kubernetes itself deletes the PVCs of a StatefulSet whose retention policy says so. */
-async function planWithoutData({ kube, items }: SystemDeployment, namespace: string): Promise<RemovalPlan> {
-  const toDelete = items.filter((item) => item.namespace === namespace);
+async function planWithoutData(deployment: SystemDeployment, namespace: string): Promise<RemovalPlan> {
+  const toDelete = await listedObjects(deployment, namespace);
   const sets = toDelete
     .map(({ object }) => object)
     .filter((object) => (object as StatefulSet).spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete");
-  const found = sets.length === 0 ? [] : (await inventoryOf(kube, namespace)).items;
+  const found = sets.length === 0 ? [] : (await inventoryOf(deployment.kube, namespace)).items;
   return { toDelete, stored: found.filter((item) => isClaim(item) && isClaimOf(sets, nameOf(item.object))), notes: [] };
 }
 
 async function planWithData(deployment: SystemDeployment, namespace: string): Promise<RemovalPlan> {
-  const { kube, items } = deployment;
+  const { kube, system } = deployment;
   const inventory = await inventoryOf(kube, namespace);
   const destination = await destinationClaimOf(deployment).catch(ignoring("forbidden"));
   const isDestination = (item: DeployedObject): boolean => isClaim(item) && nameOf(item.object) === destination;
   const found = inventory.items.filter((item) => !isOfAgent(deployment, item));
-  const own = found.filter((item) => isOwn(deployment, item) && !isDestination(item));
+  const listed = (await listedObjects(deployment, namespace)).filter((item) => !isDestination(item));
+  const own = ownAmong(deployment, listed, found).filter((item) => !isDestination(item));
   const others = found.filter((item) => !own.includes(item) && isOccupant(deployment, item));
   const state = await unlistedState(deployment, others);
-  const existing = found.filter((item) => own.includes(item) || state.includes(itemName(item)));
-  const listed = items.filter((item) => item.namespace === namespace && !isDestination(item));
+  const existing = found.filter((item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)));
   const toDelete = [...listed, ...existing.filter((item) => !listed.some((each) => isSame(each, item)))];
   const stored = existing.filter(({ object }) => STORED_KINDS.has(object.kind));
-  if (!(await ownsNamespace(deployment, namespace))) return { toDelete, stored, notes: [] };
+  if (deployment.isLabelled || !(await ownsNamespace(deployment, namespace))) return { toDelete, stored, notes: [] };
   if (others.length > 0 || !inventory.isComplete) {
     const reason = others.length > 0 ? `it also holds ${namesText(others)}` : "you may not list all that it holds";
     return { toDelete, stored, notes: [`The namespace ${namespace} stays, because ${reason}.`] };
@@ -81,9 +82,9 @@ async function planWithData(deployment: SystemDeployment, namespace: string): Pr
 }
 
 /** `removeAgent` deletes these. */
-const isOfAgent = ({ system }: SystemDeployment, { object }: DeployedObject): boolean =>
+const isOfAgent = ({ system, installation }: SystemDeployment, { object }: DeployedObject): boolean =>
   object.kind === "PersistentVolumeClaim"
-    ? (object as StatefulSet).metadata?.labels?.[FOLDER_LABEL] === system.name
+    ? (object as StatefulSet).metadata?.labels?.[FOLDER_LABEL] === installation
     : system.backupAgent !== undefined && nameOf(object) === agentName(system);
 
 const ownsNamespace = async (deployment: SystemDeployment, name: string): Promise<boolean> =>
@@ -96,9 +97,11 @@ const ownsNamespace = async (deployment: SystemDeployment, name: string): Promis
  */
 async function unlistedState(deployment: SystemDeployment, others: readonly DeployedObject[]): Promise<string[]> {
   const { folder, manifests } = deployment.system;
+  const leases = leasesOf(deployment).map((name) => `lease/${name}`);
+  if (deployment.isLabelled) return leases;
   if (folder !== undefined || !(await readManifests(manifests)).some(({ kind }) => kind === "Namespace")) return [];
   const needed = new Set(others.flatMap(usedBy));
-  return stateOf(deployment).filter((name) => !needed.has(name) && !name.startsWith("persistentvolumeclaim/"));
+  return [...leases, ...deployment.items.flatMap(usedBy)].filter((name) => !needed.has(name) && !name.startsWith("persistentvolumeclaim/"));
 }
 
 /** All installations of the same manifests share these, except for the ClusterRoleBindings. */

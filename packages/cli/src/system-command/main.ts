@@ -5,15 +5,17 @@
  */
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
-import { connectEmbedded } from "../connect.ts";
+import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
 import type { ScopedClient } from "../namespaces/choose.ts";
-import { shellNamespace } from "../options.ts";
+import { shellNamespace, shellRelease } from "../options.ts";
 import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
 import { fillAddresses, variablesOf } from "./variables.ts";
+import { resources, SYSTEM_LABEL } from "@coracle/kube";
+import { secretReader } from "../installations/secrets.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;
@@ -47,13 +49,17 @@ async function runClientAgainstCluster(system: System, rule: ShellRule): Promise
  * Sets the variables for the command, or runs the command in a pod and returns "done". Otherwise returns the problem,
  * or undefined if there is none.
  */
-async function prepareCommand(system: System, rule: ShellRule, command: string): Promise<string | undefined> {
+async function prepareCommand(system: System, plainRule: ShellRule, command: string): Promise<string | undefined> {
   const home = coracleHome();
-  const kube = await connectEmbedded(home, shellNamespace()).catch((error: Error) => error);
-  if (kube instanceof Error) return blockDefaultAddresses(rule, kube.message);
+  const clusterRef = { home, context: undefined, namespace: shellNamespace(), release: shellRelease() };
+  const kube = await connect(clusterRef).catch((error: Error) => error);
+  if (kube instanceof Error) return blockDefaultAddresses(plainRule, kube.message);
   const noPodText = `No pod of ${name} serves on this shell's cluster (${home.dir}) now. See: coracle status ${name}`;
   try {
-    const namespace = kube.flagNamespace ?? (await contextNamespaceOf(kube, system)) ?? rule.namespace;
+    const found = await locate(kube, system, plainRule).catch((error: Error) => error);
+    if (found instanceof Error)
+      return blockDefaultAddresses(plainRule, `${found.message}\nThis shell takes such flags from coracle env.`);
+    const { rule, namespace, secretMounts } = found;
     if ("selector" in rule) {
       const code = await runInPod(home, kube, namespace, rule, [command, ...words]);
       if (code === undefined) throw new CliError(noPodText);
@@ -65,7 +71,7 @@ async function prepareCommand(system: System, rule: ShellRule, command: string):
         ...((await variablesOf(kube, namespace, other)) ?? unreachableAddresses(other.variables)),
         ...process.env,
       });
-    const variables = await variablesOf(kube, namespace, rule);
+    const variables = await variablesOf(kube, namespace, rule, secretReader(kube, namespace, secretMounts));
     if (variables === undefined) return blockDefaultAddresses(rule, noPodText);
     Object.assign(process.env, { ...variables, ...process.env });
     return undefined;
@@ -74,11 +80,15 @@ async function prepareCommand(system: System, rule: ShellRule, command: string):
   }
 }
 
-/** Reading the manifests takes time, so it is done only if the context names a namespace. */
-async function contextNamespaceOf(kube: ScopedClient, system: System): Promise<string | undefined> {
-  if (kube.contextNamespace === undefined) return undefined;
+/** Reading the manifests takes time, so it is done only if the system may be elsewhere, or have other names. */
+async function locate(kube: ScopedClient, system: System, rule: ShellRule) {
+  const selection = { namespace: kube.flagNamespace ?? "*", labelSelector: `${SYSTEM_LABEL}=${system.name}` };
+  const isPlain = !kube.flagRelease && (await kube.list(resources.statefulSets, selection)).items.length === 0;
+  if (isPlain && !kube.contextNamespace) return { rule, namespace: kube.flagNamespace ?? rule.namespace };
   const { namespaceOf, planDeployment } = await import("../deployment.ts");
-  return namespaceOf(await planDeployment(kube, system));
+  const find = isPlain ? planDeployment : (await import("../find-deployment.ts")).findDeployment;
+  const found = await find(kube, system);
+  return { rule: found.system.shell ?? rule, namespace: namespaceOf(found), secretMounts: found.secretMounts };
 }
 
 function blockDefaultAddresses(rule: ByAddress | InPod, problem: string): string {

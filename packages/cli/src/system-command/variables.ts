@@ -2,7 +2,7 @@
 
 import { type KubeClient, resources } from "@coracle/kube";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
-import { ignoring } from "../objects.ts";
+import { secretReader } from "../installations/secrets.ts";
 import type { ByAddress } from "../shell-rule.ts";
 
 interface Address {
@@ -18,15 +18,15 @@ export async function variablesOf(
   kube: KubeClient,
   namespace: string,
   rule: ByAddress,
+  readSecret = secretReader(kube, namespace),
 ): Promise<Record<string, string> | undefined> {
   const labelSelector = `kubernetes.io/service-name=${rule.service}`;
   const { items } = await kube.list(resources.endpointSlices, { namespace, labelSelector });
   const addresses = items.flatMap(readyAddresses);
   if (addresses.length === 0) return undefined;
   const found = Object.entries(rule.secrets ?? {}).map(async ([variable, { name, key }]) => {
-    const secret = await kube.get(resources.secrets, name, { namespace }).catch(ignoring("not-found"));
-    const value = secret?.data?.[key];
-    return value === undefined ? [] : [[variable, Buffer.from(value, "base64").toString("utf8")] as const];
+    const value = await readSecret(name, key);
+    return value === undefined ? [] : [[variable, value] as const];
   });
   return { ...fillAddresses(rule.variables, addresses), ...Object.fromEntries((await Promise.all(found)).flat()) };
 }

@@ -1,0 +1,16 @@
+/** Tells from an object's labels and annotations which tool keeps it as it is. Pure. */
+import type { KubeObject } from "@coracle/kube";
+
+export const helmReleaseOf = ({ metadata }: KubeObject): string | undefined =>
+  metadata?.annotations?.["meta.helm.sh/release-name"] ?? metadata?.labels?.["app.kubernetes.io/instance"];
+
+/** As words for a sentence. Undefined if the object is the user's own, or that of `coracle up`. */
+export function managerOf({ metadata }: KubeObject): string | undefined {
+  const marks = { ...metadata?.labels, ...metadata?.annotations };
+  const isArgo = metadata?.managedFields?.some(({ manager }) => manager?.startsWith("argocd"));
+  if (isArgo || marks["argocd.argoproj.io/tracking-id"] || marks["argocd.argoproj.io/instance"]) return "Argo CD";
+  if (marks["kustomize.toolkit.fluxcd.io/name"] || marks["helm.toolkit.fluxcd.io/name"]) return "Flux";
+  const release = marks["meta.helm.sh/release-name"];
+  if (release) return `the Helm release ${release}`;
+  return marks["app.kubernetes.io/managed-by"] === "Helm" ? "a rendered Helm chart" : undefined;
+}

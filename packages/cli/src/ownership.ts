@@ -1,0 +1,55 @@
+/** Keeps commands from overwriting what a chart or a Git repository describes, and from deleting others' objects. */
+import type { KubeObject } from "@coracle/kube";
+import { type DeployedObject, getCurrent, itemName, namespaceOf, type SystemDeployment } from "./deployment.ts";
+import { usageError } from "./errors.ts";
+import { installationOf, isLabelledFor, isOfNeighbour, titleOf } from "./installations/labels.ts";
+import { managerOf } from "./installations/manager.ts";
+import { ignoring } from "./objects.ts";
+
+/** Others may well provide these, and they outlast an uninstalled release. */
+const PROVIDED_KINDS = new Set(["Namespace", "Secret", "PersistentVolumeClaim"]);
+
+async function existingObjects(deployment: SystemDeployment) {
+  const found = deployment.items.map(async (item) => {
+    const current = await getCurrent<KubeObject>(deployment, item).catch(ignoring("not-found", "forbidden"));
+    if (!current) return [];
+    return { item, current, manager: PROVIDED_KINDS.has(item.object.kind) ? undefined : managerOf(current) };
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Who else applies the objects of a built-in system. */
+export const findManager = async (deployment: SystemDeployment): Promise<string | undefined> =>
+  deployment.system.bin && (await existingObjects(deployment)).find(({ manager }) => manager)?.manager;
+
+export async function refuseOverwrite(deployment: SystemDeployment, isForced: boolean): Promise<void> {
+  const { system } = deployment;
+  if (system.bin === undefined) return;
+  const existing = await existingObjects(deployment);
+  const manager = existing.find((each) => each.manager)?.manager;
+  const problem = `${titleOf(system)} in namespace ${namespaceOf(deployment)} is managed by ${manager ?? "a Helm chart"}, whose settings coracle up does not know. Nothing was changed.`;
+  const advice = "Change it or bring it back as it was installed: with helm upgrade --install, or in Git.";
+  if (system.installation !== undefined)
+    throw usageError(`${problem}\n${advice} For another ${system.name} beside it, use --release ${system.name}`);
+  const taken = existing.find(({ current }) => isOfNeighbour(system, current));
+  if (taken)
+    throw usageError(
+      `${itemName(taken.item)} belongs to the installation ${installationOf(taken.current)}. Nothing was changed. Choose another --namespace.`,
+    );
+  if ((manager || deployment.isLabelled) && !isForced)
+    throw usageError(`${problem}\n${advice} To apply the plain manifests over it, add --force`);
+}
+
+/** A name does not prove whose an object is. Of a chart, only what has its labels is kept, and so no user's Secret. */
+export async function withoutOthers(
+  deployment: SystemDeployment,
+  items: readonly DeployedObject[],
+): Promise<readonly DeployedObject[]> {
+  const { system, isLabelled } = deployment;
+  if (system.bin === undefined) return items;
+  const checked = items.map(async (item) => {
+    const current = (await getCurrent<KubeObject>(deployment, item).catch(ignoring("not-found", "forbidden"))) ?? {};
+    return (isLabelled ? isLabelledFor(system, current) : !isOfNeighbour(system, current)) ? item : [];
+  });
+  return (await Promise.all(checked)).flat();
+}
