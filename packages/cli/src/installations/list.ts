@@ -4,7 +4,7 @@ import type { Manifest } from "../manifests.ts";
 import { isClaimOf, isStatefulSetOf } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 import { installationOf } from "./labels.ts";
-import { helmReleaseOf } from "./manager.ts";
+import { helmReleaseOf, managerOf } from "./manager.ts";
 
 export interface FoundInstallation {
   readonly name: string;
@@ -38,7 +38,8 @@ export async function listInstallations(
     name: installationOf(object) ?? system,
     namespace: object.metadata?.namespace ?? "",
     helmRelease: helmReleaseOf(object),
-    isLabelled: isLabelled(object),
+    // Pods of the plain manifests may label the Secrets that they generate.
+    isLabelled: isLabelled(object) && (installationOf(object) !== system || managerOf(object) !== undefined),
   });
   const ownSets = sets.filter((set) => (installationOf(set) ? isLabelled(set) : isStatefulSetOf(manifests, set)));
   const plainClaims = claims.filter((claim) => !installationOf(claim) && isClaimOf(manifests, nameOf(claim)));

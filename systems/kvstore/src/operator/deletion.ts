@@ -1,18 +1,17 @@
 /** What is lost if PVCs of a kvstore are deleted. */
 import type { BackupContext, Loss } from "@coracle/backup";
 import { ifFound, resources } from "@coracle/kube";
-import { findShards, readyPods, type ShardPods } from "./store-pods.ts";
-
-const BACKUP_CLAIM = "backup-pvc";
+import { findShards, ownName, readyPods, type ShardPods } from "./store-pods.ts";
 
 export async function lossesOfDeletingAll(context: BackupContext): Promise<readonly Loss[]> {
   const { kube, namespace } = context;
   const claims = (await findShards(context)).flatMap(({ claimOwners }) => claimOwners).length;
-  const backups = await kube.get(resources.persistentVolumeClaims, BACKUP_CLAIM, { namespace }).catch(ifFound);
+  const backupClaim = ownName(context, "backup-pvc");
+  const backups = await kube.get(resources.persistentVolumeClaims, backupClaim, { namespace }).catch(ifFound);
   const texts = [
-    ...(claims > 0 ? [`All keys of kvstore are deleted, with its members' ${claims} PVCs.`] : []),
+    ...(claims > 0 ? [`All keys of ${ownName(context, "kvstore")} are deleted, with its members' ${claims} PVCs.`] : []),
     ...(backups?.status?.phase === "Bound"
-      ? [`The PVC ${BACKUP_CLAIM}, which has the nightly backups, is deleted too.`]
+      ? [`The PVC ${backupClaim}, which has the nightly backups, is deleted too.`]
       : []),
   ];
   return texts.map((text) => ({ kind: "data", text }));

@@ -4,12 +4,12 @@
  */
 import { joinHostPort } from "@coracle/base/address";
 import { withTimeout } from "@coracle/base/async";
-import { connectKube, isInCluster, isPodReady, type KubeClient, resources, servesTls } from "@coracle/kube";
+import { connectKube, INSTALLATION_VARIABLE, isInCluster, isPodReady, type KubeClient, resources, servesTls } from "@coracle/kube";
 import { readCa, type Target } from "../cli/client.ts";
 import { passwordOf, Session } from "../cli/session.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 
-export const MEMBER_SELECTOR = "app=whitewater";
+export const memberSelector = (installation: string | undefined): string => `app=${installation || "whitewater"}`;
 const PORT = 8090;
 /** Short, because the archive falls behind while it waits for a dead member. */
 const TIMEOUT_MS = 2000;
@@ -93,7 +93,8 @@ export class Members implements Disposable {
     if (!isInCluster(env) || !env.NAMESPACE)
       throw new WhitewaterError("config", "Name the members in WHITEWATER_ENDPOINTS or, in a pod, set NAMESPACE.");
     this.#kube ??= await connectKube({ env });
-    const selection = { namespace: env.NAMESPACE, labelSelector: env.LABEL_SELECTOR ?? MEMBER_SELECTOR, signal };
+    const labelSelector = env.LABEL_SELECTOR ?? memberSelector(env[INSTALLATION_VARIABLE]);
+    const selection = { namespace: env.NAMESPACE, labelSelector, signal };
     const { items } = await this.#kube.list(resources.pods, selection);
     return items
       .toSorted((a, b) => Number(isPodReady(b)) - Number(isPodReady(a)))

@@ -1,7 +1,7 @@
 /** The members' pods, as an operator's machine reaches them through the Kubernetes API server. */
 import { type BackupContext, isBackupError, readOutput, waitFor } from "@coracle/backup";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
-import { MEMBER_SELECTOR } from "../archive/members.ts";
+import { memberSelector } from "../archive/members.ts";
 import type { ClusterAnswer } from "../cli/text.ts";
 import { WhitewaterError } from "../errors.ts";
 
@@ -11,8 +11,8 @@ export interface MemberPod {
   readonly isReady: boolean;
 }
 
-export async function memberPods({ kube, namespace }: BackupContext): Promise<MemberPod[]> {
-  const { items } = await kube.list(resources.pods, { namespace, labelSelector: MEMBER_SELECTOR });
+export async function memberPods({ kube, namespace, installation }: BackupContext): Promise<MemberPod[]> {
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: memberSelector(installation) });
   return items.map((pod) => ({
     name: nameOf(pod),
     container: "whitewater",
