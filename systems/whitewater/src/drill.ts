@@ -86,8 +86,10 @@ async function readCredentials(access: Access): Promise<Credentials> {
       if (isKubeError(error, "forbidden")) return undefined;
       throw error;
     });
-  const [user, password, ca] = await Promise.all(["user", "password", "ca.crt"].map(read));
-  if (user === undefined || password === undefined) return { ca };
+  const [ownUser, ownPassword, rootPassword, ca] = await Promise.all(["user", "password", "root-password", "ca.crt"].map(read));
+  // The chart mounts root's password beside the Secret's keys.
+  const [user, password] = ownUser === undefined ? ["root", rootPassword] : [ownUser, ownPassword];
+  if (password === undefined) return { ca };
   return { ca, session: new Session(user.trim(), async () => password.replace(/\r?\n$/, "")) };
 }
 

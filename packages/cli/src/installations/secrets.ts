@@ -4,12 +4,12 @@ import type { Volume } from "kubernetes-types/core/v1.js";
 
 export type SecretReader = (name: string, key: string) => Promise<string | undefined>;
 
-/** The keys of Secrets that may be behind a file of the volume. */
+/** The keys of Secrets that may be behind a file of the volume. Of projected Secrets, the last one wins. */
 function sourcesOf({ secret, projected }: Volume, file: string): { name: string; key: string }[] {
   const mounted = secret
     ? [{ ...secret, name: secret.secretName }]
     : (projected?.sources ?? []).flatMap((source) => source.secret ?? []);
-  return mounted.flatMap(({ name, items }) => {
+  return mounted.toReversed().flatMap(({ name, items }) => {
     const key = items?.length ? items.find(({ path }) => path === file)?.key : file;
     return name && key ? { name, key } : [];
   });
