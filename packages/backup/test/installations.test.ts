@@ -10,7 +10,8 @@ it("installations with one URL keep their backups apart, and can read each other
   const dir = await mkdtemp(join(tmpdir(), "installations-"));
   onTestFinished(() => rm(dir, { recursive: true }));
   const url = `file://${dir}`;
-  const open = (name?: string, from?: string) => destinationOf("shop", { BACKUP_URL: url, CORACLE_INSTALLATION: name }, from);
+  const open = (name?: string, from?: string) =>
+    destinationOf("shop", { BACKUP_URL: url, CORACLE_INSTALLATION: name }, from);
   const keys = async (name?: string, from?: string) =>
     (await collect((await open(name, from)).list("shop/", { after: "shop/a" }))).map(({ key }) => key);
   for (const name of ["shop", "cache"]) await (await open(name)).put(`shop/of-${name}/x`, Buffer.of(1));

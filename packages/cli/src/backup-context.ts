@@ -1,13 +1,14 @@
 /** Loads a system's `BackupModule`, and gives it access to the system's pods. */
+
+import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { BackupContext, BackupModule, BackupResult } from "@coracle/backup";
+import { replaceFile } from "@coracle/base/files";
 import { officialConfig } from "./connect.ts";
 import { installationAccess, namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { forwardPorts, pipeInPod } from "./pod-streams.ts";
 import type { System } from "./systems.ts";
-import { resolve } from "node:path";
-import { replaceFile } from "@coracle/base/files";
 
 export const backupModuleOf = async ({ backup }: System): Promise<BackupModule | undefined> =>
   backup === undefined ? undefined : ((await import(pathToFileURL(backup).href)) as BackupModule);

@@ -6,7 +6,12 @@
 import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Volume } from "kubernetes-types/core/v1.js";
+import type { Role } from "kubernetes-types/rbac/v1.js";
 import { definedResource } from "./definitions.ts";
+import type { ClusterRef } from "./hints.ts";
+import { isOfNeighbour } from "./installations/labels.ts";
+import type { FoundInstallation } from "./installations/list.ts";
+import { secretReader } from "./installations/secrets.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
 import { chooseMove, type ScopedClient } from "./namespaces/choose.ts";
 import { type Move, moveManifest } from "./namespaces/move.ts";
@@ -14,11 +19,6 @@ import { selectorText } from "./objects.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
 import type { System } from "./systems.ts";
-import type { Role } from "kubernetes-types/rbac/v1.js";
-import type { ClusterRef } from "./hints.ts";
-import { isOfNeighbour } from "./installations/labels.ts";
-import type { FoundInstallation } from "./installations/list.ts";
-import { secretReader } from "./installations/secrets.ts";
 
 export interface DeployedObject {
   readonly object: Manifest;
@@ -128,7 +128,9 @@ export async function podsOf(deployment: SystemDeployment): Promise<Pod[]> {
   ];
   const lists = await Promise.all(selections.map((selection) => deployment.kube.list(resources.pods, selection)));
   // The selector of a first shard also selects the pods of the others.
-  const pods = new Map(lists.flatMap(({ items }) => items.map((pod) => [`${pod.metadata?.namespace}/${nameOf(pod)}`, pod] as const)));
+  const pods = new Map(
+    lists.flatMap(({ items }) => items.map((pod) => [`${pod.metadata?.namespace}/${nameOf(pod)}`, pod] as const)),
+  );
   const { system } = deployment;
   return [...pods.values()].filter((pod) => system.bin === undefined || !isOfNeighbour(system, pod)).sort(byName);
 }

@@ -3,7 +3,14 @@
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { officialConfig } from "./connect.ts";
-import { type DeployedObject, getCurrent, installationAccess, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import {
+  type DeployedObject,
+  getCurrent,
+  installationAccess,
+  ofKind,
+  podsOf,
+  type SystemDeployment,
+} from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, targetFlags } from "./hints.ts";

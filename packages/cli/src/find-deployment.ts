@@ -44,7 +44,10 @@ export async function findExactly(planned: SystemDeployment, { needsOwnName = fa
   const release = kube.flagRelease;
   const chosen = await choose(planned, found);
   if (chosen.name !== (release ?? system.name) && (release === undefined || needsOwnName))
-    throw choiceError(`This command needs the installation's own name; that of the plain manifests is ${system.name}.`, found);
+    throw choiceError(
+      `This command needs the installation's own name; that of the plain manifests is ${system.name}.`,
+      found,
+    );
   return openInstallation(planned, chosen, found, { keepsPlanned: true });
 }
 
@@ -56,7 +59,9 @@ export async function findAllDeployments(kube: ScopedClient, system: System): Pr
   const isScoped = kube.flagNamespace !== undefined || isDeliberate(kube.contextNamespace);
   const anywhere = isScoped ? [] : await installationsIn(planned, "*");
   const found = anywhere.length > 0 ? anywhere : await search(planned);
-  const wanted = found.filter(({ isUp, name, helmRelease }) => isUp && [undefined, name, helmRelease].includes(release));
+  const wanted = found.filter(
+    ({ isUp, name, helmRelease }) => isUp && [undefined, name, helmRelease].includes(release),
+  );
   return Promise.all(wanted.map((each) => openInstallation(planned, each, found)));
 }
 
@@ -86,7 +91,9 @@ async function search(planned: SystemDeployment): Promise<readonly FoundInstalla
   const up = all.filter(({ isUp }) => isUp);
   const namespaces = [...new Set(matching(planned, up).map(({ namespace }) => namespace))];
   if (namespaces.length > 1 && !namespaces.includes(kube.namespace))
-    throw new CliError(`${system.name} runs in several namespaces: ${namespaces.join(", ")}. Choose one: --namespace NAME`);
+    throw new CliError(
+      `${system.name} runs in several namespaces: ${namespaces.join(", ")}. Choose one: --namespace NAME`,
+    );
   return all.filter(({ namespace }) => namespace === (namespaces.length > 1 ? kube.namespace : namespaces[0]));
 }
 
@@ -110,11 +117,14 @@ export async function openInstallation(
   { keepsPlanned = false } = {},
 ): Promise<SystemDeployment> {
   const { name, namespace, isUp, isLabelled = false } = chosen;
-  const plain = namespace === namespaceOf(planned) ? planned : await planDeployment(planned.kube, planned.system, [], namespace);
+  const plain =
+    namespace === namespaceOf(planned) ? planned : await planDeployment(planned.kube, planned.system, [], namespace);
   const system = namedSystem(plain.system, name);
   const items = plain.items.map((item) => ({ ...item, object: renameManifest(namingOf(system), item.object) }));
   const neighbours = all.filter((each) => each.namespace === namespace && each.name !== name);
   const named = { ...plain, system, items, installation: name, isLabelled, neighbours };
-  const running = isUp ? await (isLabelled ? withLabelledObjects(named) : withNumberedSets(named, keepsPlanned)) : named;
+  const running = isUp
+    ? await (isLabelled ? withLabelledObjects(named) : withNumberedSets(named, keepsPlanned))
+    : named;
   return { ...running, secretMounts: secretMountsOf(plain, running) };
 }

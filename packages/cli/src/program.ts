@@ -4,11 +4,11 @@ import { Command } from "commander";
 import { removeAbandonedScratch } from "./backups/scratch.ts";
 import { commands } from "./commands/commands.ts";
 import type { CommandDefinition, OptionValues } from "./commands/types.ts";
+import { usageError } from "./errors.ts";
+import { withTargetFlags } from "./hints.ts";
 import { coracleHome } from "./home.ts";
 import { namespaceOption, releaseOption, shellNamespace, shellRelease } from "./options.ts";
 import { createOutput } from "./output.ts";
-import { withTargetFlags } from "./hints.ts";
-import { usageError } from "./errors.ts";
 
 const groups: Readonly<Record<string, string>> = {
   cluster: "the embedded cluster",

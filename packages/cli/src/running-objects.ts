@@ -64,14 +64,18 @@ function withRunningRestore(deployment: SystemDeployment): System {
 /** For plain manifests: mezo's validators and kvstore's shards come and go. With `keepsPlanned`, only shards are added. */
 export async function withNumberedSets(planned: SystemDeployment, keepsPlanned: boolean): Promise<SystemDeployment> {
   const { kube, system, items } = planned;
-  const listed = await kube.list(resources.statefulSets, { namespace: namespaceOf(planned) }).catch(ignoring("forbidden"));
+  const listed = await kube
+    .list(resources.statefulSets, { namespace: namespaceOf(planned) })
+    .catch(ignoring("forbidden"));
   const isShard = (set: StatefulSet): boolean =>
     nameOf(set).startsWith(`${system.name}-shard-`) && set.spec?.selector.matchLabels?.app === system.name;
   const numbered = (listed?.items ?? [])
     .filter((set) => isNumbered(nameOf(set)) && !installationOf(set))
     .filter((set) => isShard(set) || (!keepsPlanned && isStatefulSetOf(objectsOf(planned), set)))
     .map((set) => itemOf(set, "StatefulSet", resources.statefulSets));
-  const others = items.filter(({ object }) => keepsPlanned || object.kind !== "StatefulSet" || !isNumbered(nameOf(object)));
+  const others = items.filter(
+    ({ object }) => keepsPlanned || object.kind !== "StatefulSet" || !isNumbered(nameOf(object)),
+  );
   return { ...planned, items: [...others, ...numbered] };
 }
 

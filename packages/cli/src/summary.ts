@@ -13,7 +13,9 @@ import { type DeployedObject, getCurrent, ofKind, podsOf, releaseOf, type System
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
+import { titleOf } from "./installations/labels.ts";
 import { type DataStatus, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
+import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 import { openAddress } from "./listeners.ts";
 import { ignoring } from "./objects.ts";
 import { type Release, releaseLine, releasesOf } from "./releases.ts";
@@ -22,8 +24,6 @@ import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
-import { titleOf } from "./installations/labels.ts";
-import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 
 export interface PodSummary {
   readonly name: string;
@@ -127,7 +127,11 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(data.length > 0 && { data }),
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
-    warnings: [...listedIn(pods, "warnings"), ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []), ...(await unusedClaimWarnings(deployment))],
+    warnings: [
+      ...listedIn(pods, "warnings"),
+      ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
+      ...(await unusedClaimWarnings(deployment)),
+    ],
   };
 }
 

@@ -45,7 +45,8 @@ const chart = (name: string, release = name) => ({
 const create = (type: keyof typeof resources, name: string, metadata = {}, content = {}) =>
   kube.create(resources[type], { metadata: { name, ...metadata }, ...content }, { namespace });
 const claimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
-const claim = (name: string, app: string) => create("persistentVolumeClaims", name, { labels: { app } }, { spec: claimSpec });
+const claim = (name: string, app: string) =>
+  create("persistentVolumeClaims", name, { labels: { app } }, { spec: claimSpec });
 
 function statefulSet(name: string, metadata = {}, app = name, volumes: object[] = []) {
   const template = { metadata: { labels: { app } }, spec: { containers: [{ name: "main", image: "none" }], volumes } };
@@ -64,12 +65,15 @@ async function store(name: string, metadata: object = chart(name), volumes: obje
 const uninstall = (name: string) => kube.delete(resources.statefulSets, name, { namespace });
 const scoped = (flagRelease?: string) => Object.assign(kube, { flagNamespace: namespace, flagRelease });
 const find = (release?: string, options = {}) => findDeployment(scoped(release), kvstore, options);
-const exactly = async (release?: string) => findExactly(await planDeployment(scoped(release), kvstore), { needsOwnName: true });
-const deleted = async (release?: string) => (await planRemoval(await exactly(release), true)).toDelete.map(itemName).sort();
+const exactly = async (release?: string) =>
+  findExactly(await planDeployment(scoped(release), kvstore), { needsOwnName: true });
+const deleted = async (release?: string) =>
+  (await planRemoval(await exactly(release), true)).toDelete.map(itemName).sort();
 
 it("takes the named installation, else the default one, else the only one", async () => {
   await store("shop-cache", chart("shop-cache", "shop"));
-  for (const release of [undefined, "shop", "shop-cache"]) expect((await find(release)).installation).toBe("shop-cache");
+  for (const release of [undefined, "shop", "shop-cache"])
+    expect((await find(release)).installation).toBe("shop-cache");
   await store("shop-queue", chart("shop-queue", "shop"));
   for (const release of [undefined, "shop", "typo"])
     await expect(find(release)).rejects.toThrow(/--release shop-cache\n.*--release shop-queue/);
@@ -87,10 +91,16 @@ it("follows a chart's Secrets and StatefulSets, and misses no CronJob that it le
   await store("cache", chart("cache"), [{ name: "auth", secret }]);
   await statefulSet("cache-shard-1", chart("cache"), "cache");
   const found = await find();
-  expect(ofKind(found, "StatefulSet", "CronJob").map(itemName)).toEqual(["statefulset/cache", "statefulset/cache-shard-1"]);
+  expect(ofKind(found, "StatefulSet", "CronJob").map(itemName)).toEqual([
+    "statefulset/cache",
+    "statefulset/cache-shard-1",
+  ]);
   expect([found.system.restore, found.system.shards?.lease]).toEqual([undefined, "cache-leader"]);
   const { readSecret } = installationAccess(found);
-  expect([await readSecret("kvstore-auth", "password"), await readSecret("kvstore-tls", "ca.crt")]).toEqual(["right", undefined]);
+  expect([await readSecret("kvstore-auth", "password"), await readSecret("kvstore-tls", "ca.crt")]).toEqual([
+    "right",
+    undefined,
+  ]);
   expect(await deleted("cache")).not.toContain("secret/app");
 });
 
@@ -151,7 +161,10 @@ it.each([
   ["2999", false],
 ])("a Lease that was last held in %s has outlived its PVCs: %s", async (year, isStale) => {
   await store("cache");
-  const held = { metadata: { annotations: { "coracle.dev/in-sync": "{}" } }, spec: { renewTime: `${year}-01-01T00:00:00.000000Z` } };
+  const held = {
+    metadata: { annotations: { "coracle.dev/in-sync": "{}" } },
+    spec: { renewTime: `${year}-01-01T00:00:00.000000Z` },
+  };
   await kube.patch(resources.leases, "cache-leader", held, { namespace });
   const pod = { spec: { volumes: [{ persistentVolumeClaim: { claimName: "data-cache-0" } }] } };
   const warnings = await staleLeaseWarnings(await find(), [pod], { home: { kubeconfig: "config" } });
@@ -160,8 +173,12 @@ it.each([
 
 it("hints name the installation", async () => {
   const { tryElsewhere, shell } = namedSystem(await findSystem("blockchain"), "coin");
-  expect(tryElsewhere.join()).toMatch(/ coin-miner-0 -- blockchain .*svc\/coin-webserver-service .*secret coin-secrets /);
+  expect(tryElsewhere.join()).toMatch(
+    / coin-miner-0 -- blockchain .*svc\/coin-webserver-service .*secret coin-secrets /,
+  );
   expect(shell).toMatchObject({ selector: "component=coin-node", container: "blockchain-node" });
   const complete = (text: string) => withTargetFlags(text, "kvstore", { release: "cache" });
-  expect(complete(complete("Run: coracle restore kvstore --shard 1"))).toBe("Run: coracle restore kvstore --release cache --shard 1");
+  expect(complete(complete("Run: coracle restore kvstore --shard 1"))).toBe(
+    "Run: coracle restore kvstore --release cache --shard 1",
+  );
 });

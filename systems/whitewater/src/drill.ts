@@ -86,7 +86,9 @@ async function readCredentials(access: Access): Promise<Credentials> {
       if (isKubeError(error, "forbidden")) return undefined;
       throw error;
     });
-  const [ownUser, ownPassword, rootPassword, ca] = await Promise.all(["user", "password", "root-password", "ca.crt"].map(read));
+  const [ownUser, ownPassword, rootPassword, ca] = await Promise.all(
+    ["user", "password", "root-password", "ca.crt"].map(read),
+  );
   // The chart mounts root's password beside the Secret's keys.
   const [user, password] = ownUser === undefined ? ["root", rootPassword] : [ownUser, ownPassword];
   if (password === undefined) return { ca };

@@ -1,6 +1,6 @@
 /** Recovery rebuilds an ordinary backup first, away from the running system. So a bad object changes nothing. */
 import { type Route, routesOf } from "../catalogue/coverage.ts";
-import { type Access, loadCatalogues } from "../catalogue/load.ts";
+import { type Access, loadCatalogues, noBackupsText } from "../catalogue/load.ts";
 import { checkNothingNewer, type Plan, planRecovery, type RecoveryTarget } from "../catalogue/plan.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
@@ -9,7 +9,6 @@ import { formatTime } from "../units.ts";
 import { fillFolder } from "./folder.ts";
 import { checkKey, type HistoryAccess, HistoryReader } from "./history.ts";
 import { checkNoUnlistedLog, findUnlistedBases } from "./unlisted.ts";
-import { noBackupsText } from "../catalogue/load.ts";
 
 export interface ArchiveOptions extends Access, RecoveryTarget, ScratchOptions {
   /** age private keys, for encrypted backups. */
@@ -42,8 +41,7 @@ export interface Recovery {
 export async function prepareRecovery(system: BackupSystem, options: ArchiveOptions): Promise<Recovery> {
   const { destination, signal, identities = [], log = () => undefined } = options;
   const catalogues = await loadCatalogues(options, system.name);
-  if (catalogues.length === 0)
-    throw new BackupError("missing", await noBackupsText(options, system.name));
+  if (catalogues.length === 0) throw new BackupError("missing", await noBackupsText(options, system.name));
   const plan = planRecovery(catalogues, options, Date.now());
   if (options.toTimeMs === undefined) {
     await checkNoUnlistedLog(plan, options);

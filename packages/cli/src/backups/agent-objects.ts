@@ -4,10 +4,10 @@ import { fileURLToPath } from "node:url";
 import { defined } from "@coracle/base";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Container, PodTemplateSpec } from "kubernetes-types/core/v1.js";
+import { agentName } from "../installations/labels.ts";
 import type { Manifest } from "../manifests.ts";
 import { parseImage } from "../releases.ts";
 import { type AgentSettings, annotationsOf, MOUNT_PATH } from "./settings.ts";
-import { agentName } from "../installations/labels.ts";
 
 export interface AgentInputs {
   readonly system: { readonly name: string };

@@ -4,11 +4,11 @@ import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { agentName } from "../installations/labels.ts";
 import { getFromPod } from "../metrics.ts";
 import { ignoring } from "../objects.ts";
 import { whyNotReady } from "../why-not-ready.ts";
 import { type AgentSettings, asSeenHere, settingsIn } from "./settings.ts";
-import { agentName } from "../installations/labels.ts";
 
 const HEALTH_PORT = 8080;
 

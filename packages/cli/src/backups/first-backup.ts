@@ -2,11 +2,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { AgentStatus } from "@coracle/backup/archive";
 import { CliError } from "../errors.ts";
+import { agentName } from "../installations/labels.ts";
 import { type WaitOptions, waitUntilServing } from "../wait.ts";
 import { askAgent } from "./agent.ts";
 import type { AgentPlan } from "./install.ts";
 import { type BackupStatus, statusFrom } from "./status.ts";
-import { agentName } from "../installations/labels.ts";
 
 const POLL_MS = 250;
 /** A new pod's network and permissions may lag. A destination that fails for longer is set up wrongly. */

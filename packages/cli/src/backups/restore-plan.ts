@@ -6,7 +6,9 @@ import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
 import { findLosses } from "../losses/find.ts";
+import { namingOf } from "../named-system.ts";
 import { type Agent, askAgent, findAgent } from "./agent.ts";
 import { fetchFromAgent, runInAgent } from "./agent-command.ts";
 import { backupSystemOf, type Selection, withinTimeout } from "./archive.ts";
@@ -15,8 +17,6 @@ import { runBackupJob } from "./jobs.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
 import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
-import { namingOf } from "../named-system.ts";
-import { titleOf } from "../installations/labels.ts";
 
 /** Runs part of a command under a title, below which its progress is shown. Without one, only the progress is. */
 export type RunStep = <T>(title: string | undefined, run: (context: BackupContext) => Promise<T>) => Promise<T>;

@@ -46,7 +46,11 @@ async function statusWithoutAgent(deployment: SystemDeployment): Promise<BackupS
       .get(cronJobs, system.restore.cronJob, { namespace: namespaceOf(deployment) })
       .catch(ignoring("not-found", "forbidden")));
   const takenAt = cronJob?.status?.lastSuccessfulTime;
-  return { state: "none", ...(deployment.isLabelled && { isChart: true }), ...(takenAt && { inClusterAgeMs: Math.max(0, Date.now() - Date.parse(takenAt)) }) };
+  return {
+    state: "none",
+    ...(deployment.isLabelled && { isChart: true }),
+    ...(takenAt && { inClusterAgeMs: Math.max(0, Date.now() - Date.parse(takenAt)) }),
+  };
 }
 
 export function backupLines(status: BackupStatus): string[] {

@@ -17,10 +17,11 @@ export const upCommand: CommandDefinition = {
   summary: "apply a system (or a file or folder of manifests), and wait until it serves",
   options: [
     context,
-    namespace, release,
+    namespace,
+    release,
     variant,
     { flags: "--timeout <seconds>", description: "how long to wait (default 300)" },
-{ flags: "--force", description: "apply the manifests even over what Helm, Argo CD or Flux manages" },
+    { flags: "--force", description: "apply the manifests even over what Helm, Argo CD or Flux manages" },
     {
       flags: "--backup-to <url>",
       description: "back up to s3://BUCKET/PREFIX or file:///FOLDER from now on; off ends that",
@@ -52,7 +53,8 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "take a backup now",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       timeout,
       {
         flags: "--out <folder>",
@@ -70,7 +72,8 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "show what can be restored, with gaps and mass deletions",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       { flags: "--from <url>", description: "read this destination, without a cluster (default: the installed one)" },
       store,
       { flags: "--verify", description: "restore into a scratch folder, and compare digests" },
@@ -89,7 +92,8 @@ export const backupCommands: readonly CommandDefinition[] = [
     summary: "replace a running system's data with a backup, and keep what it replaces",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       {
         flags: "--from <name>",
         description: "a backup's name or path, a destination's URL, or agent for the installed one (default latest)",

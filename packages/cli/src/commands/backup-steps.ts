@@ -6,11 +6,11 @@ import type { RunStep } from "../backups/restore-plan.ts";
 import { getCurrent, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
 import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
 
 export async function findSystemWithBackups(name: string): Promise<System> {
   const system = await findSystem(name);
@@ -29,7 +29,9 @@ export async function requireInstalled(clusterRef: ClusterRef, deployment: Syste
     );
     if (!isAbsent) return;
   }
-  const command = deployment.isLabelled ? "helm upgrade --install" : `${coracleCommand(clusterRef.home)} up ${name}${targetFlags(clusterRef)}`;
+  const command = deployment.isLabelled
+    ? "helm upgrade --install"
+    : `${coracleCommand(clusterRef.home)} up ${name}${targetFlags(clusterRef)}`;
   throw new CliError(
     `${titleOf(deployment.system)} is not up in namespace ${namespaceOf(deployment)}. Nothing was changed. Bring it up first: ${command}`,
   );

@@ -12,11 +12,11 @@ import { connect } from "../connect.ts";
 import { namespaceOf } from "../deployment.ts";
 import { usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
+import { titleOf } from "../installations/labels.ts";
 import { ignoring } from "../objects.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
 
 export async function backup(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const { options, output } = call;

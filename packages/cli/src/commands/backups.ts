@@ -21,13 +21,13 @@ import { runningDaemon } from "../daemon-record.ts";
 import { namespaceOf } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
+import { titleOf } from "../installations/labels.ts";
 import { ignoring } from "../objects.ts";
 import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
 
 interface Query extends Selection {
   readonly verb: "list" | "verify";
@@ -116,7 +116,8 @@ async function askInstalled(call: CommandContext, system: System, { verb, ...que
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
   const agent = await findAgent(deployment);
-  if (!agent) return without(`${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)} has no backup agent.`);
+  if (!agent)
+    return without(`${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)} has no backup agent.`);
   const step = stepsOf(call, deployment);
   return await step(`${TITLES[verb]} ${urlOf(agent.settings)}`, (context) =>
     runInAgent<Answer>({ ...query, agent, context }, verb),

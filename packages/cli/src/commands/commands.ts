@@ -18,7 +18,12 @@ export const commands: readonly CommandDefinition[] = [
     usage: "status [system]",
     summary: "show the pods, roles and addresses of running systems",
     options: [context, namespace, release, { flags: "-w, --watch", description: "refresh every two seconds" }],
-    examples: ["coracle status", "coracle status kvstore --json", "coracle status kvstore --watch", "coracle status kvstore -n shop --release cache"],
+    examples: [
+      "coracle status",
+      "coracle status kvstore --json",
+      "coracle status kvstore --watch",
+      "coracle status kvstore -n shop --release cache",
+    ],
     json: true,
     run: async (...call) => (await import("./status.ts")).status(...call),
   },
@@ -35,7 +40,8 @@ export const commands: readonly CommandDefinition[] = [
     summary: "delete a system but keep its volumes and their data",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       variant,
       { flags: "--delete-data", description: "delete its PVCs, Secrets and own namespace too, after keeping a copy" },
       ...keepOptions,
@@ -57,7 +63,8 @@ export const commands: readonly CommandDefinition[] = [
     summary: "print the logs of all pods of a system",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       variant,
       { flags: "-f, --follow", description: "keep printing new lines" },
       { flags: "--tail <lines>", description: "how many of each pod's last lines to print (default 50)" },
@@ -80,7 +87,8 @@ export const commands: readonly CommandDefinition[] = [
       "inject faults into a running system (or a folder of manifests) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       {
         flags: "--fault <names>",
         description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
@@ -133,7 +141,8 @@ export const commands: readonly CommandDefinition[] = [
       "check all members' files for corruption now, and compare their data (exit code 1 if one is damaged or differs, 3 without a verdict)",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       { flags: "--timeout <seconds>", description: "how long to wait without progress (default 60)" },
     ],
     examples: ["coracle verify kvstore", "coracle verify mezo --context staging --json"],
@@ -146,7 +155,8 @@ export const commands: readonly CommandDefinition[] = [
       "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       { flags: "--shards <count>", description: "how many shards" },
       { flags: "--members <count>", description: "pods of each shard; only the first time, and for good (default 3)" },
       {
@@ -164,7 +174,8 @@ export const commands: readonly CommandDefinition[] = [
     summary: "hand leadership to another pod without losing a write",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       { flags: "--to <pod>", description: "the next leader (default: an in-sync replica)" },
       { flags: "--shard <number>", description: "in which shard (default: that of --to, or else 0)" },
     ],
@@ -177,7 +188,8 @@ export const commands: readonly CommandDefinition[] = [
     summary: "give a member an empty disk, after checking that the others have all its data",
     options: [
       context,
-      namespace, release,
+      namespace,
+      release,
       { flags: "--claim <name>", description: "replace only this PVC of the pod" },
       dryRun,
       { flags: "--force", description: "go on although something is lost; the old volume is then retained" },
@@ -324,7 +336,7 @@ export const commands: readonly CommandDefinition[] = [
     summary: "print the settings that a shell needs for kubectl and the systems' own commands",
     options: [
       { ...namespace, description: "let coracle and the systems' own commands use this namespace" },
-{ ...release, description: "let them use this installation or Helm release" },
+      { ...release, description: "let them use this installation or Helm release" },
       {
         flags: "--as <program>",
         description:

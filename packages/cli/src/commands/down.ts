@@ -7,21 +7,21 @@ import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
 import { itemName, namespaceOf, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
+import { findExactly } from "../find-deployment.ts";
 import { existingGeneratedObjects } from "../generated-manifests.ts";
+import { titleOf } from "../installations/labels.ts";
 import { findLosses, genericLosses, lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes, volumeOf } from "../losses/retain.ts";
 import { refuseMismatch, type ScopedClient } from "../namespaces/choose.ts";
 import { timeoutOption } from "../options.ts";
+import { findManager } from "../ownership.ts";
 import { runStep } from "../progress.ts";
 import { deleteAll, waitUntilGone } from "../removal/delete.ts";
 import { isClaim, usedBy } from "../removal/inventory.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
-import { findExactly } from "../find-deployment.ts";
-import { findManager } from "../ownership.ts";
 
 /** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
 export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {

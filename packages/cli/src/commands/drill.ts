@@ -38,11 +38,11 @@ import { dataStatusOf } from "../integrity/status.ts";
 import { verifyDeployment } from "../integrity/verify.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { findLosses } from "../losses/find.ts";
+import { namedPlugin } from "../named-system.ts";
 import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { namedPlugin } from "../named-system.ts";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
@@ -88,11 +88,23 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
     const place = context === undefined ? "embedded cluster" : `context ${context}`;
     const cluster = installation === undefined ? place : `${place}, installation ${installation}`;
     const ownFolder = folderOf(deployment.system, call, deployment.move);
-    const done = await run({ drillContext, dataChecks, system: deployment.system, ownFolder, cluster, signal: abort.signal, record });
+    const done = await run({
+      drillContext,
+      dataChecks,
+      system: deployment.system,
+      ownFolder,
+      cluster,
+      signal: abort.signal,
+      record,
+    });
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
-    const files = await writeReport(done, installation, (options.out as string | undefined) ?? join(home.dir, "drills"));
+    const files = await writeReport(
+      done,
+      installation,
+      (options.out as string | undefined) ?? join(home.dir, "drills"),
+    );
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
     if (broken.length > 0 || hasNoVerdict) process.exitCode = hasNoVerdict ? NO_VERDICT : 1;
   } catch (error) {
@@ -145,7 +157,15 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
   return async (drillRun) => {
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
-    const drillOptions = { system: shortName(system), cluster, plugin: namedPlugin(system, plugin), context, ...settings, ...start, signal };
+    const drillOptions = {
+      system: shortName(system),
+      cluster,
+      plugin: namedPlugin(system, plugin),
+      context,
+      ...settings,
+      ...start,
+      signal,
+    };
     const lineOf = createProgressFormatter();
     const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
       const progress = (now: DrillProgress): void => {
@@ -258,7 +278,11 @@ function mixOf(shares: readonly string[]): Record<string, number> {
   return Object.fromEntries(entries);
 }
 
-async function writeReport({ report, page }: DrillResult, installation: string | undefined, folder: string): Promise<string[]> {
+async function writeReport(
+  { report, page }: DrillResult,
+  installation: string | undefined,
+  folder: string,
+): Promise<string[]> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const base = join(folder, `${installation ?? report.system}-${report.startedAt.replaceAll(/[-:]|\.\d+/g, "")}`);
   const files = [`${base}.json`];

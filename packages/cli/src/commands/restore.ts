@@ -10,12 +10,12 @@ import { getCurrent, namespaceOf, ofKind, podsOf, refOf, type SystemDeployment }
 import { type CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
 import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
 import { ignoring } from "../objects.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
 
 const UNCHANGED = "Nothing was changed.";
 

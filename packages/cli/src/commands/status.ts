@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { ifFound } from "@coracle/kube";
 import { connect } from "../connect.ts";
+import type { SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findAllDeployments, findDeployment } from "../find-deployment.ts";
@@ -11,7 +12,6 @@ import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
 import { findSystem, type System, systemNames } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import type { SystemDeployment } from "../deployment.ts";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */

@@ -11,10 +11,12 @@ import { inspectCapacity, inspectImages } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
 import { usageError } from "../errors.ts";
+import { findExactly } from "../find-deployment.ts";
 import { createMissing } from "../generated-manifests.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { contextMismatch } from "../namespaces/choose.ts";
 import { timeoutOption } from "../options.ts";
+import { refuseOverwrite } from "../ownership.ts";
 import { runStep } from "../progress.ts";
 import { refuseDowngrade } from "../releases.ts";
 import { withShards } from "../shards.ts";
@@ -22,8 +24,6 @@ import { summarize, summaryText } from "../summary.ts";
 import { findSystem, type System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { findExactly } from "../find-deployment.ts";
-import { refuseOverwrite } from "../ownership.ts";
 
 /**
  * Starts a system, either on the cluster of `--context` or on the embedded cluster, which is started if necessary. Then

@@ -5,12 +5,12 @@ import { CliError, NO_VERDICT, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { table } from "../format-table.ts";
 import { targetFlags } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
 import { verifyDeployment } from "../integrity/verify.ts";
 import { timeoutOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { titleOf } from "../installations/labels.ts";
 
 const EXIT_CODES = { intact: 0, damaged: 1, inconclusive: NO_VERDICT };
 /** Without a terminal, each line of progress stays. */

@@ -5,13 +5,21 @@ import { connect, officialConfig } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { inject, removeFault, unusedFaultName } from "../faults.ts";
 import type { ClusterRef } from "../hints.ts";
+import { installationOf } from "../installations/labels.ts";
 import { actions } from "./actions.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { DrillLauncher } from "./drill-launcher.ts";
-import { folderGroups, type Group, type GroupPods, podsByGroup, systemGroups, wantedPods, withChartGroups } from "./groups.ts";
+import {
+  folderGroups,
+  type Group,
+  type GroupPods,
+  podsByGroup,
+  systemGroups,
+  wantedPods,
+  withChartGroups,
+} from "./groups.ts";
 import type { GroupRow } from "./protocol.ts";
 import { View } from "./view.ts";
-import { installationOf } from "../installations/labels.ts";
 
 const DEBOUNCE_MS = 50;
 const MAX_SECONDS = 86_400;
@@ -93,8 +101,7 @@ export class Dashboard {
 
   startDrill(system: string, fault: string): void {
     const group = this.#systems.find(({ id }) => id === system);
-    if (!group?.deployment?.system.drill)
-      throw new CliError(`There is no drill for ${system}.`);
+    if (!group?.deployment?.system.drill) throw new CliError(`There is no drill for ${system}.`);
     if (!/^[a-z][a-z-]*$/.test(fault)) throw new CliError(`There is no fault ${fault}.`);
     this.#drill.start(this.#refOf(group), group.deployment.system.name, fault);
   }
@@ -157,7 +164,10 @@ export class Dashboard {
 }
 
 const chartSetsIn = ({ statefulSets }: ClusterState): string =>
-  statefulSets.flatMap((set) => (installationOf(set) ? set.metadata?.uid : [])).sort().join();
+  statefulSets
+    .flatMap((set) => (installationOf(set) ? set.metadata?.uid : []))
+    .sort()
+    .join();
 
 /** What pages show while the cluster has no pods. */
 const emptyGroup: Group = { id: "", title: "", workloads: [] };

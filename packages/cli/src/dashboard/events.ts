@@ -28,4 +28,7 @@ export const isAbout = (
   workloads: readonly Workload[],
 ): boolean =>
   pods.some((pod) => pod.namespace === namespace && pod.name === name) ||
-  workloads.some((each) => each.namespace === namespace && name.startsWith(each.name) && GENERATED_SUFFIX.test(name.slice(each.name.length)));
+  workloads.some(
+    (each) =>
+      each.namespace === namespace && name.startsWith(each.name) && GENERATED_SUFFIX.test(name.slice(each.name.length)),
+  );

@@ -8,11 +8,11 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import { byName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { installationsIn, openInstallation } from "../find-deployment.ts";
 import type { Home } from "../home.ts";
+import { titleOf } from "../installations/labels.ts";
 import { knownFolders } from "../known-folders.ts";
 import { findSystem, systemNames } from "../systems.ts";
-import { titleOf } from "../installations/labels.ts";
-import { installationsIn, openInstallation } from "../find-deployment.ts";
 
 export interface Workload {
   readonly namespace: string;
@@ -50,7 +50,9 @@ export async function withChartGroups(builtIn: readonly Group[]): Promise<readon
   const groups = builtIn.map(async (plain) => {
     const planned = plain.deployment as SystemDeployment;
     const found = await installationsIn(planned, "*");
-    const opened = found.filter(({ isUp, isLabelled }) => isUp && isLabelled).map((each) => openInstallation(planned, each, found));
+    const opened = found
+      .filter(({ isUp, isLabelled }) => isUp && isLabelled)
+      .map((each) => openInstallation(planned, each, found));
     const charts = (await Promise.all(opened)).map((deployment): Group => {
       const [namespace, release] = [namespaceOf(deployment), deployment.installation];
       const group = { ...plain, deployment, workloads: workloadsOf(deployment) };

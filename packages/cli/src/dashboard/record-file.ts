@@ -3,7 +3,10 @@ import { join } from "node:path";
 import type { ClusterRef } from "../hints.ts";
 import type { System } from "../systems.ts";
 
-export function recordFile({ home, context, namespace }: ClusterRef, { name, folder = name, installation }: System): string {
+export function recordFile(
+  { home, context, namespace }: ClusterRef,
+  { name, folder = name, installation }: System,
+): string {
   const key = [folder, context, namespace, installation].join(" ").trim();
   return join(home.dir, "drills", "live", `${encodeURIComponent(key)}.jsonl`);
 }

@@ -47,5 +47,7 @@ export async function listInstallations(
     ...ownSets.map((set) => ({ ...describe(set), isUp: true })),
     ...[...secrets, ...claims.filter(isLabelled), ...plainClaims].map(describe),
   ];
-  return found.filter((one) => one === found.find((each) => each.name === one.name && each.namespace === one.namespace));
+  return found.filter(
+    (one) => one === found.find((each) => each.name === one.name && each.namespace === one.namespace),
+  );
 }

@@ -6,7 +6,14 @@ import { type Installation, nameIn } from "@coracle/kube";
 import type { Manifest } from "../manifests.ts";
 
 const LABELS = ["app", "component"];
-const NAME_FIELDS = new Set([...LABELS, "serviceName", "serviceAccountName", "secretName", "claimName", "resourceNames"]);
+const NAME_FIELDS = new Set([
+  ...LABELS,
+  "serviceName",
+  "serviceAccountName",
+  "secretName",
+  "claimName",
+  "resourceNames",
+]);
 /** The fields whose `name` is that of an object, and not of a container, port or volume. */
 const REFERENCES = /^(configMap|secret|service|subjects|\w+Ref)$/;
 

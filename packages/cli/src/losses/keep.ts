@@ -7,9 +7,9 @@ import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { refOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, contextFlag, coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
 import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
-import { titleOf } from "../installations/labels.ts";
 
 export interface Kept {
   readonly kind: "data" | "keys" | "volumes" | "cluster";
@@ -75,7 +75,10 @@ async function keepKeys(
   const { system } = deployment;
   const saveKeys = (await backupModuleOf(system))?.saveKeys;
   if (!saveKeys) throw new CliError("its backup module has no saveKeys");
-  const folder = await createKeptFolder(home, `${basename(system.folder ?? system.installation ?? system.name)}-keys-${context.namespace}`);
+  const folder = await createKeptFolder(
+    home,
+    `${basename(system.folder ?? system.installation ?? system.name)}-keys-${context.namespace}`,
+  );
   try {
     const { text } = await withStatefulSets(deployment, () =>
       saveKeys(context, { folder, contextFlag: contextFlag(kubeContext) }),

@@ -70,7 +70,15 @@ function listOf(stored: readonly DeployedObject[]): string {
     const { metadata, status: _, ...content } = object as PersistentVolumeClaim;
     // Without these, Helm would refuse to install the release again.
     const ownership = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.includes("helm.sh/"));
-    return { ...content, metadata: { name: metadata?.name, namespace, labels: metadata?.labels, annotations: Object.fromEntries(ownership) } };
+    return {
+      ...content,
+      metadata: {
+        name: metadata?.name,
+        namespace,
+        labels: metadata?.labels,
+        annotations: Object.fromEntries(ownership),
+      },
+    };
   });
   const items = [...namespaces.map((name) => ({ kind: "Namespace", metadata: { name } })), ...objects];
   return JSON.stringify({

@@ -18,7 +18,8 @@ export const isStatefulSetOf = (objects: readonly Manifest[], set: StatefulSet):
 /** Whether a shard or a validator has made the PVC. Its StatefulSet may be gone, but has left its label `app`. */
 export const isClaimOfNumberedSet = (objects: readonly Manifest[], claim: KubeObject): boolean =>
   setsOf(objects).some((set) => {
-    const stem = isNumbered(nameOf(set)) && nameOf(set) !== appOf(set) ? nameOf(set).replace(NUMBER, "") : `${nameOf(set)}-shard`;
+    const stem =
+      isNumbered(nameOf(set)) && nameOf(set) !== appOf(set) ? nameOf(set).replace(NUMBER, "") : `${nameOf(set)}-shard`;
     const [, prefix] = /^(.*)-\d+-\d+$/.exec(nameOf(claim)) ?? [];
     const isNamedSo = set.spec?.volumeClaimTemplates?.some((template) => prefix === `${nameOf(template)}-${stem}`);
     return isNamedSo && claim.metadata?.labels?.app === appOf(set);

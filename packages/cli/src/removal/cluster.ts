@@ -10,13 +10,13 @@ import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
 import { runningDaemon } from "../daemon-record.ts";
 import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
+import { installationsIn, openInstallation } from "../find-deployment.ts";
 import { coracleCommand, quoted } from "../hints.ts";
 import type { Home } from "../home.ts";
+import { titleOf } from "../installations/labels.ts";
 import { findLosses } from "../losses/find.ts";
 import { type KeepOptions, type Kept, keepCopies } from "../losses/keep.ts";
 import { createKeptFolder } from "../losses/kept-folder.ts";
-import { titleOf } from "../installations/labels.ts";
-import { installationsIn, openInstallation } from "../find-deployment.ts";
 import { findSystem, systemNames } from "../systems.ts";
 
 /** The user's settings stay. Resolves with the copies that were kept. */

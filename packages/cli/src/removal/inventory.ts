@@ -1,9 +1,9 @@
 /** Lists what a namespace holds, and tells a system's own objects from those of others. */
 import { type KubeClient, nameOf, type Resource, resource, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { isOfNeighbour } from "../installations/labels.ts";
 import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment.ts";
 import { podSpecOf } from "../doctor/pod-spec.ts";
+import { isOfNeighbour } from "../installations/labels.ts";
 import type { Manifest } from "../manifests.ts";
 import { isClaimOf, isClaimOfNumberedSet } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
@@ -68,7 +68,8 @@ export function ownAmong(
     if (isListed(item)) return true;
     if (system.bin !== undefined && isOfNeighbour(system, object)) return false;
     const app = (object as Pod).metadata?.labels?.app;
-    if (["Pod", "Job"].includes(object.kind)) return [`${installation}-backup`, `${installation}-restore`].includes(app ?? "");
+    if (["Pod", "Job"].includes(object.kind))
+      return [`${installation}-backup`, `${installation}-restore`].includes(app ?? "");
     // Somebody else's StatefulSet may have taken the name of one that was uninstalled.
     if (!isClaim(item) || isClaimOf(unlisted, nameOf(object))) return false;
     const own = items.filter((each) => each.namespace === namespace).map((each) => each.object);

@@ -1,6 +1,6 @@
 /** The objects that stand for an installation in a namespace. A chart may have more than the manifests. */
 import { type Resource, resource, resources } from "@coracle/kube";
-import { type DeployedObject, type SystemDeployment } from "../deployment.ts";
+import type { DeployedObject, SystemDeployment } from "../deployment.ts";
 import { withoutOthers } from "../ownership.ts";
 import { labelledObjects, SERVING_KINDS } from "../running-objects.ts";
 import { isSame } from "./inventory.ts";
@@ -22,7 +22,10 @@ const KINDS: Readonly<Record<string, Resource>> = {
   PrometheusRule: resource("monitoring.coreos.com/v1", "prometheusrules"),
 };
 
-export async function listedObjects(deployment: SystemDeployment, namespace: string): Promise<readonly DeployedObject[]> {
+export async function listedObjects(
+  deployment: SystemDeployment,
+  namespace: string,
+): Promise<readonly DeployedObject[]> {
   const planned = deployment.items.filter((item) => item.namespace === namespace);
   const own = await withoutOthers(deployment, planned);
   if (!deployment.isLabelled) return own;

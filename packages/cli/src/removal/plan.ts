@@ -4,13 +4,13 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { destinationClaimOf } from "../backups/agent.ts";
 import { FOLDER_LABEL } from "../backups/agent-objects.ts";
 import { type DeployedObject, itemName, leasesOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { agentName, isOfNeighbour } from "../installations/labels.ts";
 import { readManifests } from "../manifests.ts";
 import { isCreatedByUp } from "../namespaces/create.ts";
 import { isClaimOf } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 import { inApplyOrder } from "../order.ts";
 import { inventoryOf, isClaim, isOccupant, isSame, ownAmong, usedBy } from "./inventory.ts";
-import { agentName, isOfNeighbour } from "../installations/labels.ts";
 import { listedObjects } from "./listed.ts";
 
 export interface RemovalPlan {
@@ -64,7 +64,9 @@ async function planWithData(deployment: SystemDeployment, namespace: string): Pr
   const own = ownAmong(deployment, listed, found).filter((item) => !isDestination(item));
   const others = found.filter((item) => !own.includes(item) && isOccupant(deployment, item));
   const state = await unlistedState(deployment, others);
-  const existing = found.filter((item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)));
+  const existing = found.filter(
+    (item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)),
+  );
   const toDelete = [...listed, ...existing.filter((item) => !listed.some((each) => isSame(each, item)))];
   const stored = existing.filter(({ object }) => STORED_KINDS.has(object.kind));
   if (deployment.isLabelled || !(await ownsNamespace(deployment, namespace))) return { toDelete, stored, notes: [] };
@@ -101,7 +103,9 @@ async function unlistedState(deployment: SystemDeployment, others: readonly Depl
   if (deployment.isLabelled) return leases;
   if (folder !== undefined || !(await readManifests(manifests)).some(({ kind }) => kind === "Namespace")) return [];
   const needed = new Set(others.flatMap(usedBy));
-  return [...leases, ...deployment.items.flatMap(usedBy)].filter((name) => !needed.has(name) && !name.startsWith("persistentvolumeclaim/"));
+  return [...leases, ...deployment.items.flatMap(usedBy)].filter(
+    (name) => !needed.has(name) && !name.startsWith("persistentvolumeclaim/"),
+  );
 }
 
 /** All installations of the same manifests share these, except for the ClusterRoleBindings. */

@@ -5,17 +5,17 @@
  */
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
+import { resources, SYSTEM_LABEL } from "@coracle/kube";
 import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
+import { secretReader } from "../installations/secrets.ts";
 import type { ScopedClient } from "../namespaces/choose.ts";
 import { shellNamespace, shellRelease } from "../options.ts";
 import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
 import { fillAddresses, variablesOf } from "./variables.ts";
-import { resources, SYSTEM_LABEL } from "@coracle/kube";
-import { secretReader } from "../installations/secrets.ts";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;

@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, it } from "vitest";
+import { recordOrigin } from "../../src/backup-context.ts";
 import { findLocalBackup } from "../../src/backups/folders.ts";
 import { tempDir } from "../temp-dir.ts";
-import { recordOrigin } from "../../src/backup-context.ts";
 
 async function openBackups() {
   const dir = tempDir();

@@ -1,6 +1,6 @@
 /** Runs a system's fault scenarios one after the other, and summarizes their results. */
 import { setTimeout as delay } from "node:timers/promises";
-import { resources } from "@coracle/kube";
+import { INSTALLATION_LABEL, type KubeObject, resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
 import type { ScenarioContext, WithSite } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -11,14 +11,16 @@ import { type DataChecks, DataWatch } from "../storage/data-watch.ts";
 import { waitUntilNone } from "../wait.ts";
 import { mergeVerdicts } from "./steps.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
-import { INSTALLATION_LABEL, type KubeObject } from "@coracle/kube";
 
 export interface RunScenariosOptions {
   readonly system: string;
   /** Name of the cluster, for the report. */
   readonly cluster: string;
   readonly plugin: ScenarioPlugin<unknown>;
-  readonly context: Pick<ScenarioContext, "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "ownFolder">;
+  readonly context: Pick<
+    ScenarioContext,
+    "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "ownFolder"
+  >;
   readonly scenarios: readonly string[];
   readonly seed: number;
   readonly timeoutMs: number;

@@ -9,7 +9,9 @@ export async function lossesOfDeletingAll(context: BackupContext): Promise<reado
   const backupClaim = ownName(context, "backup-pvc");
   const backups = await kube.get(resources.persistentVolumeClaims, backupClaim, { namespace }).catch(ifFound);
   const texts = [
-    ...(claims > 0 ? [`All keys of ${ownName(context, "kvstore")} are deleted, with its members' ${claims} PVCs.`] : []),
+    ...(claims > 0
+      ? [`All keys of ${ownName(context, "kvstore")} are deleted, with its members' ${claims} PVCs.`]
+      : []),
     ...(backups?.status?.phase === "Bound"
       ? [`The PVC ${backupClaim}, which has the nightly backups, is deleted too.`]
       : []),

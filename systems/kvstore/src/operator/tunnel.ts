@@ -17,7 +17,9 @@ export async function withTunnel<T>(context: BackupContext, work: (target: Targe
   const store = ownName(context, "kvstore");
   const credentials = await credentialsFrom(async (name, key) => {
     if (context.readSecret) return context.readSecret(name, key);
-    const value = (await kube.get(resources.secrets, ownName(context, name), { namespace }).catch(ifFound))?.data?.[key];
+    const value = (await kube.get(resources.secrets, ownName(context, name), { namespace }).catch(ifFound))?.data?.[
+      key
+    ];
     return value ? Buffer.from(value, "base64").toString() : undefined;
   });
   const forwards = new Map<string, ReturnType<typeof forwardPort>>();

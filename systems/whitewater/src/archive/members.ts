@@ -4,7 +4,15 @@
  */
 import { joinHostPort } from "@coracle/base/address";
 import { withTimeout } from "@coracle/base/async";
-import { connectKube, INSTALLATION_VARIABLE, isInCluster, isPodReady, type KubeClient, resources, servesTls } from "@coracle/kube";
+import {
+  connectKube,
+  INSTALLATION_VARIABLE,
+  isInCluster,
+  isPodReady,
+  type KubeClient,
+  resources,
+  servesTls,
+} from "@coracle/kube";
 import { readCa, type Target } from "../cli/client.ts";
 import { passwordOf, Session } from "../cli/session.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
