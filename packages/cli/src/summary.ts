@@ -78,7 +78,7 @@ export interface Summary {
   readonly backups?: BackupStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
-  /** What the pods list as `warnings` in their details, and what earlier installations have left. */
+  /** What the pods list as `warnings` in their details, what one failure would stop, and what earlier installations have left. */
   readonly warnings?: readonly string[];
 }
 
@@ -129,6 +129,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
       ...listedIn(pods, "warnings"),
+      ...spreadWarnings,
       ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
       ...(await unusedClaimWarnings(deployment)),
     ],
