@@ -31,6 +31,10 @@ spec:
           image: coracle/mezo:0.2.0
           imagePullPolicy: IfNotPresent
           args: ["testnet", "ethereum", "--data-dir", "/data", "--address", "0.0.0.0:8545", "--genesis", "/genesis/genesis.json"]
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
           ports:
             - { name: json-rpc, containerPort: 8545 }
             - { name: health, containerPort: 8080 }
@@ -87,6 +91,8 @@ metadata:
     load-balancer.hetzner.cloud/disable-public-network: "true"
 spec:
   type: LoadBalancer
+  # The ranges don't apply to the node port. This keeps the client's address, so that the node refuses public ones itself.
+  externalTrafficPolicy: Local
   loadBalancerSourceRanges: ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"]
   selector: { app: mezo, type: ethereum }
   ports:

@@ -4,6 +4,7 @@ import { bitcoinAddress } from "../src/bitcoin/access.ts";
 import { runSequencerProgram } from "../src/cli/sequencer.ts";
 import { NODE_OPTIONS } from "../src/node/settings.ts";
 import { addOptions } from "../src/options/table.ts";
+import { readSecret } from "../src/options/token.ts";
 
 function archiveOf(...argv: readonly string[]): unknown {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
@@ -30,6 +31,12 @@ it.each(["http://rpc:secret@bitcoin:8332", "http://rpc:secret@bitcoin:port", "ht
     expect(read).not.toThrow("secret");
   },
 );
+
+it("a blank token is refused, and does not count as none", () => {
+  expect(() => readSecret("SIGNER_TOKEN", { SIGNER_TOKEN: " \n" })).toThrow("SIGNER_TOKEN is blank");
+  expect(() => readSecret("PROVER_TOKEN", { PROVER_TOKEN_FILE: "/dev/null" })).toThrow("PROVER_TOKEN is blank");
+  expect(readSecret("SIGNER_TOKEN", { SIGNER_TOKEN: "" })).toBeUndefined();
+});
 
 it.each(["rebuild", "audit"])("mojave-sequencer %s reads an option that precedes the command", async (command) => {
   await expect(runSequencerProgram(["--bitcoin.url", "no URL", command])).rejects.toThrow("expected http://HOST:PORT");

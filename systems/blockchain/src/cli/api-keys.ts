@@ -1,5 +1,5 @@
 /**
- * `api-keys`: creates the keys of the web API where they are missing. In Kubernetes, all webservers of a namespace
+ * `api-keys`: creates the keys of the web API where they are missing. In Kubernetes, all webservers of an installation
  * share one pair of keys, kept in a Secret.
  */
 import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
@@ -39,7 +39,7 @@ export async function prepareApiKeys({ secret, env, log, ...options }: ApiKeysOp
 async function copyKeys(kube: KubeClient, secret: string, path: string, log: (line: string) => void): Promise<void> {
   try {
     const make = { [KEY_VARIABLES.admin]: newKey, [KEY_VARIABLES.wallet]: newKey };
-    const values = await ensureSecret({ kube, name: secret, make, isUnset: isPublished });
+    const values = await ensureSecret({ kube, name: secret, make, isUnset: (key) => !key.trim() || isPublished(key) });
     await writeKeys(path, { admin: values[KEY_VARIABLES.admin] ?? "", wallet: values[KEY_VARIABLES.wallet] ?? "" });
     log(`The keys are those of the Secret ${secret}.`);
   } catch (error) {

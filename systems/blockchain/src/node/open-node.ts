@@ -260,7 +260,7 @@ async function serveRpc(
   clock: NodeClock,
   cleanup: CleanupStack,
 ): Promise<RpcServer> {
-  if (settings.rpcUser && !settings.rpcPassword)
+  if (settings.rpcUser && !settings.rpcPassword?.trim())
     logger.warn("RPC_USER has no RPC_PASSWORD, so that user can't log in; the cookie can", { user: settings.rpcUser });
   const { cookiePath = join(dir, COOKIE_NAME), rpcUsers, rpcClients, rpcIdleMs, hasWallets = true } = tuning;
   const access = await openAccess(cookiePath, settings.rpcUser, settings.rpcPassword, rpcUsers);

@@ -31,7 +31,7 @@ export const chosenKeys = ({ bitcoinApiAdminKey, bitcoinApiWalletKey }: KeySetti
   ...(isOwn(bitcoinApiWalletKey) && { wallet: bitcoinApiWalletKey }),
 });
 
-const isOwn = (key: string | undefined): key is string => key !== undefined && key !== "" && !isPublished(key);
+const isOwn = (key: string | undefined): key is string => key !== undefined && key.trim() !== "" && !isPublished(key);
 
 /**
  * Resolves with the keys to use. `created` has those that were just created and written to the file. Rejects with

@@ -56,7 +56,7 @@ export function addEthereumCommands(testnet: Command, { print }: CommandContext)
     .command("ethereum")
     .summary("run an Ethereum chain for tests, with the bridge's contracts")
     .description(
-      "Runs an Ethereum chain for tests until SIGTERM, with the BitcoinBridge contract and a test tBTC. Anybody who reaches it can spend from its account.",
+      "Runs an Ethereum chain for tests until SIGTERM, with the BitcoinBridge contract and a test tBTC. Anybody who reaches it can spend from its account, so it refuses public addresses, except the CIDRs in TRUSTED_NETWORKS.",
     )
     .option("--data-dir <dir>", "the chain's data folder", "./ethereum")
     .option("--address <host:port>", "address of JSON-RPC", "127.0.0.1:8545")

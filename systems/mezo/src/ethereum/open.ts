@@ -48,7 +48,10 @@ export async function openEthereum({
   blockMs = BLOCK_MS,
   onExit,
 }: EthereumOptions): Promise<TestEthereum> {
-  const http = listenerOf(address);
+  const http = {
+    ...listenerOf(address),
+    protectedMode: { trustedNetworks: process.env.TRUSTED_NETWORKS || undefined },
+  };
   await privateFolder(dir);
   const { genesis, accounts } = storedGenesis(dir, () => testChainSetup(validators, mezoChainId));
   const chain = await openChain({ dir, genesis, finalityDistance: FINALITY_DISTANCE });

@@ -37,7 +37,7 @@ export async function resetNode({ data, signState, nodeKey, validatorKey }: Node
 async function removeAllExcept(dir: string, keptPaths: readonly string[]): Promise<void> {
   for (const entry of await readdir(dir, { withFileTypes: true })) {
     const path = join(dir, entry.name);
-    if (keptPaths.includes(path) || [".lock", LOCK_FILE].includes(entry.name)) continue;
+    if (keptPaths.includes(path) || [".lock", LOCK_FILE, "lost+found"].includes(entry.name)) continue;
     if (!keptPaths.some((kept) => kept.startsWith(path + sep))) await rm(path, { recursive: true });
     else if (entry.isDirectory()) await removeAllExcept(path, keptPaths);
   }

@@ -11,12 +11,19 @@ type TokenName = "PROVER_TOKEN" | "SIGNER_TOKEN";
  * `config`.
  */
 export function readSecret(name: TokenName | "PRIVATE_KEY", env = process.env): string | undefined {
-  const file = env[`${name}_FILE`];
-  if (env[name] || !file) return env[name]?.trim() || undefined;
+  const text = env[name] || readFileOf(`${name}_FILE`, env);
+  // A blank token would leave the port open, although somebody meant to close it.
+  if (name !== "PRIVATE_KEY" && text?.trim() === "")
+    throw new MojaveError("config", `${name} is blank. Give a token, or set neither ${name} nor ${name}_FILE.`);
+  return text?.trim() || undefined;
+}
+
+function readFileOf(variable: string, env: NodeJS.ProcessEnv): string | undefined {
+  const file = env[variable];
   try {
-    return readTextSync(file).trim() || undefined;
+    return file ? readTextSync(file) : undefined;
   } catch (error) {
-    throw new MojaveError("config", `${name}_FILE can't be read: ${messageOf(error)}`, { cause: error });
+    throw new MojaveError("config", `${variable} can't be read: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -4,6 +4,7 @@ import { createServer, type Server, STATUS_CODES } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
+import { trustedNetworks } from "@coracle/base/request-guard";
 import { WebSocketServer } from "ws";
 import type { RpcLimits } from "../limits.ts";
 import type { Access } from "./access.ts";
@@ -23,6 +24,8 @@ export interface ListenOptions {
   readonly tls?: { readonly certFile: string; readonly keyFile: string } | undefined;
   /** If set, clients need a token signed with this secret, as on the authenticated port of execution clients. */
   readonly jwtSecret?: Uint8Array | undefined;
+  /** If set, connections from public addresses are closed, except from `trustedNetworks`: CIDRs with commas. */
+  readonly protectedMode?: { readonly trustedNetworks?: string | undefined } | undefined;
 }
 
 export interface Listener {
@@ -44,7 +47,7 @@ export interface ServerContext {
 
 /** Opens a port for HTTP and WebSocket. Rejects with Node.js's error if the port is in use. */
 export async function listen(
-  { host = "127.0.0.1", port, tls, jwtSecret }: ListenOptions,
+  { host = "127.0.0.1", port, tls, jwtSecret, protectedMode }: ListenOptions,
   { dispatch, backlog, limits, height, ...context }: ServerContext,
 ): Promise<Listener> {
   const access = jwtSecret ? withToken(context.access, jwtSecret) : context.access;
@@ -61,6 +64,11 @@ export async function listen(
   server.timeout = limits.httpIdleTimeoutMs;
   // With TLS, the data does not arrive in the pieces that clients have sent.
   const closeFastPath = tls ? () => undefined : serveFastPath(server, dispatch, { access, backlog, height, limits });
+  if (protectedMode) {
+    const isTrusted = trustedNetworks(protectedMode.trustedNetworks);
+    // No data is read before all listeners have run.
+    server.on("connection", (socket) => isTrusted(socket) || socket.destroy());
+  }
   if (limits.maxOpenConnections > 0) server.maxConnections = limits.maxOpenConnections;
   const sockets = new WebSocketServer({ noServer: true, maxPayload: limits.maxBodyBytes, perMessageDeflate: false });
   server.on("upgrade", (request, socket: Duplex, head) => {
