@@ -30,7 +30,7 @@ rules:
     resources: [configmaps]
     verbs: [get]
     resourceNames: [mezo-genesis-config, mezo-node-config]
-  # By name, because others may share the namespace: ten validators, the sidecar, and the copies that restores keep.
+  # By name, because others may share the namespace: ten validators, faucet, sidecar, and the copies that restores keep.
   # If there may be more, backups fail and name the Secret. Grant it in a Role of your own.
   - apiGroups: [""]
     resources: [secrets]
@@ -56,6 +56,8 @@ rules:
        mezo-node-8-keystore-replaced-3, mezo-node-8-keystore-replaced-4, mezo-node-8-keystore-replaced-5,
        mezo-node-9-keystore, mezo-node-9-keystore-replaced-1, mezo-node-9-keystore-replaced-2,
        mezo-node-9-keystore-replaced-3, mezo-node-9-keystore-replaced-4, mezo-node-9-keystore-replaced-5,
+       mezo-faucet-keystore, mezo-faucet-keystore-replaced-1, mezo-faucet-keystore-replaced-2,
+       mezo-faucet-keystore-replaced-3, mezo-faucet-keystore-replaced-4, mezo-faucet-keystore-replaced-5,
        ethereum-sidecar-config, ethereum-sidecar-config-restored-1, ethereum-sidecar-config-restored-2,
        ethereum-sidecar-config-restored-3, ethereum-sidecar-config-restored-4, ethereum-sidecar-config-restored-5]
 ---

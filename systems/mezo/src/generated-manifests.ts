@@ -9,18 +9,17 @@ import { readText } from "./files.ts";
 import { readGenesis } from "./genesis/node.ts";
 import { createTestnet } from "./genesis/testnet.ts";
 import { homeAt } from "./home.ts";
+import { MANIFESTS, moved, ownName, type Scope } from "./names.ts";
 
 const VALIDATORS = 5;
-const PREFIX = "mezo-node-";
-/** The Service of the test Ethereum chain in the manifests. */
-const TEST_ETHEREUM = "ws://ethereum:8545";
+export const PREFIX = "mezo-node-";
 
 type Texts = Readonly<Record<string, string>>;
 
-interface GeneratedObject {
+export interface GeneratedObject {
   readonly apiVersion: "v1";
   readonly kind: "ConfigMap" | "Secret";
-  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly metadata: { readonly name: string; readonly namespace?: string };
   readonly data?: Texts;
   readonly stringData?: Texts;
 }
@@ -52,7 +51,13 @@ export async function makeObjects(dir: string): Promise<readonly GeneratedObject
     await mkdir(dir, { recursive: true, mode: 0o700 });
     await createTestnet({ dir: folder, chainId: "mezo_31611-1", validators: VALIDATORS, prefix: PREFIX, domain: "" });
   }
-  const keystores = Array.from({ length: VALIDATORS }, async (_, index) => {
+  return objectsOf(folder, MANIFESTS);
+}
+
+/** Returns the objects of the chain in a testnet's folder, with the names that an installation gives them. */
+export async function objectsOf(folder: string, scope: Scope): Promise<readonly GeneratedObject[]> {
+  const { validators } = (await readGenesis(join(folder, "genesis.json"))).app_state.poa;
+  const keystores = validators.map(async (_, index) => {
     const home = homeAt(join(folder, `${PREFIX}${index}`));
     const keyring = (await readdir(home.keyring)).map((name) => join(home.keyring, name));
     const password = join(home.dir, "keyring_password.txt");
@@ -60,11 +65,12 @@ export async function makeObjects(dir: string): Promise<readonly GeneratedObject
     return secret(`${PREFIX}${index}-keystore`, await filesOf(files));
   });
   const sidecar = secret("ethereum-sidecar-config", {
-    "ethereum-node-address": TEST_ETHEREUM,
+    "ethereum-node-address": `ws://${ownName(scope, "ethereum")}:8545`,
     network: "developer",
     "bridge-address": "",
   });
-  return [...(await configMapsOf(folder)), ...(await Promise.all(keystores)), sidecar];
+  const objects = [...(await configMapsOf(folder)), ...(await Promise.all(keystores)), sidecar];
+  return objects.map((object) => moved(object, MANIFESTS, scope));
 }
 
 /** Returns the ConfigMaps that the validators of a testnet share: settings and genesis. */

@@ -6,6 +6,7 @@ import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
+import { isOwn, ownName, type Scope } from "../names.ts";
 
 export const CONTAINER = "blockchain-node";
 /** On a StatefulSet that a restore has stopped: its replicas before. A second attempt needs them. */
@@ -48,10 +49,18 @@ export const isWalletClaim = (name: string): boolean => /^(miner|webserver)-wall
 
 const templatesOf = (set: StatefulSet): readonly PersistentVolumeClaim[] => set.spec?.volumeClaimTemplates ?? [];
 
-/** Leaves out the PVCs that never had a volume. */
-export async function usedClaims({ kube, namespace }: BackupContext): Promise<readonly PersistentVolumeClaim[]> {
+/** Leaves out the PVCs that never had a volume, and those of other installations. */
+export async function usedClaims(context: BackupContext): Promise<readonly PersistentVolumeClaim[]> {
+  const { kube, namespace } = context;
   const { items } = await kube.list(resources.persistentVolumeClaims, { namespace });
-  return items.filter(({ status }) => status?.phase !== "Pending");
+  return items.filter((claim) => claim.status?.phase !== "Pending" && isOwnClaim(context, claim));
+}
+
+/** A PVC outlives its StatefulSet, and has only the labels of its selector. An overlay's `namePrefix` changes no label. */
+function isOwnClaim({ installation = "blockchain" }: Scope, claim: PersistentVolumeClaim): boolean {
+  const [, kind, prefix] = /^(miner|webserver)-(?:data|wallets)-(.+)-\1-\d+$/.exec(nameOf(claim)) ?? [];
+  const isNamed = prefix !== undefined && claim.metadata?.labels?.app !== kind;
+  return installation === (isNamed ? prefix : "blockchain");
 }
 
 export async function findMembers(context: BackupContext): Promise<readonly Member[]> {
@@ -60,6 +69,7 @@ export async function findMembers(context: BackupContext): Promise<readonly Memb
   const { items: pods } = await kube.list(resources.pods, { namespace });
   const claims = (await usedClaims(context)).map(nameOf);
   return sets
+    .filter((set) => isOwn(context, set))
     .filter(({ spec }) => spec?.template.spec?.containers.some(({ name }) => name === CONTAINER))
     .flatMap((set) => membersOf(set, pods, claims));
 }
@@ -100,7 +110,7 @@ export async function withVolumePod<T>(
   work: (pod: string) => Promise<T>,
 ): Promise<T> {
   const { kube, namespace } = context;
-  const name = nameOf(await kube.create(resources.pods, idlePodOf(member), { namespace }));
+  const name = nameOf(await kube.create(resources.pods, idlePodOf(context, member), { namespace }));
   try {
     await untilRunning(context, name);
     return await work(name);
@@ -112,8 +122,8 @@ export async function withVolumePod<T>(
 
 export const VOLUME_POD_APP = "blockchain-volumes";
 
-function idlePodOf({ name, set, pod, claims }: Member): Pod {
-  const idle = volumePodOf(set, VOLUME_POD_APP);
+function idlePodOf(scope: Scope, { name, set, pod, claims }: Member): Pod {
+  const idle = volumePodOf(set, ownName(scope, VOLUME_POD_APP));
   const claimed = Object.entries(claims).map(([name, claimName]) => ({ name, persistentVolumeClaim: { claimName } }));
   const volumes = [...claimed, ...(idle.spec?.volumes ?? []).filter(({ emptyDir }) => emptyDir)];
   const containers = (idle.spec?.containers ?? []).map(({ volumeMounts = [], ...container }) => ({

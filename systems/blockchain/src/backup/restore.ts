@@ -14,6 +14,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ChainTip } from "../copies/chain-stream.ts";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError, messageOf } from "../errors.ts";
+import { ownName } from "../names.ts";
 import { encodeWallets } from "../wallet/file/format.ts";
 import { rpcIn } from "./chains.ts";
 import { type Backup, FILES, readBackup, walletsText } from "./folder.ts";
@@ -86,14 +87,19 @@ export async function restore(
 const targetsOf = ({ tip, volumes }: Backup, members: readonly Member[]): readonly Member[] =>
   members.filter((member) => tip || volumes.some(({ pod }) => heirOf(pod, members) === member));
 
+/** `shop-miner-1` is `miner-1`, so that a backup fits an installation of another name. */
+const manifestNameOf = (pod: string): string => /(miner|webserver)-\d+$/.exec(pod)?.[0] ?? pod;
+
+const counterpartOf = (pod: string, members: readonly Member[]): Member | undefined =>
+  members.find(({ name }) => name === pod) ?? members.find(({ name }) => manifestNameOf(name) === manifestNameOf(pod));
+
 /** The wallets of a node that does not exist here go to the first of its kind, which exists at every scale. */
 const heirOf = (pod: string, members: readonly Member[]): Member | undefined =>
-  members.find(({ name }) => name === pod) ??
-  members.find(({ name }) => name === pod.replace(/\d+$/, "0")) ??
-  members[0];
+  counterpartOf(pod, members) ?? counterpartOf(pod.replace(/\d+$/, "0"), members) ?? members[0];
 
 function importFor(member: Member, { network, tip, volumes }: Backup, members: readonly Member[]): WalletImport {
-  const own = volumes.find(({ pod }) => pod === member.name);
+  const own =
+    volumes.find(({ pod }) => pod === member.name) ?? volumes.find(({ pod }) => counterpartOf(pod, members) === member);
   const wallets = [...(own?.wallets ?? [])];
   for (const volume of volumes.filter((other) => other !== own && heirOf(other.pod, members) === member))
     for (const wallet of volume.wallets) {
@@ -119,7 +125,7 @@ async function stop(
     });
   const { items } = await kube.list(resources.pods, { namespace });
   for (const pod of items) {
-    const isLeftOver = pod.metadata?.labels?.app === VOLUME_POD_APP;
+    const isLeftOver = pod.metadata?.labels?.app === ownName(context, VOLUME_POD_APP);
     if (isLeftOver) await kube.delete(resources.pods, nameOf(pod), { namespace, gracePeriodSeconds: 1 }).catch(ifFound);
     if (isLeftOver || sets.some((set) => nameOf(set) === nameOf(pod).replace(/-\d+$/, "")))
       await untilGone(context, nameOf(pod));

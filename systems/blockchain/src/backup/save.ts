@@ -14,6 +14,7 @@ import { checkedJson } from "@coracle/base/integrity";
 import { isKubeError, nameOf } from "@coracle/kube";
 import type { ChainTip } from "../copies/chain-stream.ts";
 import { BlockchainError, messageOf } from "../errors.ts";
+import { targetOf } from "../names.ts";
 import { chainsOf, isBehind } from "./chains.ts";
 import { checkBlocks, FILES, readBackup, walletsText } from "./folder.ts";
 import {
@@ -62,7 +63,8 @@ async function saveChain(context: BackupContext, draft: string, failures: string
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
     }
   }
-  const reason = failures.join("\n") || "No unpruned node answers and is up to date. See: coracle status blockchain";
+  const reason =
+    failures.join("\n") || `No unpruned node answers and is up to date. See: coracle status ${targetOf(context)}`;
   throw new BlockchainError("failed", `No backup was made. ${reason}`);
 }
 
@@ -78,7 +80,7 @@ async function saveWallets(context: BackupContext, draft: string): Promise<reado
       else
         throw new BlockchainError(
           "failed",
-          `No backup was made: the wallets of ${member.name} can't be read. Does it run? See: coracle status blockchain`,
+          `No backup was made: the wallets of ${member.name} can't be read. Does it run? See: coracle status ${targetOf(context)}`,
           { cause },
         );
     }
@@ -105,7 +107,7 @@ export async function saveKeys(
   if (!(await readdir(folder)).some((name) => /-\d+\.wallets\.dat$/.test(name)))
     return { text: `No node has a wallet. Any other files of their wallet volumes are in ${folder}.` };
   const wallets = walletsText(await readBackup(folder));
-  const command = `coracle restore blockchain --from ${folder}${contextFlag} --namespace ${context.namespace}`;
+  const command = `coracle restore ${targetOf(context)} --from ${folder}${contextFlag} --namespace ${context.namespace}`;
   return { text: `${folder} has ${wallets}. To import: ${command}` };
 }
 
@@ -117,7 +119,8 @@ function holderOf(claim: string, members: readonly Member[]): Member {
   if (!model)
     throw new BlockchainError("not-found", `The PVC ${claim} can't be read. First run: coracle up blockchain`);
   const name = /-wallets-(.+-\d+)$/.exec(claim)?.[1] ?? claim;
-  return { ...model, name, pod: undefined, claims: { [`${nameOf(model.set)}-wallets`]: claim } };
+  const template = model.set.spec?.volumeClaimTemplates?.map(nameOf).find((each) => each.endsWith("-wallets"));
+  return { ...model, name, pod: undefined, claims: { [template ?? `${nameOf(model.set)}-wallets`]: claim } };
 }
 
 async function copyVolume(

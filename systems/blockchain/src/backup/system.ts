@@ -4,6 +4,7 @@ import type { BackupContext } from "@coracle/backup";
 import { type BackupSystem, folderBackupSystem } from "@coracle/backup/archive";
 import { nameOf } from "@coracle/kube";
 import { BlockchainError } from "../errors.ts";
+import { ownName } from "../names.ts";
 import { checkBlocks, readBackup, walletsText } from "./folder.ts";
 import { findMembers, isWalletClaim, usedClaims } from "./members.ts";
 import { save } from "./save.ts";
@@ -26,7 +27,7 @@ export const backupSystem: BackupSystem = folderBackupSystem({
  */
 async function identify(context: BackupContext): Promise<string> {
   const members = await findMembers(context);
-  const keeper = members.find(({ name }) => name === "webserver-0") ?? members[0];
+  const keeper = members.find(({ name }) => name === ownName(context, "webserver-0")) ?? members[0];
   const name = Object.values(keeper?.claims ?? {}).find(isWalletClaim);
   const uid = (await usedClaims(context)).find((claim) => nameOf(claim) === name)?.metadata?.uid;
   if (uid === undefined) throw new BlockchainError("not-found", "The volume with the wallets does not exist yet.");

@@ -2,6 +2,7 @@
 import type { BackupContext } from "@coracle/backup";
 import { parseJson } from "@coracle/base/text";
 import { BlockchainError } from "../errors.ts";
+import { targetOf } from "../names.ts";
 import { isRunning, isWalletClaim, type Member, runIn, withVolumePod } from "./members.ts";
 
 export const WALLETS = "wallets.dat";
@@ -36,7 +37,7 @@ export async function readWalletVolume(context: BackupContext, member: Member): 
   if (hadWallets && files[WALLETS] === undefined)
     throw new BlockchainError(
       "damaged",
-      `The wallet file of ${member.name} is missing. To bring it back: coracle restore blockchain --only ${member.name}`,
+      `The wallet file of ${member.name} is missing. To bring it back: coracle restore ${targetOf(context)} --only ${member.name}`,
     );
   return new Map(Object.entries(files).map(([name, data]) => [encodeURIComponent(name), Buffer.from(data, "base64")]));
 }

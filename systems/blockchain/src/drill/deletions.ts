@@ -22,7 +22,7 @@ export const wipe: FaultStep = async ({ context, nodes, node }) => {
   // The only unpruned node is spared: a pruned one can fetch the chain from it, but not the other way round.
   const isNeeded = !(await Promise.all(others.map(isUnpruned))).includes(true);
   const { pod } = (isNeeded && others[0]) || node;
-  await wipePod(context, pod, (claim) => claim.includes("-data-"));
+  await wipePod(context, pod, (claim) => /^(miner|webserver)-data-/.test(claim));
   return undefined;
 };
 

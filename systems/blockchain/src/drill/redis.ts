@@ -1,6 +1,7 @@
 /** A fault for `coracle drill`: removes Redis. The webservers must keep serving, and report local rate limiting. */
 import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isKubeError, resources } from "@coracle/kube";
+import { ownName } from "../names.ts";
 import type { DrillNode } from "./nodes.ts";
 import type { FaultStep } from "./scenario.ts";
 
@@ -30,13 +31,15 @@ async function probe(context: ScenarioContext, { name }: DrillNode): Promise<Rat
   return code === 0 ? (JSON.parse(output) as RateLimitStatus) : undefined;
 }
 
-async function scaleRedis({ kube, namespace }: ScenarioContext, replicas: number): Promise<void> {
-  await kube.patch(resources.deployments, REDIS, { spec: { replicas } }, { namespace });
+async function scaleRedis(context: ScenarioContext, replicas: number): Promise<void> {
+  const { kube, namespace } = context;
+  await kube.patch(resources.deployments, ownName(context, REDIS), { spec: { replicas } }, { namespace });
 }
 
-async function redisReplicas({ kube, namespace }: ScenarioContext): Promise<number> {
+async function redisReplicas(context: ScenarioContext): Promise<number> {
+  const { kube, namespace } = context;
   try {
-    const { spec, status } = await kube.get(resources.deployments, REDIS, { namespace });
+    const { spec, status } = await kube.get(resources.deployments, ownName(context, REDIS), { namespace });
     if ((status?.readyReplicas ?? 0) > 0) return spec?.replicas ?? 1;
   } catch (error) {
     if (!isKubeError(error, "not-found")) throw error;

@@ -3,7 +3,8 @@ import type { BackupContext, DestructiveAction, Loss, RestoreOptions } from "@co
 import { nameOf, resources } from "@coracle/kube";
 import { MezoError } from "../errors.ts";
 import { hasBridge } from "../genesis/consensus-start.ts";
-import { GENESIS, selectedSets, validatorSets } from "./context.ts";
+import { ownName } from "../names.ts";
+import { GENESIS, readConfigMap, selectedSets, validatorSets } from "./context.ts";
 import { checkChain, genesisAmong, readSavedObjects } from "./folder.ts";
 import { historiesOf, onlyCopyOf } from "./histories.ts";
 import { readKeySecrets } from "./keys.ts";
@@ -15,7 +16,7 @@ export async function findLosses(context: BackupContext, action: DestructiveActi
   return action.pods ? lossesOfPods(context, action.pods) : lossesOfAll(context);
 }
 
-const genesisMap = ({ kube, namespace }: BackupContext) => kube.get(resources.configMaps, GENESIS.map, { namespace });
+const genesisMap = (context: BackupContext) => readConfigMap(context, GENESIS.map);
 
 async function heightOf(context: BackupContext): Promise<number | undefined> {
   const heights = (await historiesOf(context)).map(({ height }) => height);
@@ -44,8 +45,10 @@ async function lossesOfAll(context: BackupContext): Promise<readonly Loss[]> {
   const { items } = await context.kube.list(resources.persistentVolumeClaims, { namespace: context.namespace });
   const height = await heightOf(context);
   const secrets = (await readKeySecrets(context)).map(nameOf);
+  const sets = [...(await validatorSets(context)).map(nameOf), `${ownName(context, "mezo-node")}-\\d+`];
+  const ownClaim = new RegExp(`^mezo-node-data-(${sets.join("|")})-0$`);
   const losses: Loss[] = [];
-  if (height !== undefined || items.some((claim) => nameOf(claim).startsWith("mezo-node-data-")))
+  if (height !== undefined || items.some((claim) => ownClaim.test(nameOf(claim))))
     losses.push({ kind: "data", text: `All copies of the chain${height ? `, up to block ${height},` : ""} are lost.` });
   if (secrets.length > 0)
     losses.push({
@@ -65,7 +68,7 @@ async function lossesOfPods(context: BackupContext, pods: readonly string[]): Pr
     .then((map) => genesisAmong([map]).app_state.evm.state?.height ?? 0)
     .catch(() => 0);
   return pods.flatMap((pod): Loss[] => {
-    if (pod === TEST_ETHEREUM_POD)
+    if (pod === ownName(context, TEST_ETHEREUM_POD))
       return [{ kind: "data", text: `${pod} has the only copy of the test Ethereum, with the bridge's contract.` }];
     const own = lost.find((history) => history.pod === pod);
     const what = validators.includes(pod) && onlyCopyOf(own, kept, firstBlock);

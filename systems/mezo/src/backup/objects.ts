@@ -5,7 +5,7 @@
 
 import type { BackupContext } from "@coracle/backup";
 import { ignoreExisting, nameOf, resources } from "@coracle/kube";
-import type { ConfigMap } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import {
   type LastBlock,
   nextRevision,
@@ -13,8 +13,9 @@ import {
   withRevisionAtLeast,
 } from "../genesis/consensus-start.ts";
 import type { Genesis } from "../genesis/types.ts";
+import { MANIFESTS, moved, ownName, type Scope } from "../names.ts";
 import { withValue } from "../toml/edit.ts";
-import { GENESIS, type SavedObjects, SETTINGS } from "./context.ts";
+import { GENESIS, readConfigMap, type SavedObjects, SETTINGS } from "./context.ts";
 import { genesisAmong } from "./folder.ts";
 import { mergeSettledWithdrawals, preserveSecrets, putSpareSecrets } from "./preserve.ts";
 
@@ -25,7 +26,7 @@ import { mergeSettledWithdrawals, preserveSecrets, putSpareSecrets } from "./pre
  */
 export async function putObjects(context: BackupContext, objects: SavedObjects): Promise<readonly string[]> {
   const { items } = await context.kube.list(resources.configMaps, { namespace: context.namespace });
-  const present = (name: string) => items.find((map) => nameOf(map) === name);
+  const present = (name: string) => items.find((map) => nameOf(map) === ownName(context, name));
   const id = chainIdIn(present(GENESIS.map));
   const notes: string[] = [];
   const maps = objects.configMaps.map((saved) => {
@@ -39,20 +40,24 @@ export async function putObjects(context: BackupContext, objects: SavedObjects):
   });
   // Logged at once, because the restore may fail later.
   for (const note of notes) context.log(note);
-  const copies = await preserveSecrets(context, objects.secrets);
+  const copies = await preserveSecrets(context, asOwn(context, objects.secrets));
   await applyObjects(context, { ...objects, configMaps: maps });
-  notes.push(...(await putSpareSecrets(context, objects.spareSecrets ?? [])));
+  notes.push(...(await putSpareSecrets(context, asOwn(context, objects.spareSecrets ?? []))));
   return copies ? [...notes, copies] : notes;
 }
 
-/** Creates or patches each object, exactly as it is given. */
-export async function applyObjects({ kube, namespace }: BackupContext, objects: SavedObjects): Promise<void> {
-  for (const map of objects.configMaps)
+const asOwn = <T extends ConfigMap | Secret>(scope: Scope, saved: readonly T[]): readonly T[] =>
+  saved.map((object) => moved(object, MANIFESTS, scope));
+
+/** Creates or patches each object, and keeps nothing of what it replaces. */
+export async function applyObjects(context: BackupContext, objects: SavedObjects): Promise<void> {
+  const { kube, namespace } = context;
+  for (const map of asOwn(context, objects.configMaps))
     await createOrPatch(
       () => kube.create(resources.configMaps, map, { namespace }),
       () => kube.patch(resources.configMaps, nameOf(map), { data: map.data }, { namespace }),
     );
-  for (const secret of objects.secrets)
+  for (const secret of asOwn(context, objects.secrets))
     await createOrPatch(
       () => kube.create(resources.secrets, secret, { namespace }),
       () => kube.patch(resources.secrets, nameOf(secret), { data: secret.data }, { namespace }),
@@ -75,16 +80,18 @@ async function createOrPatch(create: () => Promise<unknown>, patch: () => Promis
 }
 
 /** Starts a new revision of the chain. Returns its chain id. */
-export async function beginRevision(
-  { kube, namespace }: BackupContext,
-  last: LastBlock,
-  isPaused = false,
-): Promise<string> {
-  const next = nextRevision(genesisAmong([await kube.get(resources.configMaps, GENESIS.map, { namespace })]), last);
+export async function beginRevision(context: BackupContext, last: LastBlock, isPaused = false): Promise<string> {
+  const { kube, namespace } = context;
+  const next = nextRevision(genesisAmong([await readConfigMap(context, GENESIS.map)]), last);
   const genesis = isPaused ? withPausedWithdrawals(next) : next;
-  await kube.patch(resources.configMaps, GENESIS.map, { data: dataOf(genesis) }, { namespace });
-  const settings = await kube.get(resources.configMaps, SETTINGS.map, { namespace });
+  await kube.patch(resources.configMaps, ownName(context, GENESIS.map), { data: dataOf(genesis) }, { namespace });
+  const settings = await readConfigMap(context, SETTINGS.map);
   const client = withValue(settings.data?.[SETTINGS.file] ?? "", "chain-id", genesis.chain_id, SETTINGS.file);
-  await kube.patch(resources.configMaps, SETTINGS.map, { data: { [SETTINGS.file]: client } }, { namespace });
+  await kube.patch(
+    resources.configMaps,
+    ownName(context, SETTINGS.map),
+    { data: { [SETTINGS.file]: client } },
+    { namespace },
+  );
   return genesis.chain_id;
 }

@@ -7,6 +7,7 @@ import type { BackupContext } from "@coracle/backup";
 import { isKubeError, nameOf, resources } from "@coracle/kube";
 import type { ConfigMap, Secret } from "kubernetes-types/core/v1.js";
 import { settledOf } from "../bridge/settled.ts";
+import { ownName } from "../names.ts";
 import { withValue } from "../toml/edit.ts";
 import { flatKeys } from "../toml/parse.ts";
 import { list } from "../toml/spec.ts";
@@ -47,7 +48,8 @@ export async function putSpareSecrets(context: BackupContext, saved: readonly Se
       .map(nameOf);
     if (copies.includes(name)) continue;
     const copy = copies[0] ?? (await createCopy(context, name, secret.data ?? {}));
-    if (name === SIDECAR_SECRET) notes.push(`The sidecar keeps its settings. The backup's are in the Secret ${copy}.`);
+    if (name === ownName(context, SIDECAR_SECRET))
+      notes.push(`The sidecar keeps its settings. The backup's are in the Secret ${copy}.`);
     else notes.push(`The backup's ${name} is in the Secret ${copy}.`);
   }
   return notes;

@@ -30,6 +30,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
 import { hasBridge, type LastBlock } from "../genesis/consensus-start.ts";
+import { ownName, targetOf } from "../names.ts";
 import type { RestoredCopy } from "../node/copies.ts";
 import { CONTAINER, FILES, HOME, RESTORE_POD_APP, type SavedObjects, selectedSets } from "./context.ts";
 import { writeRecord } from "./ethereum-record.ts";
@@ -54,7 +55,7 @@ type RestoredVolume = RestoredCopy & { readonly setAside: readonly string[] };
 const PAUSED =
   "Withdrawals are paused. To audit the bridge and resume them, the pool's owner runs: mezod resume-withdrawals";
 const NOT_PAUSED =
-  "Withdrawals are NOT paused, which takes an image of 0.2.0 or later, and no MEZO_RESTORE_UNPAUSED. BTC that was withdrawn after the backup can be withdrawn again. Check at once: coracle audit mezo";
+  "Withdrawals are NOT paused, which takes an image of 0.2.0 or later, and no MEZO_RESTORE_UNPAUSED. BTC that was withdrawn after the backup can be withdrawn again.";
 const NO_RECORD = "The backup has no record of the chain's Ethereum. Check that the sidecar names the right contract.";
 
 /** `only` names the pod of a single validator to restore, while the others continue. */
@@ -90,13 +91,13 @@ export async function restore(
   for (const [index, { archive }] of blocks.entries())
     if (archive)
       notes.push(`The archive of ${nameOf(sets[index] as StatefulSet)} begins anew. The old one is in ${archive}.`);
-  if (needsPause) notes.push(isPaused ? PAUSED : NOT_PAUSED);
+  if (needsPause) notes.push(isPaused ? PAUSED : `${NOT_PAUSED} Check at once: coracle audit ${targetOf(context)}`);
   const revision = only === undefined ? await beginRevision(context, last, isPaused) : undefined;
   await Promise.all(sets.map((set) => scale(context, set, 1)));
   if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
   const outcome = revision
     ? `The chain goes on after it as ${revision}.`
-    : "It fetches what came after it from the others. To see when it is ready: coracle status mezo";
+    : `It fetches what came after it from the others. To see when it is ready: coracle status ${targetOf(context)}`;
   return {
     height: last.height,
     hash: last.hash,
@@ -142,7 +143,12 @@ async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
 async function restartSidecars(context: BackupContext): Promise<void> {
   const { kube, namespace } = context;
   const sidecars = async () =>
-    (await kube.list(resources.pods, { namespace, labelSelector: "app=mezo,type=ethereum-sidecar" })).items;
+    (
+      await kube.list(resources.pods, {
+        namespace,
+        labelSelector: `app=${ownName(context, "mezo")},type=ethereum-sidecar`,
+      })
+    ).items;
   const old = await sidecars();
   for (const pod of old) await kube.delete(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
   const uids = old.map(({ metadata }) => metadata?.uid);
@@ -167,7 +173,7 @@ async function restoreVolume(
   changed: Set<StatefulSet>,
 ): Promise<RestoredVolume> {
   const { kube, namespace } = context;
-  const restorer = volumePodOf(set, RESTORE_POD_APP);
+  const restorer = volumePodOf(set, ownName(context, RESTORE_POD_APP));
   const name = nameOf(restorer);
   const container = restorer.spec?.containers[0]?.name ?? "";
   await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);

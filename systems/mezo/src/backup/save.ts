@@ -5,16 +5,18 @@ import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
 import { checkedJson } from "@coracle/base/integrity";
-import { isPodReady, nameOf, resources } from "@coracle/kube";
+import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { listMistakes, MezoError, messageOf } from "../errors.ts";
 import { jsonText } from "../files.ts";
+import { MANIFESTS, manifestNameOf, moved, targetOf } from "../names.ts";
 import {
   CONTAINER,
   FILES,
   GENESIS,
   HOME,
+  readConfigMap,
   runningValidators,
   type SavedObjects,
   SETTINGS,
@@ -59,7 +61,10 @@ export async function save(
 async function sourcePods(context: BackupContext): Promise<readonly Pod[]> {
   const running = await runningValidators(context);
   if (running.length > 0) return running.some(isPodReady) ? running.filter(isPodReady) : running;
-  throw new MezoError("missing", "No validator is running, so there is nothing to copy. See: coracle status mezo");
+  throw new MezoError(
+    "missing",
+    `No validator is running, so there is nothing to copy. See: coracle status ${targetOf(context)}`,
+  );
 }
 
 /** Adds a line to `failures` for each validator that it passes over. */
@@ -104,7 +109,9 @@ async function requireAllKeystores(
   { secrets, spareSecrets = [] }: SavedObjects,
 ): Promise<void> {
   const saved = [...secrets, ...spareSecrets].map(nameOf);
-  const missing = (await validatorSets(context)).flatMap(keystoresOf).find((name) => !saved.includes(name));
+  const missing = (await validatorSets(context))
+    .flatMap((set) => keystoresOf(context, set))
+    .find((name) => !saved.includes(manifestNameOf(context, name) ?? name));
   if (missing === undefined) return;
   throw new MezoError(
     "missing",
@@ -113,9 +120,8 @@ async function requireAllKeystores(
 }
 
 export async function readObjects(context: BackupContext, withKeys: boolean): Promise<SavedObjects> {
-  const { kube, namespace } = context;
-  const secrets = withKeys ? await readKeySecrets(context) : [];
-  const maps = [GENESIS.map, SETTINGS.map].map((name) => kube.get(resources.configMaps, name, { namespace }));
+  const secrets = (withKeys ? await readKeySecrets(context) : []).map((secret) => moved(secret, context, MANIFESTS));
+  const maps = [GENESIS.map, SETTINGS.map].map((name) => readConfigMap(context, name));
   return {
     configMaps: (await Promise.all(maps)).map((map) => ({ ...map, metadata: { name: nameOf(map) } })),
     secrets: secrets.filter((secret) => !isSpare(secret)),

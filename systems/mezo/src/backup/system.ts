@@ -1,7 +1,6 @@
 /** mezo's scheduled backups. */
 import { type BackupSystem, folderBackupSystem } from "@coracle/backup/archive";
-import { resources } from "@coracle/kube";
-import { GENESIS } from "./context.ts";
+import { GENESIS, readConfigMap } from "./context.ts";
 import { checkChain, readSavedObjects } from "./folder.ts";
 import { save } from "./save.ts";
 
@@ -10,8 +9,8 @@ export const backupSystem: BackupSystem = folderBackupSystem({
   hasPrivateKeys: true,
   save,
   // Not the hash of the genesis: a new installation may begin another chain from the same one.
-  async identify({ kube, namespace }) {
-    const { metadata } = await kube.get(resources.configMaps, GENESIS.map, { namespace });
+  async identify(context) {
+    const { metadata } = await readConfigMap(context, GENESIS.map);
     return String(metadata?.uid).slice(0, 13);
   },
   async check(folder) {

@@ -1,13 +1,15 @@
 /** `mezod init` and `mezod testnet`, which create home folders for one node or for a whole new chain. */
 import { join } from "node:path";
+import { connectKube, INSTALLATION_VARIABLE } from "@coracle/kube";
 import { type Command, Option } from "commander";
 import { MezoError } from "../errors.ts";
 import { replaceFile } from "../files.ts";
-import { configMapsOf, manifestOf } from "../generated-manifests.ts";
+import { configMapsOf, manifestOf, objectsOf } from "../generated-manifests.ts";
 import { initNode } from "../genesis/node.ts";
 import { addNode, createTestnet } from "../genesis/testnet.ts";
 import { HARDFORKS, type Hardfork } from "../genesis/types.ts";
 import { checkedMnemonic } from "../keys/account.ts";
+import type { Scope } from "../names.ts";
 import { configuredHome } from "../node/paths.ts";
 import { addEthereumCommands } from "./ethereum-commands.ts";
 import type { CommandContext } from "./shared.ts";
@@ -38,6 +40,12 @@ interface TestnetFlags {
   readonly domain: string;
   readonly token?: string;
   readonly ethereumChainId?: string;
+}
+
+function validatorCount(text: string): number {
+  const count = Number(text);
+  if (Number.isInteger(count) && count >= 1 && count <= MAX_VALIDATORS) return count;
+  throw new MezoError("usage", `--v is a number from 1 to ${MAX_VALIDATORS}`);
 }
 
 function sourceOf({ token, ethereumChainId: chainId }: Pick<TestnetFlags, "token" | "ethereumChainId">) {
@@ -80,10 +88,7 @@ export function addTestnetCommands(program: Command, globals: CommandContext): v
     .option("--token <address>", "the real tBTC on Ethereum; the chain then begins without any coins")
     .option("--ethereum-chain-id <number>", "the id of the token's chain, such as 1 for Ethereum's mainnet")
     .action(async ({ v, outputDir: dir, chainId, nodeDirPrefix: prefix, domain, ...rest }: TestnetFlags) => {
-      const validators = Number(v);
-      if (!Number.isInteger(validators) || validators < 1 || validators > MAX_VALIDATORS) {
-        throw new MezoError("usage", `--v is a number from 1 to ${MAX_VALIDATORS}`);
-      }
+      const validators = validatorCount(v);
       if (!NAME.test(prefix))
         throw new MezoError("usage", "--node-dir-prefix may contain only lower-case letters, digits and hyphens.");
       await createTestnet({
@@ -124,5 +129,35 @@ export function addTestnetCommands(program: Command, globals: CommandContext): v
       }
     });
 
+  addChartCommands(testnet, globals);
   addEthereumCommands(testnet, globals);
+}
+
+function addChartCommands(testnet: Command, { print }: CommandContext): void {
+  testnet
+    .command("manifests <testnet-dir>")
+    .description("print a chain's ConfigMaps, and the Secrets with its private keys, for kubectl create -f -")
+    .option("--installation <name>", "the full name of the Helm release", "mezo")
+    .action(async (folder: string, scope: Scope) => {
+      const { labelled } = await import("../new-chain.ts");
+      const items = (await objectsOf(folder, scope)).map((object) => labelled(scope, object));
+      print(JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    });
+
+  testnet
+    .command("init-cluster", { hidden: true })
+    .option("--v <number>", "number of validators", "5")
+    .option("--chain-id <id>", "the chain's id", CHAIN_ID)
+    .addOption(hardforkOption())
+    .action(async ({ v, chainId, hardfork }: TestnetFlags) => {
+      const { createChain } = await import("../new-chain.ts");
+      const chain = {
+        installation: process.env[INSTALLATION_VARIABLE],
+        validators: validatorCount(v),
+        chainId,
+        hardfork,
+      };
+      const kube = await connectKube();
+      print(await createChain(kube, chain).finally(() => kube.close()));
+    });
 }

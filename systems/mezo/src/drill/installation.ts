@@ -6,12 +6,14 @@ import { join } from "node:path";
 import { DrillError, ifFound, type ScenarioContext } from "@coracle/drill";
 import { resources } from "@coracle/kube";
 import { hex } from "@scure/base";
+import { FAUCET_SECRET } from "../backup/context.ts";
 import { readText } from "../files.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
 import type { Genesis } from "../genesis/types.ts";
 import { genesisOf } from "../genesis/validate.ts";
 import { type Account, accountFromMnemonic, checkedMnemonic } from "../keys/account.ts";
 import { consensusKey } from "../keys/bech32.ts";
+import { ownName } from "../names.ts";
 import { settingsOf } from "../toml/read.ts";
 
 const MNEMONIC_FILE_VARIABLE = "MEZO_DRILL_MNEMONIC_FILE";
@@ -26,10 +28,10 @@ export interface Chain {
 }
 
 /** Rejects with `impossible` if the ConfigMaps are not those of mezo's manifests. */
-export async function readChain(context: Pick<ScenarioContext, "kube" | "namespace">): Promise<Chain> {
-  const config = await fileIn(context, "mezo-node-config", "config.toml");
+export async function readChain(context: Pick<ScenarioContext, "kube" | "namespace" | "installation">): Promise<Chain> {
+  const config = await fileIn(context, ownName(context, "mezo-node-config"), "config.toml");
   const genesis: Genesis = genesisOf(
-    JSON.parse(await fileIn(context, "mezo-genesis-config", "genesis.json")),
+    JSON.parse(await fileIn(context, ownName(context, "mezo-genesis-config"), "genesis.json")),
     "genesis",
   );
   const { settings } = settingsOf(new Map([["config.toml", config]]));
@@ -57,10 +59,16 @@ async function fileIn(
 }
 
 /**
- * Returns the account that funds the drill's own accounts: the faucet that `coracle up` has created, or an account
- * whose mnemonic is in a file. Rejects with `impossible` if there is neither.
+ * Returns the account that funds the drill's own accounts: the faucet that `coracle up` or the chart has created, or an
+ * account whose mnemonic is in a file. Rejects with `impossible` if there is neither.
  */
-export async function readFunder({ ownFolder }: Pick<ScenarioContext, "ownFolder">): Promise<Account> {
+export async function readFunder(context: ScenarioContext): Promise<Account> {
+  const { kube, namespace, ownFolder } = context;
+  if (process.env[MNEMONIC_FILE_VARIABLE] === undefined) {
+    const faucet = await kube.get(resources.secrets, ownName(context, FAUCET_SECRET), { namespace }).catch(ifFound);
+    const words = faucet?.data?.["mnemonic.txt"];
+    if (words) return accountFromMnemonic(checkedMnemonic(atob(words)));
+  }
   const file = process.env[MNEMONIC_FILE_VARIABLE] ?? join(ownFolder, "testnet", "mezo-faucet", "mnemonic.txt");
   const mnemonic = await readText(file).catch((cause: unknown) => {
     const hint = `Name a file with the 24 words of an account that has 50 BTC: ${MNEMONIC_FILE_VARIABLE}=FILE`;

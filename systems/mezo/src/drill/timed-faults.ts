@@ -11,6 +11,7 @@ import {
   restartWorkloads,
   stopWorkload,
 } from "@coracle/drill";
+import { ownName } from "../names.ts";
 import type { FaultStep, StepInput } from "./scenario.ts";
 import { statefulSetOf } from "./validators.ts";
 
@@ -44,6 +45,8 @@ export const apiUnavailable = timedFault(({ context }) =>
 );
 
 /** Votes then report no deposits. */
-export const sidecarUnavailable = timedFault(({ context }) => stopWorkload(context, "ethereum-sidecar"));
+export const sidecarUnavailable = timedFault(({ context }) =>
+  stopWorkload(context, ownName(context, "ethereum-sidecar")),
+);
 
 export const restart: FaultStep = ({ context, validators }) => restartWorkloads(context, validators.map(statefulSetOf));

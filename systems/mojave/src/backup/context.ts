@@ -1,4 +1,4 @@
-/** The names of the Kubernetes objects and of the file that backup and restore share. */
+/** The files of a backup, and the names in the manifests. `ownName` gives those of an installation. */
 
 export const SEQUENCERS = "mojave-sequencer-deployment";
 export const NODES = "mojave-node";

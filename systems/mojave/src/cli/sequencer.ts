@@ -34,6 +34,10 @@ export function runSequencerProgram(argv: readonly string[]): Promise<number> {
   addRebuildCommand(root);
   addAuditCommand(root);
   addCustodyCommands(root);
+  // For the chart, whose templates must give the same result each time.
+  root
+    .command("fill-secrets <secret/key...>", { hidden: true })
+    .action(async (keys: readonly string[]) => (await import("./fill-secrets.ts")).fillSecrets(keys));
   const stop = addOptions(root.command("stop").description("stops the process that runs in the background"), DATADIR);
   stop.action(async () => {
     const { stopInBackground } = await import("./background.ts");

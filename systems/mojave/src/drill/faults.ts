@@ -14,6 +14,7 @@ import {
   stopWorkload,
   wipePod,
 } from "@coracle/drill";
+import { ownName } from "../names.ts";
 import type { Members } from "./members.ts";
 import type { FaultStep, StepInput } from "./scenario.ts";
 
@@ -69,7 +70,7 @@ export const leaderFault = (name: InjectedFault, isLong = false): FaultStep =>
 /** Makes the API server fail for all sequencers, for longer than the Lease lasts. */
 export const apiFault = (name: InjectedFault): FaultStep =>
   timedFault(({ context }) => {
-    const target = { namespace: context.namespace, selector: "app=mojave-sequencer" };
+    const target = { namespace: context.namespace, selector: `app=${ownName(context, "mojave-sequencer")}` };
     return injectFault(context, name, { ...injectedSpec(name), ...target }, context.holdMs);
   }, pastTheLease);
 
@@ -96,11 +97,11 @@ export const deleteAll =
 const SEQUENCERS = "mojave-sequencer-deployment";
 
 /** Restarts one sequencer after the other, as an upgrade does. */
-export const restart: FaultStep = ({ context }) => restartWorkloads(context, [SEQUENCERS]);
+export const restart: FaultStep = ({ context }) => restartWorkloads(context, [ownName(context, SEQUENCERS)]);
 
 /** Adds one sequencer, then removes it. */
 export const scale: FaultStep = async ({ context }) => {
-  const { replicas, scaleTo, rolledOut } = await findWorkload(context, SEQUENCERS);
+  const { replicas, scaleTo, rolledOut } = await findWorkload(context, ownName(context, SEQUENCERS));
   try {
     await scaleTo(replicas + 1);
     await rolledOut(`${replicas + 1} sequencers to be ready`);
@@ -116,4 +117,4 @@ export const scale: FaultStep = async ({ context }) => {
 export const unavailable =
   (name: string): FaultStep =>
   async ({ context, watch }) =>
-    blocksDuring(context, watch.history, await stopWorkload(context, name));
+    blocksDuring(context, watch.history, await stopWorkload(context, ownName(context, name)));

@@ -6,6 +6,7 @@ import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { type ChainPeer, type CheckedPeer, type PeerAddress, peerAt } from "@coracle/evm/drill";
 import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { ownName } from "../names.ts";
 
 /** By the value of the pods' label `app`. */
 export const RPC_PORTS = { "mojave-sequencer": 18_545, "mojave-node": 8545 } as const;
@@ -25,7 +26,7 @@ export interface Leader {
   readonly leaseMs: number;
 }
 
-type MembersContext = Pick<ScenarioContext, "pods" | "reach" | "kube" | "namespace">;
+type MembersContext = Pick<ScenarioContext, "pods" | "reach" | "kube" | "namespace" | "installation">;
 
 export class Members {
   readonly #context: MembersContext;
@@ -65,7 +66,9 @@ export class Members {
     await this.refresh();
     const [node] = this.nodes;
     if (!node) throw new DrillError("impossible", "payments go through a mojave-node, but none is running here");
-    const service = await this.#context.kube.get(resources.services, SERVICE, { namespace: this.#context.namespace });
+    const service = await this.#context.kube.get(resources.services, ownName(this.#context, SERVICE), {
+      namespace: this.#context.namespace,
+    });
     const [ingress] = service.status?.loadBalancer?.ingress ?? [];
     const isDirect = this.#addressOf(node.pod, "mojave-node")?.host === node.pod.status?.podIP;
     if (isDirect && ingress?.ip) this.#balancer = { host: ingress.ip, port: RPC_PORTS["mojave-node"] };
@@ -73,7 +76,9 @@ export class Members {
 
   /** Undefined while there is no leader. */
   async leader(): Promise<Leader | undefined> {
-    const { spec } = await this.#context.kube.get(resources.leases, LEASE, { namespace: this.#context.namespace });
+    const { spec } = await this.#context.kube.get(resources.leases, ownName(this.#context, LEASE), {
+      namespace: this.#context.namespace,
+    });
     if (!spec?.holderIdentity) return undefined;
     return {
       name: spec.holderIdentity,
@@ -84,7 +89,7 @@ export class Members {
 
   #membersOf(app: App): readonly Member[] {
     return this.#pods
-      .filter(({ metadata }) => metadata?.labels?.app === app)
+      .filter(({ metadata }) => metadata?.labels?.app === ownName(this.#context, app))
       .map((pod) => ({ ...peerAt(nameOf(pod), () => this.#addressOf(pod, app)), pod }));
   }
 

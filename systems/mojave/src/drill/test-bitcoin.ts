@@ -2,6 +2,7 @@
 import { DrillError, type ScenarioContext } from "@coracle/drill";
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { ownName } from "../names.ts";
 import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import type { Members } from "./members.ts";
 
@@ -57,7 +58,7 @@ export class TestBitcoin {
 
   /** Undefined unless it runs, and the sequencers use it. */
   static async find(context: ScenarioContext, { sequencers }: Members): Promise<TestBitcoin | undefined> {
-    const pod = (await context.pods()).find(({ metadata }) => metadata?.name === POD);
+    const pod = (await context.pods()).find(({ metadata }) => metadata?.name === ownName(context, POD));
     const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === TEST_URL);
     const isForTests = pod && isPodReady(pod) && settingOf(pod, "BLOCKCHAIN_NETWORK") === "regtest";
     return isUsed && isForTests ? new TestBitcoin(context) : undefined;
@@ -76,7 +77,7 @@ export class TestBitcoin {
 
   async #run<T>(program: string, given: object): Promise<T> {
     const command = ["node", "--input-type=module", "-e", program, JSON.stringify(given)];
-    const { code, output } = await this.#context.exec(POD, "bitcoin", command);
+    const { code, output } = await this.#context.exec(ownName(this.#context, POD), "bitcoin", command);
     if (code !== 0) throw new DrillError("not-settled", `The test Bitcoin has refused: ${output.trim()}`);
     return JSON.parse(output) as T;
   }

@@ -8,6 +8,7 @@ import { ifFound, isPodReady, type KubeObject, nameOf, type Resource, resources 
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { CONTAINER } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
+import { ownName } from "../names.ts";
 import type { SequencerStatus } from "../operator/status.ts";
 
 /** Earlier releases lack the optional fields. */
@@ -18,8 +19,9 @@ export const isRunning = ({ metadata, status }: Pod): boolean =>
   !metadata?.deletionTimestamp && status?.containerStatuses?.[0]?.state?.running !== undefined;
 
 /** The pods of this program that run, ready ones first. */
-export async function runningPods({ kube, namespace }: BackupContext, app = CONTAINER): Promise<readonly Pod[]> {
-  const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${app}` });
+export async function runningPods(context: BackupContext, app = CONTAINER): Promise<readonly Pod[]> {
+  const { kube, namespace } = context;
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${ownName(context, app)}` });
   return items.filter(isRunning).sort((a, b) => Number(isPodReady(b)) - Number(isPodReady(a)));
 }
 
@@ -66,14 +68,11 @@ export async function runWithProgress(context: BackupContext, name: string, args
   return { code, stderr, result };
 }
 
-/** The names of a StatefulSet's pods that have this volume, whether or not they exist. A pending PVC has none yet. */
-export async function podsWithVolume(
-  { kube, namespace }: BackupContext,
-  volume: string,
-  set: string,
-): Promise<readonly string[]> {
+/** The pods that have this volume, whether or not they exist. `set` is as in the manifests. A pending PVC has none yet. */
+export async function podsWithVolume(context: BackupContext, volume: string, set: string): Promise<readonly string[]> {
+  const { kube, namespace } = context;
   const { items } = await kube.list(resources.persistentVolumeClaims, { namespace });
-  const pattern = new RegExp(`^${volume}-(${set}-\\d+)$`);
+  const pattern = new RegExp(`^${volume}-(${ownName(context, set)}-\\d+)$`);
   return items
     .filter(({ status }) => status?.phase !== "Pending")
     .flatMap((claim) => pattern.exec(nameOf(claim))?.[1] ?? []);

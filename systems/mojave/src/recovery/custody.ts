@@ -10,14 +10,12 @@ import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "../backup/context.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
+import { ownName } from "../names.ts";
 import { runningPods } from "./cluster.ts";
 import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
-/** The signers' copies of the chain. Their keys are on other claims. */
-const SIGNER_CLAIM_PREFIX = `signer-datadir-${SIGNERS}-`;
 export const FORMER_CUSTODY_ANNOTATION = "coracle.dev/custody-before-restore";
-const CONFIG_MAP_TEXT = `the ConfigMap ${CUSTODY_MAP}`;
 const RESTART_ADVICE = "then restart the signers and the sequencers";
 const IMPORT_KEYS_ADVICE =
   "Withdrawals wait until the signers have the keys of this vault. Put each back with mojave-signer import-key, and delete its pod.";
@@ -40,7 +38,7 @@ export async function restoreCustody(
   recorded: Partial<RecordedVaults> = {},
 ): Promise<readonly string[]> {
   const { kube, namespace } = context;
-  const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
+  const settings = await kube.get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace }).catch(ifFound);
   const { CUSTODY: current, SIGNER_URLS: urls } = settings?.data ?? {};
   // A rollup is identified by its first vault's script.
   const firstScript = recorded.firstScript ?? scriptsOf(saved)[0] ?? recorded.keyScript;
@@ -51,7 +49,7 @@ export async function restoreCustody(
     .toSorted((a, b) => scriptsOf(b).length - scriptsOf(a).length);
   // Sequencers don't start with CUSTODY but no SIGNER_URLS.
   const next = urls || rollupCustody === current ? rollupCustody : undefined;
-  const object = await kube.get(resources.statefulSets, SIGNERS, { namespace }).catch(ifFound);
+  const object = await kube.get(resources.statefulSets, ownName(context, SIGNERS), { namespace }).catch(ifFound);
   const signers = object && ({ kind: resources.statefulSets, object } as Workload);
   const isChanged = next !== current;
   const formerNotes =
@@ -64,7 +62,7 @@ export async function restoreCustody(
       metadata: { annotations: { [FORMER_CUSTODY_ANNOTATION]: current ?? null } },
       data: { CUSTODY: next ?? null },
     };
-    await kube.patch(resources.configMaps, CUSTODY_MAP, change, { namespace });
+    await kube.patch(resources.configMaps, ownName(context, CUSTODY_MAP), change, { namespace });
   }
   const wasInterrupted = signers !== undefined && isInRestore(signers);
   if (signers && (isChanged || wasInterrupted)) await resume(context, signers);
@@ -74,7 +72,12 @@ export async function restoreCustody(
     ...(saved && !isOfThisRollup(saved)
       ? [`The file ${CUSTODY_FILE} was not used: this rollup began with another vault.`]
       : []),
-    ...adviceFor({ rollupCustody, next, hasSigners, isChanged: isChanged || wasInterrupted }),
+    ...adviceFor(ownName(context, CUSTODY_MAP), {
+      rollupCustody,
+      next,
+      hasSigners,
+      isChanged: isChanged || wasInterrupted,
+    }),
     ...(next && !isChanged && !wasInterrupted ? await lostKeyAdvice(context, next) : []),
   ];
 }
@@ -101,19 +104,19 @@ interface Outcome {
   readonly isChanged: boolean;
 }
 
-function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): readonly string[] {
-  if (next) return isChanged ? [`CUSTODY in ${CONFIG_MAP_TEXT} is now "${next}".`, IMPORT_KEYS_ADVICE] : [];
+function adviceFor(configMap: string, { rollupCustody, next, hasSigners, isChanged }: Outcome): readonly string[] {
+  if (next) return isChanged ? [`CUSTODY in the ConfigMap ${configMap} is now "${next}".`, IMPORT_KEYS_ADVICE] : [];
   if (rollupCustody)
     return [
-      `Set SIGNER_URLS and CUSTODY="${rollupCustody}" in ${CONFIG_MAP_TEXT}, ${RESTART_ADVICE}.`,
+      `Set SIGNER_URLS and CUSTODY="${rollupCustody}" in the ConfigMap ${configMap}, ${RESTART_ADVICE}.`,
       IMPORT_KEYS_ADVICE,
     ];
-  const howToSet = `set CUSTODY in ${CONFIG_MAP_TEXT} to the text that you kept with their keys, ${RESTART_ADVICE}.`;
+  const howToSet = `set CUSTODY in the ConfigMap ${configMap} to the text that you kept with their keys, ${RESTART_ADVICE}.`;
   if (hasSigners)
     return [`Signers hold this rollup's coins. The bridge waits until you ${howToSet}`, IMPORT_KEYS_ADVICE];
   if (!isChanged) return [];
   return [
-    `The backup has no CUSTODY, so it is gone from ${CONFIG_MAP_TEXT}: the sequencers' key holds the coins.`,
+    `The backup has no CUSTODY, so it is gone from the ConfigMap ${configMap}: the sequencers' key holds the coins.`,
     `If they have moved to signers, which a rebuilt folder does not show, ${howToSet}`,
   ];
 }
@@ -121,8 +124,10 @@ function adviceFor({ rollupCustody, next, hasSigners, isChanged }: Outcome): rea
 /** Deletes the signers' chain data, which is another rollup's. They then derive this rollup from Bitcoin. */
 async function removeSignerData(context: BackupContext): Promise<void> {
   const { kube, namespace } = context;
+  // Their keys are on other claims.
+  const pattern = new RegExp(`^signer-datadir-${ownName(context, SIGNERS)}-\\d+$`);
   const names = async () =>
-    (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => name.startsWith(SIGNER_CLAIM_PREFIX));
+    (await kube.list(claims, { namespace })).items.map(nameOf).filter((name) => pattern.test(name));
   for (const name of await names()) await kube.delete(claims, name, { namespace }).catch(ifFound);
   await waitFor(context, "the signers' data to be gone", async () => (await names()).length === 0);
 }

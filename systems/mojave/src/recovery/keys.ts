@@ -25,6 +25,7 @@ import {
 } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { privateKeysIn } from "../leader/rotation.ts";
+import { ownName } from "../names.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { exportText, parseKey, type SignerKey } from "../signer/key.ts";
 import { checkBackup } from "./check.ts";
@@ -49,7 +50,7 @@ export async function saveKeys(
   { folder, contextFlag = "" }: SaveKeysOptions,
 ): Promise<BackupResult & { readonly files: readonly string[] }> {
   const { kube, namespace } = context;
-  const settings = await kube.get(resources.configMaps, CUSTODY_MAP, { namespace }).catch(ifFound);
+  const settings = await kube.get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace }).catch(ifFound);
   const custody = settings?.data?.CUSTODY;
   const formerCustody = settings?.metadata?.annotations?.[FORMER_CUSTODY_ANNOTATION];
   const files = new Map<string, string>();
@@ -72,7 +73,9 @@ export async function saveKeys(
 }
 
 async function sequencerKeys(context: BackupContext, folder: string): Promise<readonly Bytes[]> {
-  const keys = [parseKey((await secretValues(context, SEQUENCER_SECRET))["private-key"] ?? "")?.privateKey];
+  const keys = [
+    parseKey((await secretValues(context, ownName(context, SEQUENCER_SECRET)))["private-key"] ?? "")?.privateKey,
+  ];
   for (const pod of await podsWithVolume(context, SEQUENCER_VOLUME, SEQUENCERS))
     keys.push(...(await onVolume(context, SEQUENCER_VOLUME, pod, (name) => readSequencerKeys(context, name, folder))));
   return keys.filter((key) => key !== undefined);
@@ -107,7 +110,8 @@ async function signerKeys(context: BackupContext): Promise<ReadonlyMap<string, S
   for (const pod of await podsWithVolume(context, SIGNER_KEY_VOLUME, SIGNERS))
     for (const text of await onVolume(context, SIGNER_KEY_VOLUME, pod, (name) => readSignerKeys(context, name)))
       add(pod, text);
-  for (const [pod, text] of Object.entries(await secretValues(context, SIGNER_KEYS_SECRET))) add(pod, text);
+  for (const [pod, text] of Object.entries(await secretValues(context, ownName(context, SIGNER_KEYS_SECRET))))
+    add(pod, text);
   return keys;
 }
 
@@ -147,12 +151,8 @@ async function onVolume<T>(
 }
 
 /** `nodeName` is where a pod that does not run still holds the volume. */
-async function readerPod(
-  { kube, namespace }: BackupContext,
-  volume: string,
-  owner: string,
-  nodeName: string | undefined,
-) {
+async function readerPod(context: BackupContext, volume: string, owner: string, nodeName: string | undefined) {
+  const { kube, namespace } = context;
   const dash = owner.lastIndexOf("-");
   const set = structuredClone(await kube.get(resources.statefulSets, owner.slice(0, dash), { namespace }));
   const podSpec = set.spec?.template.spec;
@@ -164,5 +164,5 @@ async function readerPod(
   for (const container of podSpec.containers)
     container.volumeMounts = (container.volumeMounts ?? []).filter(({ name }) => name === volume);
   Object.assign(podSpec, { initContainers: [], volumes: [], nodeName });
-  return volumePodOf(set, "mojave-save-keys", Number(owner.slice(dash + 1)));
+  return volumePodOf(set, ownName(context, "mojave-save-keys"), Number(owner.slice(dash + 1)));
 }

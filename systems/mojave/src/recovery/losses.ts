@@ -12,12 +12,12 @@ import {
   SIGNER_KEYS_SECRET,
   SIGNERS,
 } from "../backup/context.ts";
+import { ownName } from "../names.ts";
 import { liveStatus, podsWithVolume, runningPods, secretValues, statusIn } from "./cluster.ts";
 import { findRestoreLosses } from "./restore-losses.ts";
 
 /** Pods with the same setting prune at slightly different times. */
 const PRUNING_MARGIN = 1_000;
-const TEST_BITCOIN_POD = "bitcoin-0";
 const SEQUENCERS_KEY: Loss = {
   kind: "keys",
   text: "The sequencers' key would be deleted. It holds the coins for Bitcoin's fees, and without signers all deposits.",
@@ -36,33 +36,38 @@ async function lossesOfAll(context: BackupContext): Promise<readonly Loss[]> {
       { kind: "data", text: `The rollup's ${live ? `${live.height} ` : ""}blocks would be deleted.` },
       SEQUENCERS_KEY,
     );
-  } else if ((await secretValues(context, SEQUENCER_SECRET))["private-key"]) losses.push(SEQUENCERS_KEY);
+  } else if ((await secretValues(context, ownName(context, SEQUENCER_SECRET)))["private-key"])
+    losses.push(SEQUENCERS_KEY);
   const onVolumes = await podsWithVolume(context, SIGNER_KEY_VOLUME, SIGNERS);
-  const inSecret = Object.keys(await secretValues(context, SIGNER_KEYS_SECRET));
+  const inSecret = Object.keys(await secretValues(context, ownName(context, SIGNER_KEYS_SECRET)));
   return [...losses, ...signerLosses([...new Set([...onVolumes, ...inSecret])])];
 }
 
 async function lossesOfPods(context: BackupContext, pods: readonly string[]): Promise<readonly Loss[]> {
   const signers = await podsWithVolume(context, SIGNER_KEY_VOLUME, SIGNERS);
   const losses = [...signerLosses(signers.filter((name) => pods.includes(name)))];
-  if (pods.includes(TEST_BITCOIN_POD))
+  const bitcoin = ownName(context, "bitcoin-0");
+  if (pods.includes(bitcoin))
     losses.push({
       kind: "unsafe",
-      text: `${TEST_BITCOIN_POD} has the only copy of the Bitcoin chain for tests, with all deposits. Keep its disk.`,
+      text: `${bitcoin} has the only copy of the Bitcoin chain for tests, with all deposits. Keep its disk.`,
     });
-  const holders = pods.filter((name) => name.startsWith(`${SEQUENCERS}-`) || name.startsWith(`${NODES}-`));
+  const isOf = (set: string, pod: string) => pod.startsWith(`${ownName(context, set)}-`);
+  const holders = pods.filter((name) => isOf(SEQUENCERS, name) || isOf(NODES, name));
   if (holders.length === 0) return losses;
   const survivors = await inSyncSequencers(context, pods);
   if (survivors.length > 0) return [...losses, ...(await historyLosses(context, holders))];
   const text = `No other sequencer is ready and in sync, so ${holders.join(", ")} may have the only copy of the newest blocks.`;
   losses.push({ kind: "data", text });
-  if (holders.some((name) => name.startsWith(SEQUENCERS))) losses.push(SEQUENCERS_KEY);
+  if (holders.some((name) => isOf(SEQUENCERS, name))) losses.push(SEQUENCERS_KEY);
   return losses;
 }
 
 /** The ready members of the Lease's in-sync set. Each has every block that anybody has seen. */
 async function inSyncSequencers(context: BackupContext, except: readonly string[]): Promise<readonly string[]> {
-  const lease = await context.kube.get(resources.leases, LEASE, { namespace: context.namespace }).catch(ifFound);
+  const lease = await context.kube
+    .get(resources.leases, ownName(context, LEASE), { namespace: context.namespace })
+    .catch(ifFound);
   const members = inSyncOf(lease?.metadata?.annotations)?.members ?? [];
   const ready = (await runningPods(context)).filter(isPodReady).map(nameOf);
   return ready.filter((name) => members.includes(name) && !except.includes(name));

@@ -11,6 +11,7 @@ import { SEQUENCER_SECRET } from "../backup/context.ts";
 import { type ComparisonRequest, encodeExcerpt } from "../backup/excerpt.ts";
 import { messageOf } from "../errors.ts";
 import { accountsIn } from "../leader/rotation.ts";
+import { ownName, type Scope } from "../names.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
@@ -23,9 +24,9 @@ import {
   runWithProgress,
   secretValues,
 } from "./cluster.ts";
-import { FIRST_POD, requireWholeRollup } from "./restore.ts";
+import { firstPodOf, requireWholeRollup } from "./restore.ts";
 
-export interface RestoreFacts {
+export interface RestoreFacts extends Scope {
   readonly backup: {
     readonly height: number;
     readonly accounts: readonly string[];
@@ -50,7 +51,13 @@ export async function findRestoreLosses(context: BackupContext, options: Restore
   };
   const live = await liveStatus(context);
   const bitcoin = await askBitcoin(context, checked, live);
-  return restoreLosses({ backup, live, bitcoin, isForced: options.isForced === true });
+  return restoreLosses({
+    backup,
+    live,
+    bitcoin,
+    installation: context.installation,
+    isForced: options.isForced === true,
+  });
 }
 
 export function restoreLosses(facts: RestoreFacts): readonly Loss[] {
@@ -64,9 +71,9 @@ export function restoreLosses(facts: RestoreFacts): readonly Loss[] {
 }
 
 /** The first sequencer's volume keeps the keys that a backup lacks (`replaceByBackup`). The others may be deleted. */
-function keyLosses({ backup, live }: RestoreFacts): readonly Loss[] {
+function keyLosses({ backup, live, installation }: RestoreFacts): readonly Loss[] {
   const account = live?.accounts?.findLast((each) => !backup.accounts.includes(each));
-  if (!live || !account || live.id === FIRST_POD) return [];
+  if (!live || !account || live.id === firstPodOf({ installation })) return [];
   return [{ kind: "keys", text: `${live.id} may have the only copy of the key of ${account}, which may hold coins.` }];
 }
 
@@ -115,7 +122,9 @@ async function askBitcoin(
   if (!pod || !firstAccount || !recordedLedger(records)) return undefined;
   context.log("asking Bitcoin for later commitments");
   try {
-    const key = configuredKey((await secretValues(context, SEQUENCER_SECRET))["private-key"], {});
+    const source = pod.spec?.containers[0]?.env?.find(({ name }) => name === "PRIVATE_KEY")?.valueFrom?.secretKeyRef;
+    const secret = await secretValues(context, source?.name ?? ownName(context, SEQUENCER_SECRET));
+    const key = configuredKey(secret[source?.key ?? "private-key"], {});
     const request: ComparisonRequest = {
       height,
       firstAccount: toHex(firstAccount),

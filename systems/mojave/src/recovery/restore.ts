@@ -22,10 +22,11 @@ import { ifFound, ignoreExisting, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { FORCE_ADVICE } from "../backup/compare.ts";
-import { CONTAINER, LEASE, SEQUENCERS } from "../backup/context.ts";
+import { CONTAINER, LEASE, SEQUENCERS, SIGNERS } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { accountsIn } from "../leader/rotation.ts";
+import { ownName, type Scope, targetOf } from "../names.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
@@ -36,9 +37,9 @@ import { datadirIn, emptyVolumes, RESTORE_POD_APP } from "./volumes.ts";
 import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
-export const FIRST_POD = `${SEQUENCERS}-0`;
-const NOT_COMPARED =
-  "Blocks that came after the backup are gone.\nIt was not compared with Bitcoin: run coracle audit mojave. If Bitcoin has later blocks, signers stop once these are replaced. Then delete their PVCs signer-datadir-*, and their pods.";
+export const firstPodOf = (scope: Scope): string => ownName(scope, `${SEQUENCERS}-0`);
+const notCompared = (scope: Scope): string =>
+  `Blocks that came after the backup are gone.\nIt was not compared with Bitcoin: run coracle audit ${targetOf(scope)}. If Bitcoin has later blocks, signers stop once these are replaced. Then delete their PVCs signer-datadir-${ownName(scope, SIGNERS)}-*, and their pods.`;
 
 export interface Restored extends BackupResult {
   readonly height: number;
@@ -55,17 +56,14 @@ interface Disk {
  */
 export async function restore(context: BackupContext, options: RestoreOptions): Promise<Restored> {
   requireWholeRollup(options);
+  const setName = ownName(context, SEQUENCERS);
   const statefulSet = await context.kube
-    .get(resources.statefulSets, SEQUENCERS, { namespace: context.namespace })
+    .get(resources.statefulSets, setName, { namespace: context.namespace })
     .catch(ifFound);
-  if (!statefulSet)
-    throw new MojaveError("missing", `There is no StatefulSet ${SEQUENCERS}. Apply the manifests first.`);
+  if (!statefulSet) throw new MojaveError("missing", `There is no StatefulSet ${setName}. Apply the manifests first.`);
   const sequencers = { kind: resources.statefulSets, object: statefulSet } as Workload;
   if (replicasOf(sequencers) === 0)
-    throw new MojaveError(
-      "refused",
-      `${SEQUENCERS} has 0 replicas, so nobody would serve the backup. Scale it up first.`,
-    );
+    throw new MojaveError("refused", `${setName} has 0 replicas, so nobody would serve the backup. Scale it up first.`);
   const { file, custody, ...backup } = await openBackup(options.folder, context.log);
   const { isForced, isUnsaved = false } = options;
   const live = await liveStatus(context);
@@ -83,7 +81,7 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     lastBlock = await withPod(context, pod, async (name) => {
       if (needsCatchUp) await requireCatchUp(context, name);
       const kept = isUnsaved ? await linkAside(context, datadirIn(name)) : undefined;
-      setAside.push(...(kept?.all ?? []).map((dir) => `${FIRST_POD}:${dir}`));
+      setAside.push(...(kept?.all ?? []).map((dir) => `${firstPodOf(context)}:${dir}`));
       return restoreVolume(context, name, file, disk).catch(async (error: unknown) => {
         if (kept?.created && !disk.mayBeReplaced) await unlinkAside(context, datadirIn(name), kept.created);
         throw error;
@@ -95,13 +93,13 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);
   } catch (cause) {
-    if (disk.mayBeReplaced) throw partialRestoreError(cause);
+    if (disk.mayBeReplaced) throw partialRestoreError(context, cause);
     await resumeAll();
     throw cause;
   }
   await resumeAll();
   context.log("waiting for the other sequencers and the nodes");
-  const text = [...reportOf(lastBlock, setAside), ...advice].join("\n");
+  const text = [...reportOf(context, lastBlock, setAside), ...advice].join("\n");
   await untilServed(context, workloads, lastBlock).catch((cause: unknown) => {
     throw new MojaveError(
       "refused",
@@ -123,41 +121,46 @@ export function requireWholeRollup({ only, shard }: RestoreOptions): void {
 }
 
 const reportOf = (
-  { height, caughtUp = NOT_COMPARED, keptIn = [] }: LastBlock,
+  context: Scope,
+  { height, caughtUp = notCompared(context), keptIn = [] }: LastBlock,
   setAside: readonly string[],
 ): readonly string[] => [
   `The rollup goes on after block ${height}. ${caughtUp}`,
   ...keptIn
-    .filter((dir) => !setAside.includes(`${FIRST_POD}:${dir}`))
-    .map((dir) => `${dir} on ${FIRST_POD} may have a key that the backup lacks. Delete it if that key holds no coins.`),
+    .filter((dir) => !setAside.includes(`${firstPodOf(context)}:${dir}`))
+    .map(
+      (dir) =>
+        `${dir} on ${firstPodOf(context)} may have a key that the backup lacks. Delete it if that key holds no coins.`,
+    ),
 ];
 
-const partialRestoreError = (cause: unknown): MojaveError =>
+const partialRestoreError = (context: Scope, cause: unknown): MojaveError =>
   new MojaveError(
     "refused",
-    `${messageOf(cause).replace(/\.?$/, ".")} ${FIRST_POD} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
+    `${messageOf(cause).replace(/\.?$/, ".")} ${firstPodOf(context)} may have the backup already, so the other sequencers and the nodes stay stopped. Restore again to finish.`,
     { cause },
   );
 
 async function startFirstSequencer(context: BackupContext, sequencers: Workload): Promise<void> {
   const { kube, namespace } = context;
-  await remove(context, resources.leases, LEASE);
+  await remove(context, resources.leases, ownName(context, LEASE));
   await resize(context, sequencers, 1);
-  context.log(`starting ${FIRST_POD}`);
-  await waitFor(context, `${FIRST_POD} to lead`, async () => {
-    const lease = await kube.get(resources.leases, LEASE, { namespace }).catch(ifFound);
-    return lease?.spec?.holderIdentity === FIRST_POD;
+  context.log(`starting ${firstPodOf(context)}`);
+  await waitFor(context, `${firstPodOf(context)} to lead`, async () => {
+    const lease = await kube.get(resources.leases, ownName(context, LEASE), { namespace }).catch(ifFound);
+    return lease?.spec?.holderIdentity === firstPodOf(context);
   });
 }
 
 /** The options are variables, which the image of an earlier release ignores. It would refuse unknown flags. */
 function restorePodOf(
-  { timeoutMs = 300_000 }: BackupContext,
+  context: BackupContext,
   set: StatefulSet,
   { isForced }: RestoreOptions,
   committedBatch: number,
 ): Pod {
-  const pod = volumePodOf(set, RESTORE_POD_APP);
+  const { timeoutMs = 300_000 } = context;
+  const pod = volumePodOf(set, ownName(context, RESTORE_POD_APP));
   const added = [
     { name: "RESTORE_CATCH_UP", value: String(!isForced) },
     { name: "RESTORE_COMMITTED_BATCH", value: String(committedBatch) },
@@ -185,8 +188,8 @@ async function requireCatchUp(context: BackupContext, name: string): Promise<voi
 
 /** Writes the backup to the first sequencer's volume, which the pod of this name has. */
 async function restoreVolume(context: BackupContext, name: string, file: string, disk: Disk): Promise<LastBlock> {
-  context.log(`restoring ${FIRST_POD}`);
-  const args = ["restore", "--replace", "--id", FIRST_POD];
+  context.log(`restoring ${firstPodOf(context)}`);
+  const args = ["restore", "--replace", "--id", firstPodOf(context)];
   const { mayBeReplaced } = disk;
   // If the connection breaks, the command may still succeed.
   disk.mayBeReplaced = true;

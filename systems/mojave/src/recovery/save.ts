@@ -5,6 +5,7 @@ import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { ownName, targetOf } from "../names.ts";
 import { checkBackup } from "./check.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
@@ -29,7 +30,7 @@ export async function save(
   const pods = await sourcePods(context);
   // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
   const settings = await context.kube
-    .get(resources.configMaps, CUSTODY_MAP, { namespace: context.namespace })
+    .get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace: context.namespace })
     .catch(ifFound);
   const custody = settings?.data?.CUSTODY;
   const { failures, ...saved } = await saveFolder(parent, "mojave", async (draft) => {
@@ -57,14 +58,21 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
       failures.push(`${name} could not be copied: ${messageOf(error)}`);
     }
   }
-  throw new MojaveError("invalid", [...failures, "No backup was made. See: coracle verify mojave"].join("\n"));
+  throw new MojaveError(
+    "invalid",
+    [...failures, `No backup was made. See: coracle verify ${targetOf(context)}`].join("\n"),
+  );
 }
 
 /** Standbys first, so that the leader has its time for blocks. */
-async function sourcePods({ kube, namespace }: BackupContext): Promise<readonly string[]> {
-  const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${CONTAINER}` });
+async function sourcePods(context: BackupContext): Promise<readonly string[]> {
+  const { kube, namespace } = context;
+  const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${ownName(context, CONTAINER)}` });
   const ready = items.filter(isPodReady);
   const standbys = ready.filter(({ metadata }) => metadata?.labels?.role === "standby");
   if (ready.length > 0) return [...new Set([...standbys, ...ready])].map(nameOf);
-  throw new MojaveError("missing", "No sequencer is ready, so there is nothing to copy. See: coracle status mojave");
+  throw new MojaveError(
+    "missing",
+    `No sequencer is ready, so there is nothing to copy. See: coracle status ${targetOf(context)}`,
+  );
 }

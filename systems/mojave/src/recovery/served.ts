@@ -6,6 +6,7 @@ import { NODES } from "../backup/context.ts";
 import type { CheckStatus } from "../checks/checker.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
+import { ownName } from "../names.ts";
 import { isRunning, statusIn } from "./cluster.ts";
 import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
@@ -54,7 +55,7 @@ export async function untilServed(
 
 /** Rejects if a node refuses the chain, since waiting does not help then. */
 async function whyNotServing(context: BackupContext, pod: Pod): Promise<string> {
-  const isAsked = pod.metadata?.labels?.app === NODES && isRunning(pod);
+  const isAsked = pod.metadata?.labels?.app === ownName(context, NODES) && isRunning(pod);
   const status = isAsked ? await statusIn<{ height: number; checks?: CheckStatus }>(context, pod) : undefined;
   if (!status) return `${nameOf(pod)} is not ready`;
   const { height, checks } = status;

@@ -1,6 +1,7 @@
 /** Scheduled backups: the agent saves the rollup as `coracle backup` does. */
 import { type BackupSystem, folderBackupSystem } from "@coracle/backup/archive";
 import { MojaveError } from "../errors.ts";
+import { targetOf } from "../names.ts";
 import { openBackup } from "./check.ts";
 import { liveStatus } from "./cluster.ts";
 import { save } from "./save.ts";
@@ -12,7 +13,10 @@ export const backupSystem: BackupSystem = folderBackupSystem({
   async identify(context) {
     const storeId = (await liveStatus(context))?.storeId;
     if (storeId) return storeId;
-    throw new MojaveError("unreachable", "No sequencer of this release serves a rollup. See: coracle status mojave");
+    throw new MojaveError(
+      "unreachable",
+      `No sequencer of this release serves a rollup. See: coracle status ${targetOf(context)}`,
+    );
   },
   async check(folder, log) {
     const { height, hash } = await openBackup(folder, log);

@@ -4,6 +4,7 @@ import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { CONTAINER, SEQUENCERS } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { ownName } from "../names.ts";
 import { remove, withPod } from "./cluster.ts";
 
 export const RESTORE_POD_APP = "mojave-restore";
@@ -21,7 +22,7 @@ export const datadirIn = (name: string) => ({ pod: { name, container: CONTAINER 
 export async function emptyVolumes(context: BackupContext, set: StatefulSet, isUnsaved: boolean): Promise<string[]> {
   if (!set.spec?.volumeClaimTemplates?.length) return [];
   const prefix = nameOf(claimOf(set)).replace(/\d+$/, "");
-  const isSequencer = nameOf(set) === SEQUENCERS;
+  const isSequencer = nameOf(set) === ownName(context, SEQUENCERS);
   const obsolete: string[] = [];
   const setAside: string[] = [];
   for (const claim of (await context.kube.list(claims, { namespace: context.namespace })).items) {
@@ -42,10 +43,10 @@ async function emptyDatadir(context: BackupContext, set: StatefulSet, ordinal: n
   const advice = `If its disk is lost, run: kubectl delete pvc -n ${namespace} ${claim}`;
   context.log(`keeping the former data on the PVC ${claim}`);
   try {
-    return await withPod(context, volumePodOf(set, RESTORE_POD_APP, ordinal), async (name) => {
+    return await withPod(context, volumePodOf(set, ownName(context, RESTORE_POD_APP), ordinal), async (name) => {
       await kube.patch(claims, claim, { metadata: { annotations: { [KEPT_ANNOTATION]: "true" } } }, { namespace });
       const { all } = await (isUnsaved ? moveAside : removeFolder)(context, datadirIn(name));
-      return all.map((dir) => `${SEQUENCERS}-${ordinal}:${dir}`);
+      return all.map((dir) => `${nameOf(set)}-${ordinal}:${dir}`);
     });
   } catch (cause) {
     const problem = `The PVC ${claim} may have the last copy of blocks or keys, so it was not deleted.`;

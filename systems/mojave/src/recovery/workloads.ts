@@ -6,6 +6,7 @@ import { nameOf, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "../backup/context.ts";
+import { ownName } from "../names.ts";
 
 export interface Workload<T extends StatefulSet | Deployment = StatefulSet | Deployment> {
   readonly kind: Resource<T>;
@@ -23,11 +24,12 @@ export const replicasOf = ({ object }: Workload): number =>
   Number(object.metadata?.annotations?.[REPLICAS_ANNOTATION] ?? object.spec?.replicas ?? 1);
 
 /** Every workload whose pods serve wallets through the nodes' Service. */
-export async function nodeWorkloads({ kube, namespace }: BackupContext): Promise<readonly Workload[]> {
+export async function nodeWorkloads(context: BackupContext): Promise<readonly Workload[]> {
+  const { kube, namespace } = context;
   const found: Workload[] = [];
   for (const kind of [resources.statefulSets, resources.deployments] as Workload["kind"][])
     for (const object of (await kube.list(kind, { namespace })).items)
-      if (object.spec?.template.metadata?.labels?.app === NODES) found.push({ kind, object });
+      if (object.spec?.template.metadata?.labels?.app === ownName(context, NODES)) found.push({ kind, object });
   return found;
 }
 

@@ -1,6 +1,8 @@
 /** A sequencer's readiness and liveness probes. */
 import { statfs } from "node:fs/promises";
+import { INSTALLATION_VARIABLE } from "@coracle/kube";
 import type { HealthCheck } from "@coracle/pod";
+import { targetOf } from "../names.ts";
 import type { Sequencer } from "./open.ts";
 
 /** A standby is not ready if its data is older than this. */
@@ -9,7 +11,7 @@ const READY_LAG_MS = 10_000;
 const MAX_BACKLOG = 100;
 
 const EMPTY_DISK =
-  "this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run coracle restore mojave, " +
+  `this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run coracle restore ${targetOf({ installation: process.env[INSTALLATION_VARIABLE] })}, ` +
   "or without a backup first mojave-sequencer rebuild. Deleting the Lease instead begins a new rollup";
 
 /** Why a sequencer does not take the Lease. Replaces the log's advice for an empty disk, which loses the rollup. */
