@@ -34,13 +34,32 @@ const shorthands = {
   }),
 };
 
+const POD_VALUES =
+  /^(pod(Labels|Annotations)|\w+SecurityContext|\w+ClassName|extra\w+|nodeSelector|tolerations|affinity|topology\w+)$/;
+
 /** `formerPaths` maps former values to present ones, whose schema they get unless they have a rule. */
 export function schemaOf(defaults, rules, formerPaths) {
   const schema = infer(defaults);
-  for (const [path, rule] of Object.entries(rules)) put(schema, path, shorthands[rule] ?? rule);
+  for (const [path, rule] of Object.entries(rules))
+    if (rule === "component") extendComponent(schema, path);
+    else put(schema, path, shorthands[rule] ?? rule);
   for (const [former, present] of Object.entries(formerPaths))
     if (!(former in rules)) put(schema, former, at(schema, present.split(".")));
   return { $schema: "http://json-schema.org/draft-07/schema#", ...schema };
+}
+
+/** The rule `component`: one of a chart's several workloads also takes the chart's values for pods. */
+function extendComponent(schema, name) {
+  const { properties } = schema.properties[name];
+  for (const [key, rule] of Object.entries(schema.properties))
+    if (POD_VALUES.test(key)) properties[key] = structuredClone(rule);
+  properties.podAntiAffinityPreset = { enum: ["soft", "hard", "none"] };
+  properties.resources = shorthands.resources;
+  properties.config = { ...strings, propertyNames: { pattern: "^[A-Z][A-Z0-9_]*$" } };
+  // Such Services have several ports, which the other workloads rely on.
+  const { port: _port, ...service } = shorthands.service.properties;
+  if (properties.service) properties.service = closed(service);
+  if (properties.persistence) properties.persistence.properties.storageClass = typed("string");
 }
 
 function infer(value) {
