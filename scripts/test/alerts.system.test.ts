@@ -1,4 +1,6 @@
 /** Each installation is judged by itself. The series have the labels that the monitoring guide's scrape job gives. */
+
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { program, root, tempDir } from "@coracle/testing";
@@ -8,6 +10,7 @@ import { type Scenario, type Series, testRules } from "./promtool.ts";
 
 const folder = tempDir(beforeAll, afterAll);
 const promtool = program("promtool");
+const helm = program("helm");
 const read = (system: string, file: string) => readFileSync(join(root, "systems", system, "monitoring", file), "utf8");
 
 type Metrics = Readonly<Record<string, string>>;
@@ -107,7 +110,7 @@ function scenariosOf(system: string, name: string): Scenario[] {
   });
   const gone = pod(system, where, healthy, { until: 3 });
   const kubeState = (values: string) => [
-    { series: "kube_node_info", values: "1x20" },
+    { series: 'kube_node_info{node="shop"}', values: "1x20" },
     { series: `kube_statefulset_replicas{namespace="shop", statefulset="${statefulSet(name)}"}`, values },
   ];
   return [
@@ -191,12 +194,27 @@ const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
   ],
 };
 
+/** promtool opens a database for each scenario, which is slow. So they share one, each in namespaces of its own. */
+function merged(scenarios: readonly Scenario[]): Scenario {
+  const rename = (text: string, name: string) => text.replace(/\b(shop|other)\b/g, `$1-${name.replace(/\W+/g, "-")}`);
+  return {
+    name: "the namespaces name the scenarios",
+    series: scenarios.flatMap(({ name, series }) =>
+      series.map((each) => ({ ...each, series: rename(each.series, name) })),
+    ),
+    alerts: scenarios.flatMap(({ name, alerts }) => alerts.map((alert) => rename(alert, name))),
+  };
+}
+
+const hasKubeState = ({ series }: Scenario) => series.some((each) => each.series.startsWith("kube_node_info"));
+
 describe.each(Object.keys(SYSTEMS))("%s", (system) => {
   const alerts = read(system, "alerts.yaml");
 
   it.runIf(promtool)("only the right alerts fire, for the right installation", () => {
     const scenarios = [...scenariosOf(system, system), ...scenariosOf(system, "cache"), ...SPECIAL[system]];
-    expect(testRules(folder, alerts, scenarios)).toBe("");
+    const groups = [true, false].map((has) => merged(scenarios.filter((each) => hasKubeState(each) === has)));
+    expect(testRules(folder, alerts, groups)).toBe("");
   });
 
   it("no rule aggregates over installations, and each names its own", () => {
@@ -221,4 +239,33 @@ describe.each(Object.keys(SYSTEMS))("%s", (system) => {
     const file = JSON.stringify({ groups: [{ name: "panels", rules }] });
     expect(testRules(folder, file, [{ name: "empty", series: [], alerts: [] }])).toBe("");
   });
+});
+
+it.runIf(promtool && helm)("a chart's rules judge only their own release, and miss it even if it never ran", () => {
+  execFileSync(process.execPath, [join(root, "scripts/charts.mjs"), "kvstore", "--out", folder]);
+  const rulesOf = (name: string) => {
+    const values = `fullnameOverride=${name},metrics.prometheusRule.enabled=true`;
+    const args = [
+      "template",
+      join(folder, "kvstore"),
+      "-n",
+      "shop",
+      "--set",
+      values,
+      "-s",
+      "templates/prometheusrule.yaml",
+    ];
+    return JSON.stringify(parse(execFileSync("helm", args, { encoding: "utf8" })).spec);
+  };
+  const failing = (where: string) => pod("kvstore", where, { kvstore_is_primary: "0" });
+  for (const name of ["kvstore", "cache"]) {
+    const others = ["shop/queue", `other/${name}`].flatMap(failing);
+    const alerts = [`KvstoreNoPrimary shop/${name}`];
+    const scenarios = [
+      { name: "healthy", series: [...others, ...pod("kvstore", `shop/${name}`, primary)], alerts: [] },
+      { name: "no primary", series: [...others, ...failing(`shop/${name}`)], alerts },
+      { name: "no pods", series: others, alerts },
+    ];
+    expect(testRules(folder, rulesOf(name), scenarios)).toBe("");
+  }
 });
