@@ -33,6 +33,8 @@ it.each(VARIANTS)("%s has every object of the guide, with its environment, label
     const found = find(objects, wanted.kind, wanted.metadata.name);
     expect(found, `${wanted.kind} ${wanted.metadata.name}`).toBeDefined();
     expect(found.metadata.namespace).toBe("default");
+    // A service mesh routes only the declared ports of a headless Service.
+    if (wanted.spec?.clusterIP === "None") wanted.spec.ports.push({ name: "etcd", port: 2379 });
     if (wanted.kind !== "StatefulSet") {
       expect(found).toMatchObject({ ...wanted, metadata: {} });
       continue;

@@ -32,11 +32,13 @@ it.runIf(hasPrograms)("Sentinel's client is sent to the primary's load balancer,
   const sentinels = hosts.map((host) => ({ host, port: 26379 }));
   const client = new Redis({ name: "mymaster", sentinels, password, sentinelPassword: password }).on("error", () => {});
   onTestFinished(() => client.disconnect());
+  const leads = (pod: string) =>
+    until(async () => (await client.info().catch(() => "")).includes(`role:master\r\nkvstore_id:${pod}`), pod);
+  await leads("cache-0");
   await client.set("a", "1");
   expect(await client.info("replication")).toContain(`ip=${hosts[1]},port=5555`);
   await coracle.ok(`kubectl patch configmap cache-config -p '{"data":{"MASTER_ORDINAL":"1"}}'`);
-  const isSwitched = async () => /role:master\r\nkvstore_id:cache-1/.test(await client.info().catch(() => ""));
-  await until(isSwitched, "the new primary");
+  await leads("cache-1");
   expect(await client.get("a")).toBe("1");
   expect(client.stream.remoteAddress).toBe(hosts[1]);
 });
