@@ -1,8 +1,8 @@
 {{- include "common.init" . }}
-{{- /* Logs in through the Service, and counts keys, which takes a majority. */}}
+{{- /* Logs in through the Service, and lists an empty prefix, which takes a majority. */}}
 {{- $endpoint := printf "%s-service:%v" .Installation .Values.httpService.port }}
 {{ include "common.test" (dict "root" . "command" "whitewater" "repository" "whitewater"
-  "args" (list "--endpoint" $endpoint "get" "coracle/test" "--prefix" "--count")
+  "args" (list "--endpoint" $endpoint "get" "coracle/test" "--prefix" "--keys-only")
   "env" (include "whitewater.testEnv" .)
   "volumeMounts" "- { name: members, mountPath: /members, readOnly: true }"
   "volumes" (include "whitewater.testVolumes" .)) }}

@@ -24,6 +24,7 @@ export type {
   BackupSource,
   BackupSystem,
   BaseFacts,
+  FirstLoad,
   LogBatch,
   LogEntry,
   LogEvent,

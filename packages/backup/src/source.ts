@@ -104,10 +104,19 @@ export interface RebuildTarget {
   readonly shard?: number | undefined;
 }
 
+/** A store that can start from a backup. While it is new, it serves no clients until it has one. */
+export interface FirstLoad {
+  /** Rejects if the store can't tell yet. */
+  isAwaited(signal: AbortSignal): Promise<boolean>;
+  /** Loads a rebuilt backup, and resolves with a summary. It can be repeated, and never replaces clients' data. */
+  load(context: RecoveryContext, folder: string): Promise<string>;
+}
+
 export interface BackupSystem {
   readonly name: string;
   /** If so, backups reach a bucket only encrypted. */
   readonly hasPrivateKeys: boolean;
+  readonly firstLoad?: FirstLoad;
   /** Runs in the agent's pod. */
   connect(context: RecoveryContext): Promise<BackupSource>;
   /**

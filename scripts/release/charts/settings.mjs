@@ -10,7 +10,7 @@ const byType = {
 
 export async function settingsSchema(system, except) {
   const { SETTINGS } = await import(`../../../systems/${system}/dist/node/settings.js`);
-  const properties = { LOG_LEVEL: scalar, LOG_FORMAT: scalar };
+  const properties = { LOG_LEVEL: scalar };
   for (const [key, { env = envName(key), type, help }] of Object.entries(SETTINGS)) {
     const rule = type.includes("|") ? { enum: [...type.split(/ ?\| ?/), null] } : (byType[type] ?? scalar);
     if (!except.includes(env)) properties[env] = { description: help, ...rule };

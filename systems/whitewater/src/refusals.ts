@@ -78,6 +78,7 @@ export const refusals = {
     grpc.exhausted,
     "whitewater: memory is too short to record so many deletions, so nothing was deleted; compact first, or delete fewer keys at once",
   ],
+  "not-open": [grpc.unavailable, "whitewater: clients are not served yet"],
   loading: [grpc.unavailable, "whitewater: this member is loading a snapshot; ask another one, or again later"],
   "too-many-requests": [grpc.exhausted, "etcdserver: too many requests"],
   "replacement-gone": [

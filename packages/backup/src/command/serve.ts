@@ -5,6 +5,7 @@ import { startAgent } from "../agent/start.ts";
 import { parseRetention } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf, recipientsOf } from "./inputs.ts";
+import { startFromBackup } from "./start-from.ts";
 
 /**
  * Runs the agent as a pod, until a signal ends the process. Readiness says only that it runs: an unready pod would hold
@@ -24,11 +25,13 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     health.hold("starting");
     // An emptyDir outlives a container that was killed during a backup.
     if (settings.scratch) await rm(settings.scratch, { recursive: true, force: true });
+    const firstLoad = await startFromBackup(system, env, { logger, health, scratch: settings.scratch });
     const agent = await startAgent(system, { ...settings, destination, logger, metrics: health.metrics });
     health.serveJson("/backups", agent.status);
     const phases = [
       { name: "health", stop: () => health.stop() },
       { name: "agent", stop: () => agent.stop() },
+      ...firstLoad,
     ];
     await runPod({ logger, health, phases, drainMs: 0, graceMs: 10_000 });
     return await new Promise<never>(() => undefined);

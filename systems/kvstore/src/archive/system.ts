@@ -1,13 +1,15 @@
 /** kvstore's part in scheduled backups and point-in-time recovery. `@coracle/backup` does the rest. */
 import { basename, join } from "node:path";
-import type { BackupSystem } from "@coracle/backup/archive";
+import type { BackupSystem, RebuildTarget, RecoveryContext } from "@coracle/backup/archive";
 import { restore } from "../cli/restore.ts";
 import { withProgress } from "../cli/restore-progress.ts";
-import { describeRestore } from "../cli/restore-report.ts";
+import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
 import { keysIn } from "../cli/snapshot-keys.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";
 import { passwordsOf } from "../server/passwords.ts";
 import { ContentDigest } from "./content.ts";
+import { LOADER_NAME } from "../server/first-load.ts";
+import { firstLoadBy } from "./first-load.ts";
 import { Members, type Seed } from "./members.ts";
 import { asStep } from "./progress.ts";
 import { KvSource } from "./source.ts";
@@ -32,7 +34,11 @@ export const backupSystemAt = (seed: Seed): BackupSystem => ({
     });
   },
 
-  async load({ log, signal }, { folder, shard, isDryRun }) {
+  load: async (context, target) => describeRestore(await load(seed, context, target)),
+  firstLoad: firstLoadBy((context, folder, isDryRun) => load(() => ({ ...seed(), clientName: LOADER_NAME }), context, { folder, isDryRun })),
+});
+
+async function load(seed: Seed, { log, signal }: RecoveryContext, { folder, shard, isDryRun }: Omit<RebuildTarget, "timeMs"> & { readonly isDryRun: boolean }): Promise<RestoreResult> {
     await using members = new Members(seed);
     const primary = await members.search(({ role }) => role === "primary", signal);
     if (!primary) throw members.unavailable("No primary of kvstore answers, so nothing was changed.");
@@ -41,9 +47,8 @@ export const backupSystemAt = (seed: Seed): BackupSystem => ({
     // A safety copy in this pod would be deleted with the scratch folder. What is replaced stays in the archive.
     const options = { target, path: folder, from: "latest", replace: true, shard, isDryRun, safetyDir: false } as const;
     const result = await withProgress(log, (progress) => restore({ ...options, progress }), signal);
-    return describeRestore({ ...result, file: basename(result.file) });
-  },
-});
+    return { ...result, file: basename(result.file) };
+}
 
 /** Finds the store as the other commands of `kvstore` do. */
 export const backupSystem: BackupSystem = backupSystemAt(() => {

@@ -14,6 +14,8 @@ export interface Target {
   readonly timeoutMs: number;
   /** The database to select. Default: 0. */
   readonly database?: number | undefined;
+  /** For CLIENT SETNAME. */
+  readonly clientName?: string | undefined;
   /** Default: a plain connection. */
   readonly tls?: TlsTarget | undefined;
   readonly tunnel?: Tunnel | undefined;
@@ -60,6 +62,7 @@ export class Client implements AsyncDisposable {
     const client = new Client(await dial(target), target);
     try {
       if (target.password !== undefined) await client.call("AUTH", target.password);
+      if (target.clientName) await client.call("CLIENT", "SETNAME", target.clientName);
       if (target.database) await client.call("SELECT", String(target.database));
       return client;
     } catch (error) {

@@ -23,6 +23,7 @@ import {
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
 import { followExternalAddresses } from "./external-addresses.ts";
+import { FirstLoadGate } from "./first-load.ts";
 import { liveness, readiness } from "./health.ts";
 import { exitingOnSigterm, replicaPhase } from "./lifecycle.ts";
 import { registerDesiredMembers, registerMetrics } from "./metrics.ts";
@@ -62,6 +63,8 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     logger,
   });
   const { secondCopy, firstStart, readSize } = safeguardsOf({ kube, identity, settings, logger }, sharding);
+  const { secondCopy, firstStart } = safeguardsOf({ kube, identity, settings, logger }, sharding);
+  const firstLoad = new FirstLoadGate({ kube, settings: configured, ownLeaseName: settings.leaseName, logger });
   let replica: Replica | undefined;
   const election = createElection({
     access: kubeLease(kube, { name: settings.leaseName, namespace: identity.namespace }),
@@ -74,7 +77,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       const reason = abstention(settings, preferred) ?? peerAuth.abstention(record) ?? sharding.abstention(record);
       if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
       const candidacy = secondCopy.annotate(record !== undefined, firstStart(record, replica.log.candidacy(record)));
-      return sharding.annotate(record, peerAuth.annotate(record, candidacy));
+      return sharding.annotate(record, peerAuth.annotate(record, firstLoad.annotate(record, candidacy)));
     },
     logger,
   });
@@ -89,6 +92,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     peers,
     topology: sharding.topology,
     proof: peerAuth.proof,
+    firstLoad,
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
     locate: locateInCluster(
@@ -136,6 +140,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       { name: "external-addresses", stop: () => external?.stop() },
       { name: "secret", stop: () => secret.stop() },
       { name: "label", stop: () => label.stop() },
+      firstLoad.phase(),
       { name: "election", start: () => election.start(), stop: () => election.stop() },
       replicaPhase(started),
       sharding.phase(election, started),

@@ -18,6 +18,7 @@ export interface ReplicaOptions {
   readonly proof?: ReplicatedLogOptions["proof"];
   /** Without it, the member can't have shards. */
   readonly topology?: Topology | undefined;
+  readonly firstLoad?: { readonly isAwaited: boolean };
   readonly logger: Logger;
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */

@@ -69,6 +69,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         get isSettling() {
           return performance.now() - logChangedAt < SETTLING_MS;
         },
+        firstLoad: options.firstLoad,
         clientAddress: options.clientAddress,
         externalAddress: (id) => options.externalAddress?.(id, "client"),
         onDamage: (damage) => guard.onDamage(damage),

@@ -102,6 +102,9 @@ export const SETTINGS = {
     min: 0,
     max: 1_000_000,
   }),
+  startFromBackup: setting.boolean({
+    help: "a new store serves no data until the backup agent has loaded its START_FROM_URL; others ignore this",
+  }),
   ignoreDamage: setting.boolean({
     help: "serve what is readable of damaged data; only for when no member has an intact copy",
   }),
@@ -165,7 +168,7 @@ export const SETTINGS = {
 } as const;
 
 type AllSettings = ConfigOf<typeof SETTINGS>;
-type EmergencySetting = "ignoreDamage" | "skipEntry";
+type EmergencySetting = "ignoreDamage" | "skipEntry" | "startFromBackup";
 
 export type ServerSettings = Omit<AllSettings, EmergencySetting> & Partial<Pick<AllSettings, EmergencySetting>>;
 

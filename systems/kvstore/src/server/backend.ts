@@ -20,6 +20,8 @@ export interface Backend {
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
+  /** Whether this new store still waits for its backup; see first-load.ts. */
+  readonly firstLoad?: { readonly isAwaited: boolean } | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;
   /** Whether a failover or restart was so recent that the Kubernetes Service may still route writers here. */

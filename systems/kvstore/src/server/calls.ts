@@ -8,6 +8,7 @@ import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
 import { PROTECTED_MODE } from "./listeners.ts";
+import { checkFirstLoad } from "./first-load.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import { DEFAULT_USER } from "./session/client-state.ts";
@@ -67,6 +68,8 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
     return new ReplyError(
       `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
     );
+  const loading = checkFirstLoad(session.server.backend.firstLoad?.isAwaited === true, session.name, command, args);
+  if (loading) return loading;
   const busy = session.server.longScript.refusal;
   if (busy && isRefusedWhileBusy(command, args)) return busy;
   const oomError = session.server.eviction.refusal(session, command, args);

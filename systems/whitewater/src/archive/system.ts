@@ -5,6 +5,9 @@ import { BackupError } from "@coracle/backup";
 import type { BackupSystem } from "@coracle/backup/archive";
 import { checkFile, summaryOf } from "../cli/backup-file.ts";
 import { type RestoreResult, restore } from "../cli/restore.ts";
+import { requestJson } from "../cli/client.ts";
+import type { LogEnd } from "../http/log-messages.ts";
+import { FIRST_REVISION } from "../store/keyspace.ts";
 import { backupOf } from "../kv/backup.ts";
 import { keysText } from "../store/mass-changes.ts";
 import { Members } from "./members.ts";
@@ -40,6 +43,20 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
     using members = new Members(env);
     const target = { ...(await members.all(signal)), timeoutMs: REQUEST_TIMEOUT_MS };
     return outcomeText(await restore(target, join(folder, STORE_FILE), true, { bump: "auto", isDryRun, log }));
+  },
+
+  firstLoad: {
+    async isAwaited(signal) {
+      using members = new Members(env);
+      const end = await members.ask((target) => requestJson<LogEnd>(target, { path: "/v1/log/end" }), signal);
+      return end.revision === FIRST_REVISION;
+    },
+    async load(context, folder) {
+      if (!(await this.isAwaited(context.signal))) return "The store was written to, so the backup was not loaded.";
+      using members = new Members(env);
+      const target = { ...(await members.all(context.signal)), timeoutMs: REQUEST_TIMEOUT_MS };
+      return outcomeText(await restore(target, join(folder, STORE_FILE), false, { bump: "auto", log: context.log }));
+    },
   },
 });
 

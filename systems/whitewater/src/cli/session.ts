@@ -62,10 +62,11 @@ export class Session {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * In a pod, returns the user that the files `user` and `password` next to the members' secret name. `coracle status`,
- * `backup` and others that run commands in a pod use it.
+ * In a pod, returns root if it has ROOT_PASSWORD_FILE, or else the user that the files `user` and `password` next to the
+ * members' secret name. `coracle status`, `backup` and others that run commands in a pod use it.
  */
 export function operatorIn(env: Environment): { readonly user: string; readonly passwordFile: string } | undefined {
+  if (env.ROOT_PASSWORD_FILE) return { user: "root", passwordFile: env.ROOT_PASSWORD_FILE };
   const folder = env.MEMBERS_SECRET_FILE && dirname(env.MEMBERS_SECRET_FILE);
   const [user, passwordFile] = ["user", "password"].map((name) => join(folder ?? "", name));
   if (!folder || !existsSync(user!) || !existsSync(passwordFile!)) return undefined;

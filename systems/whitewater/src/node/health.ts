@@ -4,7 +4,7 @@ import type { HealthCheck } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 
 export interface ReadinessOptions {
-  readonly member: () => { readonly raft: Pick<Raft, "status"> } | undefined;
+  readonly member: () => { readonly raft: Pick<Raft, "status">; whyClosed?(): string | undefined } | undefined;
   /** Why there is no member yet. */
   readonly waitsFor: () => string;
   /** How many committed entries a ready member may lack. */
@@ -41,7 +41,7 @@ export function readiness({ member, waitsFor, maxLagEntries, isVoter, now }: Rea
     if (isVoter() && self?.isLearner !== false && !hasPromotionTimedOut)
       return "the leader has not promoted this member to a voter yet";
     const lag = commitIndex - appliedIndex;
-    return lag <= maxLagEntries ? undefined : `${lag} committed entries are not applied yet`;
+    return lag <= maxLagEntries ? member()?.whyClosed?.() : `${lag} committed entries are not applied yet`;
   };
 }
 

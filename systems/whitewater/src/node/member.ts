@@ -29,6 +29,7 @@ import { withTime } from "../store/command-time.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
 import { catchUp, untilStateIsSound } from "./catch-up.ts";
+import { type ClientGate, gateClients } from "./client-gate.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
@@ -65,7 +66,7 @@ export interface MemberOptions {
   readonly logger: Logger;
 }
 
-export interface WhitewaterMember extends RunningMember, ClusterView {
+export interface WhitewaterMember extends RunningMember, ClusterView, Pick<ClientGate, "whyClosed"> {
   readonly etcdPort: number;
   /** Whether the leader sees all members active and promoted; undefined if no leader answers. */
   isClusterComplete(): Promise<boolean | undefined>;
@@ -123,7 +124,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     keptHistoryMs: settings.autoCompactionRetention,
     maxRequestBytes: settings.maxRequestKib * 1024,
   });
-  const auth = createAuth({
+  const ungated = createAuth({
     kv,
     store,
     raft: proposing,
@@ -133,6 +134,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     checkMembers: () => checkMembersSupportUsers(raft),
     onWrongPassword: (user, address) => logger.warn("a wrong password", { user, address }),
   });
+  const { auth, whyClosed } = gateClients(ungated, { store, raft, settings, logger, signal: stopped.signal });
   const ports = new EtcdPorts(raft);
   const etcd = await serveEtcd({
     kv,
@@ -169,6 +171,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     keepLogAfter: keepLogOnAllMembers(raft),
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
+    whyClosed,
     hasLeader: () => raft.status().leader !== undefined,
     isClusterComplete: () => askIfClusterComplete(raft, reconciler),
     membershipStatusOf: (id) => membershipStatusOf(raft, id),

@@ -65,6 +65,9 @@ export const SETTINGS = {
     help: "after a start, how long to wait for silent voters before electing a leader without them; raise it to restore volume snapshots",
     default: 4000,
   }),
+  startFromBackup: setting.boolean({
+    help: "a new store serves no data until the backup agent has loaded its START_FROM_URL; others ignore this",
+  }),
   ignoreDamage: setting.boolean({
     help: "serve what is readable of damaged files, if no intact copy is left; acknowledged writes may be lost",
     default: false,
@@ -142,6 +145,9 @@ export const SETTINGS = {
   clientCertAuth: setting.boolean({
     help: "a client without a token is the user that its certificate's common name says",
     default: false,
+  }),
+  rootPasswordFile: setting.string({
+    help: "file with the password of the user root; keeps authentication on, and changes apply at once",
   }),
   authToken: setting.string({
     help: "kind of the tokens that users get for their password: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m; must be the same on each member",

@@ -1,0 +1,46 @@
+/** Gives a new store the backup that it waits for. The store decides whether it is new, so no agent has to remember. */
+import { messageOf } from "@coracle/base";
+import { pause } from "@coracle/base/async";
+import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
+import { openScratch } from "../scratch.ts";
+import type { BackupSystem, FirstLoad } from "../source.ts";
+
+const MIN_RETRY_MS = 500;
+const MAX_RETRY_MS = 60_000;
+const CHECK_EVERY_MS = 10_000;
+
+export interface FirstLoadOptions extends ArchiveOptions {
+  readonly signal: AbortSignal;
+  readonly onProblem: (problem: string) => void;
+}
+
+/** Resolves once the store does not wait, or on abort. A missing or bad backup never opens an empty store. */
+export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, options: FirstLoadOptions): Promise<void> {
+  const { signal } = options;
+  let retryMs = MIN_RETRY_MS;
+  while (!signal.aborted) {
+    try {
+      if (!(await store.isAwaited(signal))) return;
+      // Asking is cheap, but each further attempt downloads the backup.
+      retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+      await using context = await openScratch(options);
+      context.log((await fetchBackup(system, { ...options, folder: context.scratch })).text);
+      return context.log(await store.load(context, context.scratch));
+    } catch (error) {
+      if (!signal.aborted) options.onProblem(messageOf(error));
+    }
+    await pause(retryMs, signal);
+  }
+}
+
+/** Runs until abort, for a store that loses its volumes and begins anew while the agent goes on. */
+export async function keepLoadingIfAwaited(
+  system: BackupSystem,
+  store: FirstLoad,
+  options: FirstLoadOptions,
+): Promise<void> {
+  while (!options.signal.aborted) {
+    await pause(CHECK_EVERY_MS, options.signal);
+    await loadIfAwaited(system, store, options);
+  }
+}

@@ -1,0 +1,50 @@
+/** The agent's variables START_FROM_URL, START_FROM_STORE, START_FROM_TIME and START_FROM_KEY. */
+import type { HealthServer, Logger, Phase } from "@coracle/pod";
+import { keepLoadingIfAwaited, loadIfAwaited } from "../agent/first-load.ts";
+import { parseIdentities } from "../encryption.ts";
+import { BackupError } from "../errors.ts";
+import { parseTime } from "../settings.ts";
+import type { BackupSystem } from "../source.ts";
+import { destinationOf } from "./inputs.ts";
+
+interface AgentPod {
+  readonly logger: Logger;
+  readonly health: Pick<HealthServer, "hold">;
+  readonly scratch: string | undefined;
+}
+
+/** Resolves once the store has its data, so that an empty store is not archived, and `helm --wait` waits for the load. */
+export async function startFromBackup(
+  system: BackupSystem,
+  env: NodeJS.ProcessEnv,
+  { logger, health, scratch }: AgentPod,
+): Promise<Phase[]> {
+  const { START_FROM_URL: url, START_FROM_STORE: store, START_FROM_TIME: time, START_FROM_KEY: key } = env;
+  if (!url) return [];
+  const { firstLoad } = system;
+  if (!firstLoad)
+    throw new BackupError("bad-setting", `${system.name} takes no START_FROM_URL. Use: coracle restore ${system.name}`);
+  let lastProblem = "";
+  const options = {
+    store: store || undefined,
+    toTimeMs: time ? parseTime(time) : undefined,
+    identities: key ? await parseIdentities(key, "START_FROM_KEY") : [],
+    destination: await destinationOf(system.name, env, url),
+    scratch,
+    log: (line: string) => logger.info(line),
+    onProblem(reason: string) {
+      if (reason !== lastProblem) logger.warn("can't start the store from a backup yet, if it needs one", { reason });
+      lastProblem = reason;
+    },
+  };
+  health.hold("a new store gets its backup first; see the log");
+  await loadIfAwaited(system, firstLoad, { ...options, signal: new AbortController().signal });
+  const keepLoading = (signal: AbortSignal) => keepLoadingIfAwaited(system, firstLoad, { ...options, signal });
+  return [
+    {
+      name: "first-load",
+      start: (pod) => pod.supervise("first-load", keepLoading),
+      stop: () => options.destination[Symbol.dispose](),
+    },
+  ];
+}

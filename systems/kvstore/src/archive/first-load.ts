@@ -1,0 +1,44 @@
+/** The backup agent's part in START_FROM_BACKUP. server/first-load.ts explains the steps. */
+import type { FirstLoad, RecoveryContext } from "@coracle/backup/archive";
+import { connectKube, INSTALLATION_VARIABLE, type KubeClient, nameIn, resources } from "@coracle/kube";
+import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
+import { awaitsBackup, FIRST_LOAD_ANNOTATION } from "../server/first-load.ts";
+
+type Restore = (context: RecoveryContext, folder: string, isDryRun: boolean) => Promise<RestoreResult>;
+
+const leaseName = (): string => nameIn({ system: "kvstore", name: process.env[INSTALLATION_VARIABLE] }, "kvstore-leader");
+
+export const firstLoadBy = (restore: Restore): FirstLoad => ({
+  isAwaited: async (signal) => awaitsBackup(await readAnnotations(signal)),
+
+  async load(context, folder) {
+    const { signal } = context;
+    if ((await readAnnotations(signal))?.[FIRST_LOAD_ANNOTATION] === "awaited") {
+      const { keysBefore } = await restore(context, folder, true);
+      await advance("awaited", keysBefore > 0 ? "skipped" : "loading", signal);
+      if (keysBefore > 0) return `The store has ${keysBefore} keys, so the backup was not loaded.`;
+    }
+    await advance("loading", "loading", signal);
+    const result = await restore(context, folder, false);
+    await advance("loading", "done", signal);
+    return describeRestore(result);
+  },
+});
+
+const readAnnotations = (signal: AbortSignal) =>
+  withKube(async (kube) => (await kube.get(resources.leases, leaseName(), { signal })).metadata.annotations);
+
+/** Rejects unless the state is `from`. */
+async function advance(from: string, to: string, signal: AbortSignal): Promise<void> {
+  const path = `/metadata/annotations/${FIRST_LOAD_ANNOTATION.replace("/", "~1")}`;
+  const patch = [
+    { op: "test", path, value: from },
+    { op: "replace", path, value: to },
+  ];
+  await withKube((kube) => kube.patch(resources.leases, leaseName(), patch, { type: "json", signal }));
+}
+
+async function withKube<T>(request: (kube: KubeClient) => Promise<T>): Promise<T> {
+  const kube = await connectKube();
+  return request(kube).finally(() => kube.close());
+}

@@ -1,0 +1,42 @@
+/**
+ * START_FROM_BACKUP: a new store serves no data until the backup agent has loaded a backup.
+ *
+ * Emptiness can't tell that a store is new, since a queue is often empty. So its founder marks the first shard's Lease:
+ *
+ *   awaited -> loading     by the agent, once it has seen that no shard has keys. Only then may it replace any.
+ *           -> done        by the agent, once all shards have theirs.
+ *           -> skipped     by the agent if there were keys, or by a primary without the setting.
+ *
+ * A member serves either the agent or the clients, and never goes back. So an agent that was cut off, and returns
+ * late, can't replace what clients have written.
+ */
+import { ReplyError } from "../reply.ts";
+import { type Args, hasFlag } from "./command.ts";
+import type { Command } from "./session/command.ts";
+
+export const FIRST_LOAD_ANNOTATION = "coracle.dev/start-from-backup";
+/** The name of the agent's connections for this load. */
+export const LOADER_NAME = "coracle-start-from-backup";
+
+export const awaitsBackup = (annotations: Readonly<Record<string, string>> | undefined): boolean =>
+  ["awaited", "loading"].includes(annotations?.[FIRST_LOAD_ANNOTATION] ?? "");
+
+const LOADING = new ReplyError("LOADING this new store waits for its backup; see the log of the backup agent");
+const TOO_LATE = new ReplyError("ERR this member serves clients already, so it does not start from a backup");
+
+export function checkFirstLoad(
+  isAwaited: boolean,
+  clientName: string,
+  command: Command,
+  args: Args,
+): ReplyError | undefined {
+  if (clientName === LOADER_NAME) return !isAwaited && command.name === "replacement" ? TOO_LATE : undefined;
+  return isAwaited && touchesData(command, args) ? LOADING : undefined;
+}
+
+/** Users, functions and scripts are part of a backup too. */
+const touchesData = (command: Command, args: Args): boolean =>
+  command.kind !== "session" ||
+  command.plan !== undefined ||
+  ["acl", "script", "snapshot"].includes(command.name) ||
+  (["readonly", "write", "may-replicate"] as const).some((flag) => hasFlag(command, flag, args));

@@ -1,0 +1,60 @@
+/**
+ * Keeps clients out until the store is as the settings ask: filled from a backup, and with authentication on. The backup
+ * agent proves the members' secret, which does not pass through here.
+ */
+import type { Logger } from "@coracle/pod";
+import type { Raft } from "@coracle/raft";
+import type { Auth } from "../auth/auth.ts";
+import { keepRootPassword } from "../auth/root-password.ts";
+import { refuse } from "../refusals.ts";
+import { FIRST_REVISION } from "../store/keyspace.ts";
+import type { Store } from "../store/types.ts";
+import type { ServerSettings } from "./settings.ts";
+
+export interface ClientGateOptions {
+  readonly store: Pick<Store, "accounts" | "revision">;
+  readonly raft: Pick<Raft, "status">;
+  readonly settings: Pick<ServerSettings, "startFromBackup" | "rootPasswordFile" | "bcryptCost">;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+export interface ClientGate {
+  readonly auth: Auth;
+  /** Undefined while clients are served. */
+  whyClosed(): string | undefined;
+}
+
+export function gateClients(auth: Auth, { store, raft, settings, logger, signal }: ClientGateOptions): ClientGate {
+  const { startFromBackup, rootPasswordFile: file, bcryptCost } = settings;
+  // Each write and each restore raises the revision, and nothing lowers it.
+  const awaitsBackup = () => startFromBackup === true && store.revision === FIRST_REVISION;
+  const whyClosed = (): string | undefined => {
+    if (awaitsBackup()) return "this new store waits for its backup; see the log of the backup agent";
+    return file && !store.accounts.isEnabled ? "ROOT_PASSWORD_FILE is not applied yet" : undefined;
+  };
+  // A new password reaches the pods at different times, so only the leader changes it. But any member turns
+  // authentication on: in a rolling restart, the leader may get the setting last.
+  const mayChange = () => !awaitsBackup() && (!store.accounts.isEnabled || raft.status().role === "leader");
+  if (file) void keepRootPassword({ file, auth, store, bcryptCost, mayChange, logger }, signal);
+
+  const checkOpen = (): void => {
+    const reason = whyClosed();
+    if (reason !== undefined) throw refuse("not-open", {}, reason);
+  };
+  return {
+    whyClosed,
+    auth: {
+      ...auth,
+      servicesFor(rule, caller) {
+        if (rule !== "open") checkOpen();
+        return auth.servicesFor(rule, caller);
+      },
+      // A client that is told that authentication is off would go on without a token.
+      async authenticate(...credentials) {
+        checkOpen();
+        return auth.authenticate(...credentials);
+      },
+    },
+  };
+}
