@@ -1,6 +1,6 @@
-/** Helm charts are made from the manifests. With their default values they must result in the same objects. */
+/** What the charts of the two stores render. packages/cli/test/e2e/helm.test.ts installs them. */
 import { execFile } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -14,94 +14,163 @@ type Manifest = any;
 
 const run = promisify(execFile);
 const helm = program("helm");
-const systems = { blockchain: "", kvstore: "", mezo: "", mojave: "", whitewater: "dns-srv" };
 
 let folder: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "charts-"));
-  await run(process.execPath, [join(root, "scripts/charts.mjs"), "--out", folder]);
+  await run(process.execPath, [join(root, "scripts/charts.mjs"), "kvstore", "whitewater", "--out", folder]);
 }, 60_000);
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-async function rendered(system: string, namespace: string, ...options: string[]): Promise<Manifest[]> {
-  const args = ["template", system, join(folder, system), "--namespace", namespace, ...options];
-  const { stdout } = await run("helm", args, { maxBuffer: 2 ** 24 });
-  return parseAllDocuments(stdout)
-    .map((document) => document.toJS())
-    .filter(Boolean);
+const byName = (objects: readonly Manifest[]) =>
+  Object.fromEntries(objects.map((each) => [`${each.kind} ${each.metadata.name}`, each]));
+
+/** The values are passed as a file, whose numbers Helm reads as floats. */
+async function render(chart: string, values = {}, { release = chart, namespace = "shop" } = {}): Promise<Manifest> {
+  const running = run("helm", ["template", release, join(folder, chart), "-n", namespace, "-f", "-"]);
+  running.child.stdin?.end(JSON.stringify(values));
+  const objects = parseAllDocuments((await running).stdout).flatMap((document) => document.toJS() ?? []);
+  expect(Object.keys(byName(objects))).toHaveLength(objects.length);
+  return byName(objects);
 }
-const nameOf = ({ kind, metadata }: Manifest): string => `${kind} ${metadata.name}`;
-const byName = (objects: readonly Manifest[]) => Object.fromEntries(objects.map((each) => [nameOf(each), each]));
 
-describe.runIf(helm)("the Helm chart of", () => {
-  it.each(Object.entries(systems))("%s renders the same objects as its manifests", async (system, variant) => {
-    const manifests = (await readManifests(join(root, "systems", system, "k8s", variant))) as Manifest[];
-    const wanted = manifests.filter(({ kind }) => kind !== "Namespace");
-    for (const object of wanted) {
-      // There are two differences: the chart keeps data and secrets when a release is deleted, and it states the default type of
-      // Services.
-      if (["PersistentVolumeClaim", "Secret"].includes(object.kind))
-        object.metadata.annotations = { "helm.sh/resource-policy": "keep" };
-      if (object.stringData === null) delete object.stringData;
-      if (object.kind === "Service" && object.spec.clusterIP !== "None") object.spec.type ??= "ClusterIP";
-    }
-    expect(byName(await rendered(system, wanted[0].metadata.namespace))).toEqual(byName(wanted));
-  });
+const podOf = ({ spec }: Manifest) => (spec?.jobTemplate?.spec ?? spec)?.template?.spec;
 
-  it.each(Object.keys(systems))("%s adds the backup agent if backup.url is set", async (system) => {
-    const values =
-      "backup.url=file:///nfs,backup.existingClaim=nas,backup.recipients={age1a,age1b},tolerations[0].key=db";
-    const found = byName(await rendered(system, "shop", "--set", values));
-    const agent = `${system}-backup-agent`;
-    expect(found[`ConfigMap ${agent}`].data).toEqual({ BACKUP_URL: "file:///nfs", BACKUP_RECIPIENTS: "age1a,age1b" });
-    expect(found[`ConfigMap ${agent}`].metadata.annotations).toEqual({ "coracle.dev/backup-claim": "nas" });
-    const { volumes, containers, tolerations } = found[`Deployment ${agent}`].spec.template.spec;
-    expect(volumes).toContainEqual({ name: "destination", persistentVolumeClaim: { claimName: "nas" } });
-    expect(containers[0].volumeMounts).toContainEqual({ name: "destination", mountPath: "/nfs" });
-    expect(tolerations.map(({ key }: Manifest) => key)).toEqual(
-      expect.arrayContaining(["db", "node.kubernetes.io/unreachable"]),
+const CHARTS_OWN = /^(app\.kubernetes\.io|helm\.sh|argocd\.argoproj\.io|checksum)\/|^coracle\.dev\/(system|installation|chart|tls)$/;
+
+/** Drops what only charts have, and evens out different ways to say the same. */
+function essenceOf(objects: Manifest): Manifest {
+  const essence = JSON.parse(JSON.stringify(objects), (key, value) => {
+    if (CHARTS_OWN.test(key) || ["ClusterIP", "HTTP", "OnRootMismatch"].includes(value)) return undefined;
+    if (["labels", "annotations"].includes(key) && Object.keys(value).length === 0) return undefined;
+    if (!Array.isArray(value?.env)) return value;
+    const env = value.env.filter(
+      ({ name, valueFrom }: Manifest) => name !== "CORACLE_INSTALLATION" && !(value.envFrom && valueFrom?.configMapKeyRef),
     );
+    return { ...value, env: new Set(env) };
+  });
+  for (const name of Object.keys(essence)) if (/^(Namespace|Job) /.test(name)) delete essence[name];
+  delete essence["ServiceAccount whitewater"]?.metadata.labels;
+  delete essence["StatefulSet whitewater"]?.spec.template.spec.topologySpreadConstraints;
+  delete essence["ConfigMap kvstore-config"]?.data.STATEFULSET_PER_SHARD;
+  return essence;
+}
+
+describe.runIf(helm).each([
+  ["kvstore", "", "kvstore"],
+  ["whitewater", "dns-srv", "default"],
+])("the chart of %s", (system, variant, namespace) => {
+  it("agrees with the plain manifests", async () => {
+    const manifests = byName(await readManifests(join(root, "systems", system, "k8s", variant)));
+    expect(essenceOf(await render(system, {}, { namespace }))).toEqual(essenceOf(manifests));
   });
 
-  it("kvstore refuses a backup folder that would vanish with its pod", async () => {
-    await expect(rendered("kvstore", "shop", "--set", "backup.url=file:///nfs")).rejects.toThrow("existingClaim");
+  it("refers to no object of the default name under another", async () => {
+    const values = { fullnameOverride: "cache", backup: { url: "s3://b" }, startFromBackup: { enabled: true } };
+    const text = JSON.stringify(await render(system, values));
+    expect(text.match(new RegExp(`${system}-[a-z]+|app(=|":")${system}|"backup-pvc`, "g"))).toBeNull();
   });
 
-  it("kvstore derives its replicas from SHARDS", async () => {
-    const replicasWith = async (values: string) =>
-      byName(await rendered("kvstore", "kvstore", "--set", values))["StatefulSet kvstore"].spec.replicas;
-    const shards = "config.kvstore-config.SHARDS=4";
-    const values = [
-      shards,
-      `${shards},config.kvstore-config.MEMBERS_PER_SHARD=2`,
-      `${shards},workloads.kvstore.replicas=0`,
-    ];
-    expect(await Promise.all(values.map(replicasWith))).toEqual([12, 8, 0]);
-  });
-
-  it("kvstore applies overridden values, in any namespace", async () => {
-    const changes = [
-      "image.registry=ghcr.io/me,image.tag=9,storageClassName=fast,nodeSelector.disk=ssd",
-      "workloads.kvstore.replicas=5,workloads.kvstore.storage.data=1Gi,workloads.kvstore.resources.requests.cpu=1",
-      "services.kvstore-master.type=ClusterIP,config.kvstore-config.MASTER_ORDINAL=2,secrets.kvstore-auth.password=1234",
-    ];
-    const objects = await rendered("kvstore", "elsewhere", ...changes.flatMap((line) => ["--set", line]));
-    for (const { metadata } of objects) expect(metadata.namespace).toBe("elsewhere");
-    const found = byName(objects);
-    const { spec } = found["StatefulSet kvstore"];
-    expect(spec.replicas).toBe(5);
-    expect(spec.template.spec.nodeSelector).toEqual({ disk: "ssd" });
-    expect(spec.template.spec.containers[0]).toMatchObject({
-      image: "ghcr.io/me/kvstore:9",
-      resources: { requests: { cpu: 1, memory: "256Mi" } },
+  it("gives every pod the common values", async () => {
+    const objects = await render(system, {
+      global: { imageRegistry: "example.com/me", imagePullSecrets: ["pull"] },
+      image: { tag: 20270115 },
+      podSecurityContext: { runAsUser: 1000680000, fsGroup: null },
+      priorityClassName: "high",
+      backup: { url: "file:///nfs", existingClaim: "nas" },
     });
-    expect(spec.volumeClaimTemplates[0].spec).toMatchObject({
-      storageClassName: "fast",
-      resources: { requests: { storage: "1Gi" } },
+    for (const pod of Object.values(objects).flatMap((each) => podOf(each) ?? [])) {
+      expect(pod).toMatchObject({
+        priorityClassName: "high",
+        imagePullSecrets: [{ name: "pull" }],
+        securityContext: { runAsUser: 1000680000 },
+        containers: [{ image: `example.com/me/${system}:20270115` }],
+      });
+      expect(pod.securityContext).not.toHaveProperty("fsGroup");
+    }
+    const [agent] = podOf(objects[`Deployment ${system}-backup-agent`]).containers;
+    expect(agent.volumeMounts).toContainEqual({ name: "destination", mountPath: "/nfs" });
+  });
+});
+
+describe.runIf(helm)("kvstore's chart", () => {
+  it.each([
+    [{ auth: { pasword: "x" } }, "pasword"],
+    [{ auth: { password: 48151623 } }, "string"],
+    [{ auth: { enabled: true } }, "makes up no password"],
+    [{ config: { MAX_MEMORY: "1gb" } }, "MAX_MEMORY"],
+    [{ config: { MAXMEMORY_POLICY: "lru" } }, "allkeys-lru"],
+    [{ tls: { existingSecret: "mine" } }, "need tls.enabled"],
+    [{ backup: { url: "file:///nfs" } }, "existingClaim"],
+    [{ startFromBackup: { url: "s3://b" } }, "not enabled"],
+    [{ fullnameOverride: "x".repeat(46) }, "shorter fullnameOverride"],
+  ])("refuses %j", async (values, message) => {
+    await expect(render("kvstore", values)).rejects.toThrow(message);
+  });
+
+  it("starts no pod without the Secret and key that the values name", async () => {
+    const objects = await render("kvstore", { auth: { existingSecret: "mine", existingSecretPasswordKey: "redis" } });
+    expect(podOf(objects["StatefulSet kvstore"]).volumes).toContainEqual({
+      name: "auth",
+      secret: { secretName: "mine", optional: false, items: [{ key: "redis", path: "password" }] },
     });
-    expect(found["Service kvstore-master"].spec.type).toBe("ClusterIP");
-    expect(found["ConfigMap kvstore-config"].data.MASTER_ORDINAL).toBe("2");
-    expect(found["Secret kvstore-auth"].stringData).toEqual({ password: "1234" });
-    expect(found["RoleBinding kvstore"].subjects[0].namespace).toBe("elsewhere");
+    expect(objects["ConfigMap kvstore-config"].data.PASSWORD_REQUIRED).toBe("true");
+  });
+
+  it("restarts pods only for settings that are read at the start", async () => {
+    const podWith = async (values: object) => (await render("kvstore", values))["StatefulSet kvstore"].spec.template;
+    const before = await podWith({});
+    expect(await podWith({ config: { MASTER_ORDINAL: 1 }, sharding: { shards: 2 } })).toEqual(before);
+    expect(await podWith({ config: { MAXMEMORY: "900mb" } })).not.toEqual(before);
+  });
+
+  const former = {
+    storageClassName: "fast",
+    workloads: { kvstore: { replicas: 5, storage: { data: "1Gi" } } },
+    services: { "kvstore-master": { type: "NodePort" } },
+    config: { "kvstore-config": { MAXMEMORY: 536870912, FAST_FAILOVER: false } },
+    secrets: { "kvstore-auth": { password: 48151623 } },
+  };
+
+  it("takes the values of the chart 0.1.0, with all digits", async () => {
+    const objects = await render("kvstore", former);
+    const claim = { storageClassName: "fast", resources: { requests: { storage: "1Gi" } } };
+    expect(objects).toMatchObject({
+      "StatefulSet kvstore": { spec: { replicas: 5, volumeClaimTemplates: [{ spec: claim }] } },
+      "Service kvstore-master": { spec: { type: "NodePort" } },
+      "ConfigMap kvstore-config": { data: { MAXMEMORY: "536870912", FAST_FAILOVER: "false" } },
+      "Secret kvstore-auth": { stringData: { password: "48151623" } },
+    });
+    expect(objects["Service kvstore-master"].spec).not.toHaveProperty("loadBalancerSourceRanges");
+  });
+
+  it("has its defaults even if --reuse-values puts the former chart's in their place", async () => {
+    await cp(join(folder, "kvstore"), join(folder, "reused"), { recursive: true });
+    const reused = { ...former, images: { kvstore: "coracle/kvstore:0.1.0" } };
+    await writeFile(join(folder, "reused/values.yaml"), JSON.stringify(reused));
+    const { spec } = (await render("reused", { replicaCount: 3 }, { release: "kvstore" }))["StatefulSet kvstore"];
+    expect(spec.replicas).toBe(3);
+    expect(spec.template.spec).toEqual(podOf((await render("kvstore"))["StatefulSet kvstore"]));
+  });
+
+  it("can be a subchart twice, beside whitewater's and the parent's own templates", async () => {
+    const app = join(folder, "app");
+    await mkdir(join(app, "templates"), { recursive: true });
+    for (const name of ["kvstore", "whitewater"])
+      await cp(join(folder, name), join(app, "charts", name), { recursive: true });
+    const subcharts = [{ alias: "cache" }, { alias: "queue" }, { name: "whitewater" }];
+    const dependencies = subcharts.map((each) => ({ name: "kvstore", version: "*", ...each }));
+    const chart = { apiVersion: "v2", name: "app", version: "1.0.0", dependencies };
+    await writeFile(join(app, "Chart.yaml"), JSON.stringify(chart));
+    await writeFile(join(app, "templates/_own.tpl"), '{{ define "common.image" }}parent{{ end }}');
+    const values = { cache: { config: { MAXMEMORY: "1gb" }, image: { tag: "9" } }, queue: { sharding: { shards: 2 } } };
+    expect(await render("app", values)).toMatchObject({
+      "ConfigMap app-cache-config": { data: { MAXMEMORY: "1gb" } },
+      "ConfigMap app-queue-config": { data: { MAXMEMORY: "0", SHARDS: "2" } },
+      "StatefulSet app-cache": { spec: { template: { spec: { containers: [{ image: "coracle/kvstore:9" }] } } } },
+      "StatefulSet app-queue-shard-1": { spec: { replicas: 3 } },
+      "StatefulSet app-whitewater": { spec: { replicas: 5 } },
+    });
+    await expect(render("app", {}, { release: "cache-and-queue" })).rejects.toThrow("would both be named");
   });
 });

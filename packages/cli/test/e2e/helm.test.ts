@@ -1,8 +1,8 @@
-/** Installs, changes and removes a release of kvstore's chart on the embedded cluster, with the real helm. */
+/** Installs, changes and removes releases of the charts on the embedded cluster, with the real helm. */
 import { join } from "node:path";
-import { program } from "@coracle/testing";
+import { eventually, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Installation, install } from "./installation.ts";
+import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const helm = program("helm");
 const hasPrograms = helm !== undefined && program("kubectl") !== undefined;
@@ -10,9 +10,9 @@ const hasPrograms = helm !== undefined && program("kubectl") !== undefined;
 let coracle: Installation;
 beforeAll(async () => {
   if (!hasPrograms) return;
-  coracle = await install();
+  coracle = await install(forgetfulDns);
   await coracle.ok("coracle cluster start", { timeoutMs: 300_000 });
-  await coracle.ok(`node scripts/charts.mjs kvstore blockchain --out ${join(coracle.home, "charts")}`);
+  await coracle.ok(`node scripts/charts.mjs kvstore whitewater blockchain --out ${join(coracle.home, "charts")}`);
 });
 afterAll(() => coracle?.remove());
 
@@ -23,8 +23,7 @@ it.runIf(hasPrograms)("helm install, upgrade, rollback and uninstall keep what w
   const ttl = () => coracle.ok("kubectl get configmap kvstore-config -n shop -o jsonpath='{.data.LEASE_TTL_SECONDS}'");
 
   const one = "--set workloads.kvstore.replicas=1";
-  await coracle.ok(`helm install kvstore ${chart} --namespace shop --create-namespace ${one}`);
-  await rolledOut();
+  await coracle.ok(`helm install kvstore ${chart} --namespace shop --create-namespace ${one} --wait`);
   await kvstore("put hello world");
   const secret = "kubectl get secret kvstore-members -n shop -o jsonpath='{.data.secret}'";
   const shared = await coracle.ok(secret);
@@ -42,6 +41,43 @@ it.runIf(hasPrograms)("helm install, upgrade, rollback and uninstall keep what w
   expect(await coracle.ok("kubectl get statefulsets,services -n shop -o name")).toBe("");
   expect(await coracle.ok(secret)).toBe(shared);
   expect(await coracle.ok("kubectl get pvc -n shop -o name")).toContain("persistentvolumeclaim/data-kvstore-0");
+});
+
+const claim = {
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  metadata: { name: "nas" },
+  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+};
+
+it.runIf(hasPrograms).concurrent.for([
+  ["kvstore", "auth.password=secret,backup.cronJob.enabled=false", "env -u KVSTORE_PASSWORD -u KVSTORE_PASSWORDS_FILE", "NOAUTH"],
+  ["whitewater", "auth.rootPassword=secret", "env -u ROOT_PASSWORD_FILE", "user name is empty"],
+] as const)("a new %s serves nobody until it has its backup, and loads it once", async ([system, own, anonymously, refusal], { expect }) => {
+  const values = `${own},replicaCount=1,backup.url=file:///nas,backup.existingClaim=nas`;
+  const deploy = (name: string, more: string) =>
+    coracle.ok(
+      `helm upgrade --install ${name} ${join(coracle.home, "charts", system)} -n ${system} --set ${values},fullnameOverride=${name}${more}`,
+    );
+  const inPod = (pod: string, words: string) => coracle.ok(`kubectl exec -n ${system} ${pod} -- ${words}`);
+  const from = (name: string) => `,startFromBackup.enabled=true,startFromBackup.url=file:///nas/installations/${name}`;
+
+  await coracle.ok(`kubectl create namespace ${system} && kubectl create -n ${system} -f -`, { input: JSON.stringify(claim) });
+  await Promise.all([deploy("old", " --wait"), deploy("new", from("misspelt"))]);
+  await inPod("old-0", `${system} put key saved`);
+  await eventually(() => inPod("deployment/old-backup-agent", `${system} backups now`));
+  await eventually(() => expect(inPod("new-0", `${system} put key early`)).rejects.toThrow("waits for its backup"));
+
+  await deploy("new", `${from("old")} --wait`);
+  await coracle.ok(`helm test new -n ${system}`);
+  expect(await inPod("new-0", `${system} get key`)).toBe("saved\n");
+  await expect(inPod("new-0", `${anonymously} ${system} get key`)).rejects.toThrow(refusal);
+
+  // Empty again, but not new.
+  await inPod("new-0", `${system} del key`);
+  await deploy("new", `${from("old")},podLabels.restarted=yes --wait`);
+  await expect(inPod("new-0", `${system} get key`)).rejects.toThrow(/NOT_FOUND|no such key/i);
+  await expect(deploy("new", ",fullnameOverride=renamed")).rejects.toThrow("without its data");
 });
 
 /** Only the Secret matters here, so no pod is scheduled. */
