@@ -118,10 +118,10 @@ resources:
 # Of containers that run briefly, such as the test's.
 initResources: {}
 
-# soft: members prefer different nodes. hard: they need them. none: neither.
+# soft: members prefer different zones and nodes. hard: they need different nodes. none: neither.
 podAntiAffinityPreset: soft
 affinity: {}
-# Default: over zones, where possible. Without a labelSelector, a constraint counts the members of each shard.
+# Default: over nodes, where possible. Without a labelSelector, a constraint counts the members of each shard.
 topologySpreadConstraints: []
 
 podDisruptionBudget:

@@ -29,6 +29,17 @@ spec:
 {{- end }}
 {{- end }}
 
+{{- define "common.nodeAntiAffinity" -}}
+podAntiAffinity:
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - weight: 100
+      podAffinityTerm:
+        topologyKey: kubernetes.io/hostname
+        labelSelector:
+          matchLabels:
+            app: {{ .Installation }}
+{{- end }}
+
 {{/* (dict root podLabels affinity [constraints]): where members run. The last two are the defaults. */}}
 {{- define "common.placement" -}}
 {{- $values := .root.Values }}
@@ -40,7 +51,12 @@ spec:
 {{- else if eq $values.podAntiAffinityPreset "none" }}
   {{- $affinity = dict }}
 {{- end }}
-{{- include "common.overlay" (list $affinity ($values.affinity | default dict)) -}}
+{{- /* --reuse-values passes the former default on, which is nobody's choice. */}}
+{{- $given := $values.affinity | default dict }}
+{{- if and .root.ReusesValues (deepEqual $given.podAntiAffinity (include "common.nodeAntiAffinity" .root | fromYaml).podAntiAffinity) }}
+  {{- $given = omit $given "podAntiAffinity" }}
+{{- end }}
+{{- include "common.overlay" (list $affinity $given) -}}
 affinity:
   {{- toYaml $affinity | nindent 2 }}
 {{- with $values.topologySpreadConstraints | default .constraints }}

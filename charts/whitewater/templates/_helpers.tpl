@@ -35,17 +35,6 @@
 {{- end }}
 {{- end }}
 
-{{- define "whitewater.affinity" -}}
-podAntiAffinity:
-  preferredDuringSchedulingIgnoredDuringExecution:
-    - weight: 100
-      podAffinityTerm:
-        topologyKey: kubernetes.io/hostname
-        labelSelector:
-          matchLabels:
-            app: {{ .Installation }}
-{{- end }}
-
 {{/* Refuses changes that would cost the running members their majority. */}}
 {{- define "whitewater.checkUpgrade" -}}
 {{- $found := lookup "apps/v1" "StatefulSet" .Release.Namespace .Installation }}

@@ -29,7 +29,7 @@ spec:
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- include "common.podSpec" (dict "root" .) | nindent 6 }}
       {{- include "common.placement" (dict "root" . "podLabels" (dict "app" .Installation)
-        "affinity" (include "whitewater.affinity" . | fromYaml) "constraints" (list $overZones)) | nindent 6 }}
+        "affinity" (include "common.nodeAntiAffinity" . | fromYaml) "constraints" (list $overZones)) | nindent 6 }}
       {{- with .Values.extraInitContainers }}
       initContainers:
         {{- toYaml . | nindent 8 }}
