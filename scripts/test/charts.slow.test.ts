@@ -36,7 +36,8 @@ async function render(chart: string, values = {}, { release = chart, namespace =
 
 const podOf = ({ spec }: Manifest) => (spec?.jobTemplate?.spec ?? spec)?.template?.spec;
 
-const CHARTS_OWN = /^(app\.kubernetes\.io|helm\.sh|argocd\.argoproj\.io|checksum)\/|^coracle\.dev\/(system|installation|chart|tls)$/;
+const CHARTS_OWN =
+  /^(app\.kubernetes\.io|helm\.sh|argocd\.argoproj\.io|checksum)\/|^coracle\.dev\/(system|installation|chart|tls)$/;
 
 /** Drops what only charts have, and evens out different ways to say the same. */
 function essenceOf(objects: Manifest): Manifest {
@@ -45,7 +46,8 @@ function essenceOf(objects: Manifest): Manifest {
     if (["labels", "annotations"].includes(key) && Object.keys(value).length === 0) return undefined;
     if (!Array.isArray(value?.env)) return value;
     const env = value.env.filter(
-      ({ name, valueFrom }: Manifest) => name !== "CORACLE_INSTALLATION" && !(value.envFrom && valueFrom?.configMapKeyRef),
+      ({ name, valueFrom }: Manifest) =>
+        name !== "CORACLE_INSTALLATION" && !(value.envFrom && valueFrom?.configMapKeyRef),
     );
     return { ...value, env: new Set(env) };
   });

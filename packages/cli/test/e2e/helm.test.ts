@@ -51,34 +51,45 @@ const claim = {
 };
 
 it.runIf(hasPrograms).concurrent.for([
-  ["kvstore", "auth.password=secret,backup.cronJob.enabled=false", "env -u KVSTORE_PASSWORD -u KVSTORE_PASSWORDS_FILE", "NOAUTH"],
+  [
+    "kvstore",
+    "auth.password=secret,backup.cronJob.enabled=false",
+    "env -u KVSTORE_PASSWORD -u KVSTORE_PASSWORDS_FILE",
+    "NOAUTH",
+  ],
   ["whitewater", "auth.rootPassword=secret", "env -u ROOT_PASSWORD_FILE", "user name is empty"],
-] as const)("a new %s serves nobody until it has its backup, and loads it once", async ([system, own, anonymously, refusal], { expect }) => {
-  const values = `${own},replicaCount=1,backup.url=file:///nas,backup.existingClaim=nas`;
-  const deploy = (name: string, more: string) =>
-    coracle.ok(
-      `helm upgrade --install ${name} ${join(coracle.home, "charts", system)} -n ${system} --set ${values},fullnameOverride=${name}${more}`,
-    );
-  const inPod = (pod: string, words: string) => coracle.ok(`kubectl exec -n ${system} ${pod} -- ${words}`);
-  const from = (name: string) => `,startFromBackup.enabled=true,startFromBackup.url=file:///nas/installations/${name}`;
+] as const)(
+  "a new %s serves nobody until it has its backup, and loads it once",
+  async ([system, own, anonymously, refusal], { expect }) => {
+    const values = `${own},replicaCount=1,backup.url=file:///nas,backup.existingClaim=nas`;
+    const deploy = (name: string, more: string) =>
+      coracle.ok(
+        `helm upgrade --install ${name} ${join(coracle.home, "charts", system)} -n ${system} --set ${values},fullnameOverride=${name}${more}`,
+      );
+    const inPod = (pod: string, words: string) => coracle.ok(`kubectl exec -n ${system} ${pod} -- ${words}`);
+    const from = (name: string) =>
+      `,startFromBackup.enabled=true,startFromBackup.url=file:///nas/installations/${name}`;
 
-  await coracle.ok(`kubectl create namespace ${system} && kubectl create -n ${system} -f -`, { input: JSON.stringify(claim) });
-  await Promise.all([deploy("old", " --wait"), deploy("new", from("misspelt"))]);
-  await inPod("old-0", `${system} put key saved`);
-  await eventually(() => inPod("deployment/old-backup-agent", `${system} backups now`));
-  await eventually(() => expect(inPod("new-0", `${system} put key early`)).rejects.toThrow("waits for its backup"));
+    await coracle.ok(`kubectl create namespace ${system} && kubectl create -n ${system} -f -`, {
+      input: JSON.stringify(claim),
+    });
+    await Promise.all([deploy("old", " --wait"), deploy("new", from("misspelt"))]);
+    await inPod("old-0", `${system} put key saved`);
+    await eventually(() => inPod("deployment/old-backup-agent", `${system} backups now`));
+    await eventually(() => expect(inPod("new-0", `${system} put key early`)).rejects.toThrow("waits for its backup"));
 
-  await deploy("new", `${from("old")} --wait`);
-  await coracle.ok(`helm test new -n ${system}`);
-  expect(await inPod("new-0", `${system} get key`)).toBe("saved\n");
-  await expect(inPod("new-0", `${anonymously} ${system} get key`)).rejects.toThrow(refusal);
+    await deploy("new", `${from("old")} --wait`);
+    await coracle.ok(`helm test new -n ${system}`);
+    expect(await inPod("new-0", `${system} get key`)).toBe("saved\n");
+    await expect(inPod("new-0", `${anonymously} ${system} get key`)).rejects.toThrow(refusal);
 
-  // Empty again, but not new.
-  await inPod("new-0", `${system} del key`);
-  await deploy("new", `${from("old")},podLabels.restarted=yes --wait`);
-  await expect(inPod("new-0", `${system} get key`)).rejects.toThrow(/NOT_FOUND|no such key/i);
-  await expect(deploy("new", ",fullnameOverride=renamed")).rejects.toThrow("without its data");
-});
+    // Empty again, but not new.
+    await inPod("new-0", `${system} del key`);
+    await deploy("new", `${from("old")},podLabels.restarted=yes --wait`);
+    await expect(inPod("new-0", `${system} get key`)).rejects.toThrow(/NOT_FOUND|no such key/i);
+    await expect(deploy("new", ",fullnameOverride=renamed")).rejects.toThrow("without its data");
+  },
+);
 
 /** Only the Secret matters here, so no pod is scheduled. */
 const blockchain = (verb: string, namespace: string, options = "") =>

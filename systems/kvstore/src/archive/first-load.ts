@@ -6,7 +6,8 @@ import { awaitsBackup, FIRST_LOAD_ANNOTATION } from "../server/first-load.ts";
 
 type Restore = (context: RecoveryContext, folder: string, isDryRun: boolean) => Promise<RestoreResult>;
 
-const leaseName = (): string => nameIn({ system: "kvstore", name: process.env[INSTALLATION_VARIABLE] }, "kvstore-leader");
+const leaseName = (): string =>
+  nameIn({ system: "kvstore", name: process.env[INSTALLATION_VARIABLE] }, "kvstore-leader");
 
 export const firstLoadBy = (restore: Restore): FirstLoad => ({
   isAwaited: async (signal) => awaitsBackup(await readAnnotations(signal)),
@@ -26,7 +27,7 @@ export const firstLoadBy = (restore: Restore): FirstLoad => ({
 });
 
 const readAnnotations = (signal: AbortSignal) =>
-  withKube(async (kube) => (await kube.get(resources.leases, leaseName(), { signal })).metadata.annotations);
+  withKube(async (kube) => (await kube.get(resources.leases, leaseName(), { signal })).metadata?.annotations);
 
 /** Rejects unless the state is `from`. */
 async function advance(from: string, to: string, signal: AbortSignal): Promise<void> {

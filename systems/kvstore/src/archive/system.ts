@@ -6,9 +6,9 @@ import { withProgress } from "../cli/restore-progress.ts";
 import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
 import { keysIn } from "../cli/snapshot-keys.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";
+import { LOADER_NAME } from "../server/first-load.ts";
 import { passwordsOf } from "../server/passwords.ts";
 import { ContentDigest } from "./content.ts";
-import { LOADER_NAME } from "../server/first-load.ts";
 import { firstLoadBy } from "./first-load.ts";
 import { Members, type Seed } from "./members.ts";
 import { asStep } from "./progress.ts";
@@ -35,19 +35,25 @@ export const backupSystemAt = (seed: Seed): BackupSystem => ({
   },
 
   load: async (context, target) => describeRestore(await load(seed, context, target)),
-  firstLoad: firstLoadBy((context, folder, isDryRun) => load(() => ({ ...seed(), clientName: LOADER_NAME }), context, { folder, isDryRun })),
+  firstLoad: firstLoadBy((context, folder, isDryRun) =>
+    load(() => ({ ...seed(), clientName: LOADER_NAME }), context, { folder, isDryRun }),
+  ),
 });
 
-async function load(seed: Seed, { log, signal }: RecoveryContext, { folder, shard, isDryRun }: Omit<RebuildTarget, "timeMs"> & { readonly isDryRun: boolean }): Promise<RestoreResult> {
-    await using members = new Members(seed);
-    const primary = await members.search(({ role }) => role === "primary", signal);
-    if (!primary) throw members.unavailable("No primary of kvstore answers, so nothing was changed.");
-    const target = members.targetOf(primary.endpoint, LOAD_TIMEOUT_MS);
-    if (!isDryRun) log("Sending the keys to kvstore.");
-    // A safety copy in this pod would be deleted with the scratch folder. What is replaced stays in the archive.
-    const options = { target, path: folder, from: "latest", replace: true, shard, isDryRun, safetyDir: false } as const;
-    const result = await withProgress(log, (progress) => restore({ ...options, progress }), signal);
-    return { ...result, file: basename(result.file) };
+async function load(
+  seed: Seed,
+  { log, signal }: RecoveryContext,
+  { folder, shard, isDryRun }: Omit<RebuildTarget, "timeMs"> & { readonly isDryRun: boolean },
+): Promise<RestoreResult> {
+  await using members = new Members(seed);
+  const primary = await members.search(({ role }) => role === "primary", signal);
+  if (!primary) throw members.unavailable("No primary of kvstore answers, so nothing was changed.");
+  const target = members.targetOf(primary.endpoint, LOAD_TIMEOUT_MS);
+  if (!isDryRun) log("Sending the keys to kvstore.");
+  // A safety copy in this pod would be deleted with the scratch folder. What is replaced stays in the archive.
+  const options = { target, path: folder, from: "latest", replace: true, shard, isDryRun, safetyDir: false } as const;
+  const result = await withProgress(log, (progress) => restore({ ...options, progress }), signal);
+  return { ...result, file: basename(result.file) };
 }
 
 /** Finds the store as the other commands of `kvstore` do. */

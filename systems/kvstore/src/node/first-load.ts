@@ -48,7 +48,7 @@ export class FirstLoadGate {
     while (this.isAwaited && !signal.aborted) {
       try {
         const lease = await kube.get(resources.leases, settings.leaseName, { signal });
-        this.isAwaited = awaitsBackup(lease.metadata.annotations);
+        this.isAwaited = awaitsBackup(lease.metadata?.annotations);
       } catch (error) {
         logger.debug("could not read whether the store waits for a backup", { reason: messageOf(error) });
       }
