@@ -84,9 +84,9 @@ it.runIf(hasPrograms).concurrent.for([
     await expect(inPod("new-0", `${anonymously} ${system} get key`)).rejects.toThrow(refusal);
 
     // Empty again, but not new.
-    await inPod("new-0", `${system} del key`);
+    await inPod("new-0", system === "kvstore" ? "kvstore delete key" : "whitewater del key");
     await deploy("new", `${from("old")},podLabels.restarted=yes --wait`);
-    await expect(inPod("new-0", `${system} get key`)).rejects.toThrow(/NOT_FOUND|no such key/i);
+    await expect(inPod("new-0", `${system} get key`)).rejects.toThrow(/NOT_FOUND|There is no key/);
     await expect(deploy("new", ",fullnameOverride=renamed")).rejects.toThrow("without its data");
   },
 );

@@ -63,7 +63,6 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     logger,
   });
   const { secondCopy, firstStart, readSize } = safeguardsOf({ kube, identity, settings, logger }, sharding);
-  const { secondCopy, firstStart } = safeguardsOf({ kube, identity, settings, logger }, sharding);
   const firstLoad = new FirstLoadGate({ kube, settings: configured, ownLeaseName: settings.leaseName, logger });
   let replica: Replica | undefined;
   const election = createElection({
