@@ -7,8 +7,8 @@ import { type Args, fullNameOf, hasArity, hasFlag, KEY_TOO_LONG, keyword } from 
 import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
-import { PROTECTED_MODE } from "./listeners.ts";
 import { checkFirstLoad } from "./first-load.ts";
+import { PROTECTED_MODE } from "./listeners.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import { DEFAULT_USER } from "./session/client-state.ts";
