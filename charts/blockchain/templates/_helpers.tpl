@@ -25,7 +25,10 @@ global_bucket = { tokens_count = 120, add_tokens_every = 0.5 }
 
 {{/* Completes the component of miners or webservers. Its pods restart when what they read at their start changes. */}}
 {{- define "blockchain.component" -}}
-{{- $read := list (include "blockchain.settings" .root) .root.Values.auth .root.Values.secrets .files }}
+{{- $auth := merge dict .root.Values.auth (dig "secrets" "blockchain-secrets" dict .root.Values) }}
+{{- /* Only whether there is a passphrase. With its hash, whoever may read pods could guess it quickly. */}}
+{{- $isPlain := empty (or $auth.walletPassphrase $auth.WALLET_PASSPHRASE) }}
+{{- $read := list (include "blockchain.settings" .root) (omit $auth "walletPassphrase" "WALLET_PASSPHRASE") $isPlain .files }}
 {{- $_ := set . "annotations" (dict "checksum/settings" (toJson $read | sha256sum)) }}
 {{- $_ = set . "labels" (dict "component" (include "common.name" (list .root "blockchain-node"))) }}
 {{- include "common.component" . }}
