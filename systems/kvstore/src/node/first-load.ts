@@ -27,14 +27,15 @@ export class FirstLoadGate {
     this.isAwaited = options.settings.startFromBackup === true;
   }
 
-  annotate(record: Pick<ObservedLease, "annotations"> | undefined, candidacy: Candidacy): Candidacy {
+  annotate(record: Pick<ObservedLease, "annotations" | "epoch"> | undefined, candidacy: Candidacy): Candidacy {
     const { settings, ownLeaseName } = this.#options;
     if ("abstain" in candidacy || ownLeaseName !== settings.leaseName) return candidacy;
     const marked = (state: string): Candidacy => ({
       ...candidacy,
       annotations: { ...candidacy.annotations, [FIRST_LOAD_ANNOTATION]: state },
     });
-    if (this.isAwaited) return record === undefined && isFirstStart(candidacy) ? marked("awaited") : candidacy;
+    // A Lease that does not exist is observed with the epoch 0.
+    if (this.isAwaited) return !record?.epoch && isFirstStart(candidacy) ? marked("awaited") : candidacy;
     return awaitsBackup(record?.annotations) ? marked("skipped") : candidacy;
   }
 
