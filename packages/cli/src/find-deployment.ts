@@ -42,13 +42,13 @@ export async function findExactly(planned: SystemDeployment, { needsOwnName = fa
   if (system.bin === undefined) return planned;
   const found = await nearby(planned);
   const release = kube.flagRelease;
-  const chosen = await choose(planned, found);
-  if (chosen.name !== (release ?? system.name) && (release === undefined || needsOwnName))
+  const isIndirect = matching(planned, found).some(({ name }) => name !== (release ?? system.name));
+  if (isIndirect && (release === undefined || needsOwnName))
     throw choiceError(
       `This command needs the installation's own name; that of the plain manifests is ${system.name}.`,
       found,
     );
-  return openInstallation(planned, chosen, found, { keepsPlanned: true });
+  return openInstallation(planned, await choose(planned, found), found, { keepsPlanned: true });
 }
 
 /** The installations that are up and that the user's flags allow, in any namespace. */

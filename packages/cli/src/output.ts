@@ -6,6 +6,7 @@ export interface Output {
   result(value: unknown, text: () => string): void;
 }
 
-export const createOutput = (json: boolean): Output => ({
-  result: (value, text) => void process.stdout.write(`${json ? JSON.stringify(value, undefined, 2) : text()}\n`),
+/** `edit` is applied to text only. */
+export const createOutput = (json: boolean, edit = (text: string) => text): Output => ({
+  result: (value, text) => void process.stdout.write(`${json ? JSON.stringify(value, undefined, 2) : edit(text())}\n`),
 });

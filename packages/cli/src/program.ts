@@ -60,13 +60,14 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
     const namespace = namespaceOption(options.namespace) ?? (context === undefined ? shellNamespace() : undefined);
     const release = releaseOption(options.release) ?? (context === undefined ? shellRelease() : undefined);
     if (options.release !== undefined && args[0] !== undefined) await requireBuiltIn(args[0]);
-    const output = createOutput(options.json === true);
     const home = coracleHome();
     await removeAbandonedScratch(home);
     const clusterRef = { home, context, namespace, release };
+    const completeHints = (text: string): string => withTargetFlags(text, args[0] ?? "", clusterRef);
+    const output = createOutput(options.json === true, completeHints);
     await definition.run({ ...clusterRef, options, output }, args).catch((error: unknown) => {
       if (release !== undefined && error instanceof Error && error.message.includes("coracle "))
-        error.message = withTargetFlags(error.message, args[0] ?? "", clusterRef);
+        error.message = completeHints(error.message);
       throw error;
     });
   });

@@ -187,8 +187,11 @@ async function serviceAddresses(deployment: SystemDeployment, onThisMachine: boo
   const all = ofKind(deployment, "Service");
   const balancers = all.filter(({ object }) => (object as Service).spec?.type === "LoadBalancer");
   const isInternal = onThisMachine && balancers.length + ofKind(deployment, "Ingress").length === 0;
-  // A Service that also leads to unready pods is meant for peers.
-  const forClients = all.filter(({ object }) => !(object as Service).spec?.publishNotReadyAddresses);
+  // A Service that also leads to unready pods is meant for peers, unless the system's own client uses it.
+  const { shell } = deployment.system;
+  const main = all.filter(({ object }) => shell && "service" in shell && shell.service === object.metadata.name);
+  const readyOnly = all.filter(({ object }) => !(object as Service).spec?.publishNotReadyAddresses);
+  const forClients = [...new Set([...main, ...readyOnly])];
   const services = await getExisting<Service>(deployment, isInternal ? forClients : balancers);
   const lines = [...(await ingressAddresses(deployment)), ...services.flatMap(addressesOf)];
   const open = lines.map(async (line): Promise<ServiceAddress[]> => {

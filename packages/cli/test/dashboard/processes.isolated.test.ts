@@ -48,8 +48,8 @@ it("a drill started from the dashboard gets exactly one SIGINT, so that it can u
       () => [],
     );
 
-  const drills = new DrillLauncher({ home: { dir }, context: undefined });
-  drills.start("kvstore", "kill");
+  const drills = new DrillLauncher();
+  drills.start({ home: { dir } }, "kvstore", "kill");
   await expect.poll(notes).toHaveLength(1);
   const [pid] = await notes();
   // It leads a process group of its own, which Ctrl-C in the dashboard's terminal does not reach.
