@@ -46,7 +46,7 @@ runtimeClassName: {{ quote . }}
 {{- if $registry }}{{ $name = printf "%s/%s" (trimSuffix "/" $registry) ($image.repository | default .command) }}{{ end }}
 {{- /* images.COMMAND is a former value. Its former default is nobody's choice, and too old for these templates. */}}
 {{- $former := get ($values.images | default dict) .command }}
-{{- if or $registry $image.repository (and .root.ReusesValues (eq $former (print .repository ":0.1.0"))) }}{{ $former = "" }}{{ end }}
+{{- if or $registry $image.repository (and .root.ReusesValues (has $former (list (print .repository ":0.1.0") "blockchain-node:latest"))) }}{{ $former = "" }}{{ end }}
 {{- with $former }}{{ $name = regexReplaceAll "(:[^:/@]+)?(@.*)?$" . "" }}{{ end }}
 {{- if $image.digest }}
   {{- printf "%s@%s" $name $image.digest | quote }}
