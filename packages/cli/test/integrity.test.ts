@@ -1,4 +1,6 @@
 import { expect, it } from "vitest";
+import { assess } from "../../drill/src/verify/assess.ts";
+import { verificationText } from "../src/commands/verify.ts";
 import { dataPodsOf } from "../src/data-pods.ts";
 import { dataLines, dataReason } from "../src/integrity/status.ts";
 import { whyNotReady } from "../src/why-not-ready.ts";
@@ -35,4 +37,13 @@ it("a running member with damaged data is called damaged, and not just unready",
   const running = { metadata: { name: "a-0" }, status: { containerStatuses: [{ state: { running: {} } }] } };
   const members = [{ member: "a-0", problem: { state: "damaged", file: "data.mdb" } }];
   expect(whyNotReady(running, dataReason(members, running))).toBe("is damaged: data.mdb");
+});
+
+it("verify and status promise no repair to a member that needs an operator", () => {
+  const finding = { state: "damaged", detail: "it is cut" };
+  const verified = (report) => verificationText(assess([{ name: "a", report, finding }]), "mezo");
+  const stuck = { ...scrubbed, problem: { ...problem, remedy: "Restore it" } };
+  expect(verified({ problem })).toContain("repairs itself");
+  expect(verified(stuck)).toMatch(/different: a\.\na can't repair itself\. Restore it\.$/);
+  expect(dataLines([stuck])).toContain("  a can't repair itself. Restore it.");
 });

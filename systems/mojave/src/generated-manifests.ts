@@ -63,5 +63,6 @@ export async function createDependent(kube: KubeClient, namespace = NAMESPACE): 
 async function hasRollup(kube: KubeClient, namespace: string): Promise<boolean> {
   if (await kube.get(resources.statefulSets, SEQUENCERS, { namespace }).catch(ifFound)) return true;
   const { items } = await kube.list(resources.persistentVolumeClaims, { namespace });
-  return items.some(({ metadata }) => [SEQUENCERS, SIGNERS].some((set) => metadata?.name?.includes(`-${set}-`)));
+  const ownClaim = new RegExp(`^(sequencer-datadir-${SEQUENCERS}|signer-(datadir|key)-${SIGNERS})-\\d+$`);
+  return items.some(({ metadata }) => ownClaim.test(metadata?.name ?? ""));
 }

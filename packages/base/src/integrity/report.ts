@@ -15,6 +15,8 @@ export interface IntegrityProblem extends Damage {
    * - `diverged`: members differ, and nothing says which one is wrong.
    */
   readonly state: "damaged" | "repairing" | "diverged";
+  /** Set if the member knows that it can't repair itself: what an operator must do, without the last full stop. */
+  readonly remedy?: string;
 }
 
 export interface IntegrityReport {

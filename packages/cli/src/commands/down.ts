@@ -38,7 +38,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   const losses = await lossesOf(deployment, context, plan);
   const { toDelete } = plan;
   const manager = await findManager(deployment);
-  const notes = [...plan.notes, ...(manager ? [managerNote(manager)] : [])];
+  const notes = [...plan.notes, ...sparedNotes(plan), ...(manager ? [managerNote(manager)] : [])];
   const names = toDelete.map(itemName);
   const report = { system: name, installation: deployment.installation, namespace, losses, notes };
   if (options.dryRun === true)
@@ -79,6 +79,11 @@ async function deploymentOf(call: CommandContext, kube: ScopedClient, name: stri
   if (generated.length === 0) return found;
   return { ...found, ...(await planDeployment(kube, system, generated, namespaceOf(found))) };
 }
+
+const sparedNotes = ({ spared = [] }: RemovalPlan): string[] =>
+  spared.length === 0
+    ? []
+    : [`These Secrets stay, and may have keys. Delete them once nothing needs them: ${spared.join(" ")}`];
 
 const managerNote = (manager: string): string =>
   `It is managed by ${manager}, whose next upgrade or sync brings it back. To end that, uninstall it there too.`;
@@ -138,11 +143,11 @@ function outcomeText(
   name: string,
   namespace: string,
   deletesData: boolean,
-  { stored }: RemovalPlan,
+  { stored, spared = [] }: RemovalPlan,
   kept: readonly Kept[],
 ): string {
   if (deletesData && stored.length === 0) return `${name} is down. It had no data in namespace ${namespace}.`;
-  if (deletesData && kept.length > 0) return `${name} is deleted, except for what follows.`;
+  if (deletesData && kept.length + spared.length > 0) return `${name} is deleted, except for what follows.`;
   if (deletesData) return `${name} and its data are gone.`;
   if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its claims.`;
   return `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`;

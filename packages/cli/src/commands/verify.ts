@@ -6,6 +6,7 @@ import { findDeployment } from "../find-deployment.ts";
 import { table } from "../format-table.ts";
 import { targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
+import { remedyText } from "../integrity/status.ts";
 import { verifyDeployment } from "../integrity/verify.ts";
 import { timeoutOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
@@ -64,6 +65,9 @@ function conclusion({ verdict, members }: Verification, target: string): string 
   if (verdict === "intact") return "No member is damaged, and none differs.";
   if (verdict === "inconclusive")
     return `No verdict: ${named("unchecked")} could not be checked. See: coracle status ${target}`;
-  return `Damaged or different: ${named("damaged", "differs")}.
-A member repairs itself if another is known to be intact; until then its files stay. Follow it: coracle status ${target} --watch`;
+  const selfRepair = `A member repairs itself if another is known to be intact; until then its files stay. Follow it: coracle status ${target} --watch`;
+  const advice = members
+    .filter(({ state }) => state === "damaged" || state === "differs")
+    .map(({ name, remedy }) => (remedy ? remedyText(name, remedy) : selfRepair));
+  return [`Damaged or different: ${named("damaged", "differs")}.`, ...new Set(advice)].join("\n");
 }

@@ -25,6 +25,8 @@ export function dataReason(members: readonly DataStatus[], pod: DataPod["pod"]):
   return problem && `${STATES[problem.state]}: ${problem.file}`;
 }
 
+export const remedyText = (member: string, remedy: string): string => `${member} can't repair itself. ${remedy}.`;
+
 export function dataLines(members: readonly DataStatus[]): string[] {
   const details = members.flatMap(({ member, problem, lastRepair }) => {
     if (problem) return `  ${member} ${STATES[problem.state]}: ${problem.file}: ${problem.problem}`;
@@ -33,7 +35,10 @@ export function dataLines(members: readonly DataStatus[]): string[] {
       : [];
   });
   const notes = members.flatMap(({ member, warnings = [] }) => warnings.map((text) => `  ${member}: ${text}`));
-  return [`Data: ${headline(members)}`, ...details, ...notes];
+  const remedies = members.flatMap(({ member, problem }) =>
+    problem?.remedy ? `  ${remedyText(member, problem.remedy)}` : [],
+  );
+  return [`Data: ${headline(members)}`, ...details, ...remedies, ...notes];
 }
 
 function headline(members: readonly DataStatus[]): string {

@@ -79,7 +79,7 @@ export function ownAmong(
 }
 
 /** The Secrets, ConfigMaps and PVCs that the pods of a workload use, as `kind/name`. */
-export function usedBy({ object }: DeployedObject): string[] {
+export function usedBy({ object }: Pick<DeployedObject, "object">): string[] {
   const { volumes = [], containers = [], initContainers = [] } = podSpecOf(object) ?? {};
   const named = (kind: string, name: string | undefined): string[] => (name ? [`${kind}/${name}`] : []);
   const sources = [

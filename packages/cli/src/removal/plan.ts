@@ -3,21 +3,23 @@ import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { destinationClaimOf } from "../backups/agent.ts";
 import { FOLDER_LABEL } from "../backups/agent-objects.ts";
-import { type DeployedObject, itemName, leasesOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "../deployment.ts";
 import { agentName, isOfNeighbour } from "../installations/labels.ts";
-import { readManifests } from "../manifests.ts";
 import { isCreatedByUp } from "../namespaces/create.ts";
 import { isClaimOf } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 import { inApplyOrder } from "../order.ts";
-import { inventoryOf, isClaim, isOccupant, isSame, ownAmong, usedBy } from "./inventory.ts";
+import { inventoryOf, isClaim, isOccupant, isSame, ownAmong } from "./inventory.ts";
 import { listedObjects } from "./listed.ts";
+import { isGenerated, sparedSecrets, unlistedState } from "./unlisted.ts";
 
 export interface RemovalPlan {
   /** In the order of their deletion: workloads first. They need not all exist. */
   readonly toDelete: readonly DeployedObject[];
   /** The PVCs, Secrets and ConfigMaps that exist and will be gone, as the cluster has them. */
   readonly stored: readonly DeployedObject[];
+  /** The Secrets that stay although the data goes. */
+  readonly spared?: readonly string[];
   /** Says what is spared, and why. */
   readonly notes: readonly string[];
 }
@@ -40,13 +42,14 @@ export async function planRemoval(deployment: SystemDeployment, deletesData: boo
   return {
     toDelete: inApplyOrder(toDelete.filter(({ kind }) => deletesData || !DATA_KINDS.has(kind))).reverse(),
     stored: parts.flatMap(({ stored }) => stored),
+    spared: parts.flatMap(({ spared = [] }) => spared),
     notes: parts.flatMap(({ notes }) => notes),
   };
 }
 
 /** Kubernetes itself deletes the PVCs of a StatefulSet whose retention policy says so. */
 async function planWithoutData(deployment: SystemDeployment, namespace: string): Promise<RemovalPlan> {
-  const toDelete = await listedObjects(deployment, namespace);
+  const toDelete = (await listedObjects(deployment, namespace)).filter((item) => !isGenerated(item));
   const sets = toDelete
     .map(({ object }) => object)
     .filter((object) => (object as StatefulSet).spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete");
@@ -63,16 +66,18 @@ async function planWithData(deployment: SystemDeployment, namespace: string): Pr
   const listed = (await listedObjects(deployment, namespace)).filter((item) => !isDestination(item));
   const own = ownAmong(deployment, listed, found).filter((item) => !isDestination(item));
   const others = found.filter((item) => !own.includes(item) && isOccupant(deployment, item));
-  const state = await unlistedState(deployment, others);
+  const state = await unlistedState(deployment, found, others);
   const existing = found.filter(
     (item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)),
   );
   const toDelete = [...listed, ...existing.filter((item) => !listed.some((each) => isSame(each, item)))];
   const stored = existing.filter(({ object }) => STORED_KINDS.has(object.kind));
-  if (deployment.isLabelled || !(await ownsNamespace(deployment, namespace))) return { toDelete, stored, notes: [] };
+  const spared = sparedSecrets(deployment, found, existing);
+  if (deployment.isLabelled || !(await ownsNamespace(deployment, namespace)))
+    return { toDelete, stored, spared, notes: [] };
   if (others.length > 0 || !inventory.isComplete) {
     const reason = others.length > 0 ? `it also holds ${namesText(others)}` : "you may not list all that it holds";
-    return { toDelete, stored, notes: [`The namespace ${namespace} stays, because ${reason}.`] };
+    return { toDelete, stored, spared, notes: [`The namespace ${namespace} stays, because ${reason}.`] };
   }
   const object = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
   const otherSecrets = found.filter((item) => item.object.kind === "Secret" && !stored.includes(item));
@@ -92,21 +97,6 @@ const isOfAgent = ({ system, installation }: SystemDeployment, { object }: Deplo
 const ownsNamespace = async (deployment: SystemDeployment, name: string): Promise<boolean> =>
   ofKind(deployment, "Namespace").some(({ object }) => nameOf(object) === name) ||
   (deployment.move !== undefined && (await isCreatedByUp(deployment.kube, name)));
-
-/**
- * A built-in system with a namespace of its own counts on that to remove what no manifest lists. Where the namespace
- * stays, an old Lease would make the next installation wait for members whose disks are gone.
- */
-async function unlistedState(deployment: SystemDeployment, others: readonly DeployedObject[]): Promise<string[]> {
-  const { folder, manifests } = deployment.system;
-  const leases = leasesOf(deployment).map((name) => `lease/${name}`);
-  if (deployment.isLabelled) return leases;
-  if (folder !== undefined || !(await readManifests(manifests)).some(({ kind }) => kind === "Namespace")) return [];
-  const needed = new Set(others.flatMap(usedBy));
-  return [...leases, ...deployment.items.flatMap(usedBy)].filter(
-    (name) => !needed.has(name) && !name.startsWith("persistentvolumeclaim/"),
-  );
-}
 
 /** All installations of the same manifests share these, except for the ClusterRoleBindings. */
 async function planClusterScoped(deployment: SystemDeployment): Promise<RemovalPlan> {

@@ -17,6 +17,8 @@ export interface MemberResult {
   readonly state: "intact" | "damaged" | "differs" | "unchecked";
   /** A lower-case phrase. */
   readonly detail: string;
+  /** What an operator must do, if it can't repair itself. */
+  readonly remedy?: string;
   /** How many repairs its volume has had; undefined if it never answered. */
   readonly repairs: number | undefined;
 }
@@ -42,7 +44,9 @@ export function assess(observations: readonly Observation[]): Verification {
     const { name, report, finding } = observation;
     // A member that never answered may belong to any group.
     const peers = observations.filter((other) => !other.report || other.report.group === report?.group);
-    return { name, group: report?.group ?? "", ...(finding ?? resultOf(observation, peers)), repairs: report?.repairs };
+    const remedy = report?.problem?.remedy;
+    const result = { ...(finding ?? resultOf(observation, peers)), ...(remedy && { remedy }) };
+    return { name, group: report?.group ?? "", ...result, repairs: report?.repairs };
   });
   const states = new Set(members.map(({ state }) => state));
   if (states.has("damaged") || states.has("differs")) return { verdict: "damaged", members };

@@ -37,6 +37,9 @@ const ADVICE = {
     "It syncs anew once a peer has the chain, with all blocks unless statesync.enable or min-retain-blocks is set. If none has, restore a backup, or set IGNORE_DAMAGE=true to serve what is readable",
 };
 
+const NO_SOURCE =
+  "Peers can't send the blocks from before the chain's restore. Take a backup, and restore it with --only and this pod's name, or set statesync.enable";
+
 export class Repair {
   readonly #options: RepairOptions;
   readonly #start: ConsensusStart;
@@ -52,7 +55,8 @@ export class Repair {
   }
 
   get problem(): IntegrityProblem | undefined {
-    if (this.#damage) return { ...this.#damage, state: "damaged" };
+    const remedy = this.#damage && this.#remedyFor(this.#damage);
+    if (this.#damage) return { ...this.#damage, state: "damaged", ...(remedy && { remedy }) };
     const { damage } = this.#options.quarantine;
     return damage && { ...damage, state: "repairing" };
   }
@@ -73,7 +77,8 @@ export class Repair {
     this.#damage = damage;
     const { quarantine, logger } = this.#options;
     const { from } = this.planFor(damage);
-    logger.error("this node's data is damaged, so it neither votes nor serves", { ...damage, next: ADVICE[from] });
+    const next = this.#remedyFor(damage) ?? ADVICE[from];
+    logger.error("this node's data is damaged, so it neither votes nor serves", { ...damage, next });
     // Every start finds these two again, unless the operator has replaced the file or the program.
     if (from === "operator" || damage.problem === DIVERGED) return;
     quarantine
@@ -124,6 +129,14 @@ export class Repair {
     this.#source = undefined;
     await quarantine.finish();
     logger.warn("this node's data is repaired; check its disk", { ...damage });
+  }
+
+  /** Undefined if waiting may help. */
+  #remedyFor(damage: Damage): string | undefined {
+    const { from } = this.planFor(damage);
+    if (from === "operator") return ADVICE.operator;
+    const hasSource = sourceKinds(this.#start, this.#options.mayLoseHistory).length > 0;
+    return from === "peers" && !hasSource ? NO_SOURCE : undefined;
   }
 
   /** A validator signs at a height only after it has the block before. */

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { Repair } from "../../src/node/repair.ts";
 import { planRepair, sourceKinds } from "../../src/node/repair-plan.ts";
 
 const paths = { data: "/data", signState: "/data/state.json", nodeKey: "/node.json", validatorKey: "/key.json" };
@@ -25,3 +26,19 @@ it("a node that keeps all blocks takes no snapshot, even if a restore has left n
     ["snapshot"],
   ]);
 });
+
+it.each([
+  [1, false, undefined],
+  [9, true, undefined],
+  [9, false, expect.stringContaining("--only")],
+])(
+  "a node says whether it needs a restore, from height %i and with state sync %s",
+  (height, mayLoseHistory, remedy) => {
+    const start = { chain_id: "mezo_31611-2", initial_height: height, app_hash: "ab".repeat(32) };
+    const genesis = { ...start, consensus: { validators: [] }, app_state: { evm: {} } };
+    const quarantine = { markDamaged: async () => undefined };
+    const repair = new Repair({ paths, genesis, quarantine, mayLoseHistory, logger: { error: () => undefined } });
+    repair.report({ file: "/data/evm", problem: "it is cut" });
+    expect(repair.problem.remedy).toEqual(remedy);
+  },
+);

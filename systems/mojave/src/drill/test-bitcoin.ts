@@ -7,7 +7,6 @@ import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
 import type { Members } from "./members.ts";
 
 const POD = "bitcoin-0";
-const TEST_URL = "http://bitcoin:18443";
 
 /** Runs in the node's pod, which has the password. `call` calls JSON-RPC. */
 const programOf = (body: string): string => `
@@ -59,7 +58,8 @@ export class TestBitcoin {
   /** Undefined unless it runs, and the sequencers use it. */
   static async find(context: ScenarioContext, { sequencers }: Members): Promise<TestBitcoin | undefined> {
     const pod = (await context.pods()).find(({ metadata }) => metadata?.name === ownName(context, POD));
-    const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === TEST_URL);
+    const url = `http://${ownName(context, "bitcoin")}:18443`;
+    const isUsed = sequencers.every((sequencer) => settingOf(sequencer.pod, "BITCOIN_URL") === url);
     const isForTests = pod && isPodReady(pod) && settingOf(pod, "BLOCKCHAIN_NETWORK") === "regtest";
     return isUsed && isForTests ? new TestBitcoin(context) : undefined;
   }
