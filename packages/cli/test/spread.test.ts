@@ -51,12 +51,12 @@ describe("scale", () => {
   const release = { "meta.helm.sh/release-name": "shop" };
 
   it.each([
-    [/Helm release shop .*sharding.shards=2/s, { labels: chart, annotations: release }],
-    [/HelmRelease app /, { labels: { ...chart, "helm.toolkit.fluxcd.io/name": "app" }, annotations: release }],
-    [/Kustomization app .*SHARDS to 2 in Git/s, { labels: { "kustomize.toolkit.fluxcd.io/name": "app" } }],
-    [/application app manages/, { annotations: { "argocd.argoproj.io/tracking-id": "app:apps/StatefulSet:a/b" } }],
-    [/Argo CD manages/, { labels: chart, managedFields: [{ manager: "argocd-controller" }] }],
-    [/rendered from a chart/, { labels: chart }],
+    [/Helm release shop,.*sharding.shards=2/s, { labels: chart, annotations: release }],
+    [/Flux.*values/s, { labels: { ...chart, "helm.toolkit.fluxcd.io/name": "app" }, annotations: release }],
+    [/Flux.*SHARDS to 2 in Git/s, { labels: { "kustomize.toolkit.fluxcd.io/name": "app" } }],
+    [/Argo CD/, { annotations: { "argocd.argoproj.io/tracking-id": "app:apps/StatefulSet:a/b" } }],
+    [/Argo CD/, { labels: chart, managedFields: [{ manager: "argocd-controller" }] }],
+    [/rendered Helm chart/, { labels: chart }],
   ])("names who would undo it: %s", (expected, metadata) => {
     expect(scaleWarning(metadata, { shards: 2 })).toMatch(expected);
   });
