@@ -1,8 +1,8 @@
 /** The agent's variables START_FROM_URL, START_FROM_STORE, START_FROM_TIME and START_FROM_KEY. */
 import type { HealthServer, Logger, Phase } from "@coracle/pod";
-import { keepLoadingIfAwaited, loadIfAwaited } from "../agent/first-load.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
+import { keepLoadingIfAwaited, loadIfAwaited } from "../recovery/first-load.ts";
 import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf } from "./inputs.ts";

@@ -1,9 +1,9 @@
 /** Gives a new store the backup that it waits for. The store decides whether it is new, so no agent has to remember. */
 import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
-import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem, FirstLoad } from "../source.ts";
+import { type ArchiveOptions, fetchBackup } from "./fetch.ts";
 
 const MIN_RETRY_MS = 500;
 const MAX_RETRY_MS = 60_000;
