@@ -47,7 +47,8 @@ config:
   MAXMEMORY_SAMPLES: 5
 
 # FULLNAME-master, which leads to the primary. Each Service also takes labels, nodePort, clusterIP, ipFamilies,
-# ipFamilyPolicy, externalTrafficPolicy, loadBalancerClass and loadBalancerIP.
+# ipFamilyPolicy, externalTrafficPolicy, loadBalancerClass and loadBalancerIP. externalTrafficPolicy is Local until an
+# install or upgrade finds no pod without a password.
 service:
   # Default: ClusterIP, but a release of the chart 0.1.0 keeps its LoadBalancer.
   type: ""

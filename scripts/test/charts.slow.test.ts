@@ -1,6 +1,6 @@
 /** What the charts of the two stores render. packages/cli/test/e2e/helm.test.ts installs them. */
 import { execFile } from "node:child_process";
-import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -105,6 +105,7 @@ describe.runIf(helm)("kvstore's chart", () => {
     [{ tls: { existingSecret: "mine" } }, "need tls.enabled"],
     [{ backup: { url: "file:///nfs" } }, "existingClaim"],
     [{ startFromBackup: { url: "s3://b" } }, "not enabled"],
+    [{ readService: { type: "LoadBalancer" } }, "readService.loadBalancerSourceRanges"],
     [{ fullnameOverride: "x".repeat(46) }, "shorter fullnameOverride"],
   ])("refuses %j", async (values, message) => {
     await expect(render("kvstore", values)).rejects.toThrow(message);
@@ -124,6 +125,28 @@ describe.runIf(helm)("kvstore's chart", () => {
     const before = await podWith({});
     expect(await podWith({ config: { MASTER_ORDINAL: 1 }, sharding: { shards: 2 } })).toEqual(before);
     expect(await podWith({ config: { MAXMEMORY: "900mb" } })).not.toEqual(before);
+  });
+
+  const existing = { auth: { existingSecret: "mine" } };
+  const pods = (optional: boolean, app = "kvstore") => ({
+    items: [{ metadata: { labels: { app } }, spec: { volumes: [{ name: "auth", secret: { optional } }] } }],
+  });
+
+  it.each([
+    ["Cluster", "a password in the former values", { secrets: { "kvstore-auth": { password: "x" } } }, {}, {}],
+    ["Cluster", "a Secret that was made by hand", {}, { data: { password: btoa("x") } }, pods(true)],
+    ["Cluster", "pods that need their Secret", existing, {}, pods(false)],
+    ["Cluster", "a neighbour without a password", existing, {}, pods(true, "cache")],
+    ["Local", "pods that have yet to get the password", existing, {}, pods(true)],
+  ])("has the externalTrafficPolicy %s with %s", async (policy, _, values, secret, podList) => {
+    // `helm template` looks nothing up, so a copy of the chart gets the answers written in.
+    await cp(join(folder, "kvstore"), join(folder, "running"), { recursive: true });
+    const helpers = join(folder, "running/templates/_helpers.tpl");
+    const answers = JSON.stringify({ Secret: { shop: { "kvstore-auth": secret } }, Pod: { shop: { "": podList } } });
+    const text = await readFile(helpers, "utf8");
+    await writeFile(helpers, text.replace(/lookup "v1"(?= "(Secret|Pod)")/g, `index (fromJson \`${answers}\`)`));
+    const objects = await render("running", values, { release: "kvstore" });
+    expect(objects["Service kvstore-master"].spec.externalTrafficPolicy).toBe(policy);
   });
 
   const former = {
@@ -174,5 +197,33 @@ describe.runIf(helm)("kvstore's chart", () => {
       "StatefulSet app-whitewater": { spec: { replicas: 5 } },
     });
     await expect(render("app", {}, { release: "cache-and-queue" })).rejects.toThrow("would both be named");
+  });
+});
+
+describe.runIf(helm)("whitewater's chart", () => {
+  const auth = { rootPassword: "x" };
+  const serverIn = (objects: Manifest) => podOf(objects["StatefulSet whitewater"]).containers[0];
+
+  it("replaces the former default image that --reuse-values passes on", async () => {
+    await cp(join(folder, "whitewater"), join(folder, "reused-image"), { recursive: true });
+    await writeFile(join(folder, "reused-image/values.yaml"), 'images: { whitewater: "whitewater:1" }');
+    const reused = await render("reused-image", {}, { release: "whitewater" });
+    expect(serverIn(reused).image).toBe(serverIn(await render("whitewater")).image);
+  });
+
+  it("asks for root's password by a flag, which an older image can't ignore", async () => {
+    const { args } = serverIn(await render("whitewater", { auth }));
+    expect(args).toEqual(["server", "--root-password-file", "/members/root-password"]);
+  });
+
+  it("makes a load balancer only with a password, with ranges, or from former values", async () => {
+    const service = { type: "LoadBalancer" };
+    await expect(render("whitewater", { service })).rejects.toThrow("open the store to the internet");
+    for (const values of [
+      { service, auth },
+      { service: { ...service, loadBalancerSourceRanges: ["10.0.0.0/8"] } },
+      { services: { "whitewater-etcd": service } },
+    ])
+      expect((await render("whitewater", values))["Service whitewater-etcd"].spec).toMatchObject(service);
   });
 });

@@ -46,7 +46,9 @@ runtimeClassName: {{ quote . }}
 {{- if $registry }}{{ $name = printf "%s/%s" (trimSuffix "/" $registry) ($image.repository | default .command) }}{{ end }}
 {{- /* images.COMMAND is a former value. Its former default is nobody's choice, and too old for these templates. */}}
 {{- $former := get ($values.images | default dict) .command }}
-{{- if or $registry $image.repository (and .root.ReusesValues (has $former (list (print .repository ":0.1.0") "blockchain-node:latest"))) }}{{ $former = "" }}{{ end }}
+{{- $formerDefaults := list (print .repository ":0.1.0") "whitewater:1" "blockchain-node:latest"
+  "1sixtech/mojave-node:latest" "1sixtech/mojave-prover:latest" "starkgiwook/mojave-sequencer:latest" }}
+{{- if or $registry $image.repository (and .root.ReusesValues (has $former $formerDefaults)) }}{{ $former = "" }}{{ end }}
 {{- with $former }}{{ $name = regexReplaceAll "(:[^:/@]+)?(@.*)?$" . "" }}{{ end }}
 {{- if $image.digest }}
   {{- printf "%s@%s" $name $image.digest | quote }}

@@ -135,6 +135,14 @@ from:
 {{- if and $values.tls.enabled (not $values.tls.existingSecret) }}
   {{- fail "tls.enabled needs tls.existingSecret, such as the secretName of a Certificate of cert-manager." }}
 {{- end }}
+{{- /* A load balancer that works as a proxy hides public addresses from the server. Former values stay valid. */}}
+{{- if not (or (include "common.authSecret" .) $values.tls.requireClientCertificate $values.services) }}
+  {{- range $name, $service := pick $values "service" "readService" "sentinelService" "httpService" "membersService" }}
+    {{- if and (eq (toString $service.type) "LoadBalancer") (not $service.loadBalancerSourceRanges) }}
+      {{- fail (printf "Without a password, this load balancer may open the store to the internet. Set auth.existingSecret, or %s.loadBalancerSourceRanges." $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- $start := $values.startFromBackup }}
 {{- if and $start.enabled (not $values.backup.url) }}
   {{- fail "startFromBackup needs backup.url, because the backup agent loads the data." }}

@@ -82,6 +82,28 @@ The default type of FULLNAME-master. `helm --wait` never ends for a load balance
 {{- ternary "LoadBalancer" "ClusterIP" (and (eq .Installation .System) $hasBalancer) }}
 {{- end }}
 
+{{/*
+Without a password the server refuses public addresses, which it sees only with Local. But then a node port works only
+at the primary's node. So it is Cluster once all pods have a password, whether from the values or from FULLNAME-auth.
+*/}}
+{{- define "kvstore.defaultTrafficPolicy" -}}
+{{- $ownSecret := lookup "v1" "Secret" .Release.Namespace (print .Installation "-auth") }}
+{{- $stored := dig "data" "password" "" $ownSecret | b64dec | trim }}
+{{- $former := get (get (.Values.secrets | default dict) "kvstore-auth" | default dict) "password" }}
+{{- $isClosed := or (include "common.authSecret" .) $former $stored }}
+{{- if and $isClosed (not $stored) }}
+  {{- /* Running pods stay open until they are replaced, which a missing Secret holds up for good. */}}
+  {{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+    {{- if eq (dig "metadata" "labels" "app" "" .) $.Installation }}
+      {{- range .spec.volumes }}
+        {{- if and (eq .name "auth") (dig "secret" "optional" false .) }}{{ $isClosed = false }}{{ end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- ternary "Local" "Cluster" (not $isClosed) }}
+{{- end }}
+
 {{/* The Leases that an earlier installation has left, if its volumes are gone. Members would wait for that data. */}}
 {{- define "kvstore.orphanedLeases" -}}
 {{- if .Release.IsInstall }}

@@ -1,6 +1,5 @@
 {{- include "common.init" . }}
-{{- /* Without a password the server refuses public addresses, which it sees only with Local. */}}
-{{- $policy := dict "externalTrafficPolicy" (ternary "Local" "Cluster" (empty (include "common.authSecret" .))) }}
+{{- $policy := dict "externalTrafficPolicy" (include "kvstore.defaultTrafficPolicy" .) }}
 apiVersion: v1
 kind: Service
 metadata:

@@ -37,7 +37,13 @@ spec:
       containers:
         - name: whitewater
           {{- include "common.container" (dict "root" . "command" "whitewater" "repository" "whitewater") | nindent 10 }}
-          args: [server]
+          args:
+            - server
+            {{- with (include "whitewater.settings" . | fromYaml).ROOT_PASSWORD_FILE }}
+            # An image of 0.1.0 would ignore the variable, and serve everybody. It refuses the flag.
+            - --root-password-file
+            - {{ quote . }}
+            {{- end }}
           ports:
             - { name: raft, containerPort: 8090 }
             - { name: etcd, containerPort: 2379 }
