@@ -237,3 +237,10 @@ it.each([
   const kube = { list: async (kind: unknown) => ({ items: kind === resources.pods ? pods : nodes }) };
   expect(await inspectCapacity({ kube, system, items: system.items } as never)).toMatchObject(findings);
 });
+
+it("doctor warns a store's user if pods have public addresses", () => {
+  const systems = [{ ...system, name: "kvstore" }];
+  const check = (podRanges: string[]) => clusterRules.publicPods({ ...good, systems, nodes: [{ ...node, podRanges }] });
+  expect(check(["10.244.0.0/24", "fd00::/64"])).toEqual([]);
+  expect(check(["10.244.0.0/24", "2001:db8::/64"])).toMatchObject({ what: expect.stringContaining("2001:db8::/64") });
+});

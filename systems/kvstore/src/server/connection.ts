@@ -283,10 +283,8 @@ export class Connection {
           this.session.isEnding = true;
           return;
         }
-        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) {
-          this.#retireSoon();
-          reply = withExternalAddress(this.session, reply);
-        }
+        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
+        if (this.session.origin.isExternal) reply = withExternalAddress(this.session, reply);
       }
       // A CLIENT REPLY command is always the last one of its group.
       if (i === calls.length - 1)

@@ -65,8 +65,9 @@ async function barrier(backend: Backend): Promise<ReplyError | undefined> {
 }
 
 /** Without shards, MOVED is made with the primary's name in the cluster, which is of no use outside. */
-export function withExternalAddress(session: Session, moved: ReplyError): ReplyError {
-  const primary = session.origin.isExternal ? session.server.backend.log.status().primary : undefined;
+export function withExternalAddress(session: Session, error: ReplyError): ReplyError {
+  if (!error.message.startsWith("MOVED ") || session.server.router?.isOn) return error;
+  const { primary } = session.server.backend.log.status();
   const address = primary && session.addressOf(primary);
-  return address ? new ReplyError(`MOVED 0 ${address}`) : moved;
+  return address ? new ReplyError(`MOVED 0 ${address}`) : error;
 }
