@@ -19,8 +19,24 @@ it("only a new store gets that default", () => {
   const inEpoch = (epoch: number) => ({
     annotations: { "coracle.dev/in-sync": JSON.stringify({ dataId: "D", epoch, version: 0, members: ["a"] }) },
   });
-  expect(secondCopy.annotate(false, inEpoch(0))).toMatchObject({ annotations: { "coracle.dev/in-sync-min": "1" } });
-  expect(secondCopy.annotate(false, inEpoch(7))).toEqual(inEpoch(7));
+  expect(secondCopy.annotate(undefined, inEpoch(0))).toMatchObject({ annotations: { "coracle.dev/in-sync-min": "1" } });
+  expect(secondCopy.annotate(undefined, inEpoch(7))).toEqual(inEpoch(7));
+});
+
+it("that default outlives a deleted Lease", async () => {
+  const secondCopy = new SecondCopy({ isAutomatic: true, readSize: async () => 3, logger: console });
+  const annotations = { "coracle.dev/in-sync-min": "2" };
+  const deleted = { epoch: 0, annotations: {} };
+  for (const observed of [{ epoch: 7, annotations }, deleted]) {
+    const subscribe = (listener: () => void) => {
+      listener();
+      return () => {};
+    };
+    const phase = secondCopy.phase({ observed, subscribe } as never);
+    await phase.start?.(undefined as never);
+    await phase.stop?.(undefined as never);
+  }
+  expect(secondCopy.annotate(deleted as never, {})).toEqual({ annotations });
 });
 
 it.each([

@@ -75,7 +75,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };
       const reason = abstention(settings, preferred) ?? peerAuth.abstention(record) ?? sharding.abstention(record);
       if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
-      const candidacy = secondCopy.annotate(record !== undefined, firstStart(record, replica.log.candidacy(record)));
+      const candidacy = secondCopy.annotate(record, firstStart(record, replica.log.candidacy(record)));
       return sharding.annotate(record, peerAuth.annotate(record, firstLoad.annotate(record, candidacy)));
     },
     logger,
