@@ -12,6 +12,9 @@ export function whyNotReady(pod: Pod, ownReason?: string): string | undefined {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unscheduled) return `waits for a node: ${unscheduled.message ?? unscheduled.reason ?? "none fits"}`;
+  // Only the node controller takes the readiness of a pod whose kubelet last called all its containers ready.
+  const wasReady = conditions.some(({ type, status }) => type === "ContainersReady" && status === "True");
+  if (wasReady && !pod.spec?.readinessGates?.length) return `is on the node ${pod.spec?.nodeName}, which is NotReady`;
   const all = [...initContainerStatuses, ...containerStatuses];
   const problem = all.map(problemOf).find((text) => text !== undefined) ?? ownReason;
   if (problem !== undefined) return problem;

@@ -41,6 +41,15 @@ describe("a pod that is not ready", () => {
     expect(whyNotReady(pod("store-0", status))).toBe(expected);
   });
 
+  it("names a node that is down", () => {
+    const conditions = [
+      { type: "Ready", status: "False" },
+      { type: "ContainersReady", status: "True" },
+    ];
+    const lost = { spec: { nodeName: "node2", containers: [] }, status: { conditions } };
+    expect(whyNotReady(lost)).toBe("is on the node node2, which is NotReady");
+  });
+
   it("is stopping once it is being deleted, even if it still answers", () => {
     const stopping = pod("store-0");
     stopping.metadata.deletionTimestamp = "2026-01-01T00:00:00Z";
