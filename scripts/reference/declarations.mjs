@@ -44,8 +44,12 @@ async function metricsOf(system) {
 async function agentMetrics() {
   const rows = new Map();
   const stub = recordingStub(rows);
-  const { registerMetrics } = await compiled({ home: "packages/backup", path: "agent/metrics.ts" });
+  const { registerMetrics, registerFirstLoadMetric } = await compiled({
+    home: "packages/backup",
+    path: "agent/metrics.ts",
+  });
   await registerMetrics(stub, stub, stub, 0);
+  await registerFirstLoadMetric(stub, "");
   return [...rows].map(([name, rest]) => [code(name), ...rest]);
 }
 

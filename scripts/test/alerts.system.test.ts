@@ -137,6 +137,14 @@ const fullDisk = (claim: string): Series[] =>
 
 const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
   kvstore: [
+    {
+      name: "it waits for its backup",
+      series: [
+        ...cache(primary),
+        ...cache({ coracle_backup_awaited: "1" }, { ordinal: 1, labels: 'system="kvstore"' }),
+      ],
+      alerts: ["KvstoreWaitsForBackup shop/cache"],
+    },
     { name: "a shard is removed", series: [...shard(0), ...shard(1, 3)], alerts: [] },
     { name: "shard 0 is gone", series: [...shard(0, 3), ...shard(1)], alerts: ["KvstoreNoPrimary shop/cache"] },
     {

@@ -160,6 +160,14 @@ groups:
           action: "kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `kvstore` }} --tail=-1 | grep 'TLS for clients' says what is wrong with them."
   - name: kvstore-backups
     rules:
+      - alert: KvstoreWaitsForBackup
+        expr: max by (namespace, installation) (coracle_backup_awaited{system="kvstore"}) > 0
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The new store serves nobody, because it waits for its backup."
+          action: "kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `kvstore` }}-backup-agent shows the progress, or why there is none."
+          runbook: docs/guides/monitoring.md#waits-for-backup
       - alert: KvstoreNoBackups
         expr: |
           count by (namespace, installation) (kvstore_is_primary)

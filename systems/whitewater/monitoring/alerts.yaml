@@ -110,6 +110,14 @@ groups:
           action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."
   - name: whitewater-backups
     rules:
+      - alert: WhitewaterWaitsForBackup
+        expr: max by (namespace, installation) (coracle_backup_awaited{system="whitewater"}) > 0
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The new store serves nobody, because it waits for its backup."
+          action: "kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `whitewater` }}-backup-agent shows the progress, or why there is none."
+          runbook: docs/guides/monitoring.md#waits-for-backup
       - alert: WhitewaterNoBackups
         expr: |
           count by (namespace, installation) (whitewater_is_leader)

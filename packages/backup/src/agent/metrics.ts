@@ -64,3 +64,18 @@ export async function registerMetrics(
     },
   });
 }
+
+/** Apart from the others, since the agent archives only once the store has its data. Resolves with the setter. */
+export async function registerFirstLoadMetric(
+  registry: Registry,
+  system: string,
+): Promise<(isAwaited: boolean) => void> {
+  const { Gauge } = (await import("prom-client")).default;
+  const gauge = new Gauge({
+    name: "coracle_backup_awaited",
+    help: "1 while a new store serves nobody, because it waits for its backup",
+    registers: [registry],
+    labelNames: ["system"],
+  });
+  return (isAwaited) => gauge.set({ system }, Number(isAwaited));
+}

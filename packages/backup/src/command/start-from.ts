@@ -1,5 +1,6 @@
 /** The agent's variables START_FROM_URL, START_FROM_STORE, START_FROM_TIME and START_FROM_KEY. */
 import type { HealthServer, Logger, Phase } from "@coracle/pod";
+import { registerFirstLoadMetric } from "../agent/metrics.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
 import { keepLoadingIfAwaited, loadIfAwaited } from "../recovery/first-load.ts";
@@ -9,7 +10,7 @@ import { destinationOf } from "./inputs.ts";
 
 interface AgentPod {
   readonly logger: Logger;
-  readonly health: Pick<HealthServer, "hold">;
+  readonly health: Pick<HealthServer, "hold" | "metrics">;
   readonly scratch: string | undefined;
 }
 
@@ -32,7 +33,9 @@ export async function startFromBackup(
     destination: await destinationOf(system.name, env, url),
     scratch,
     log: (line: string) => logger.info(line),
-    onProblem(reason: string) {
+    onAwaited: await registerFirstLoadMetric(health.metrics, system.name),
+    onProblem(problem: string) {
+      const reason = problem.replaceAll("--store ", "startFromBackup.store=");
       if (reason !== lastProblem) logger.warn("can't start the store from a backup yet, if it needs one", { reason });
       lastProblem = reason;
     },

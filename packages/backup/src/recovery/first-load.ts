@@ -11,6 +11,7 @@ const CHECK_EVERY_MS = 10_000;
 
 export interface FirstLoadOptions extends ArchiveOptions {
   readonly signal: AbortSignal;
+  readonly onAwaited: (isAwaited: boolean) => void;
   readonly onProblem: (problem: string) => void;
 }
 
@@ -20,12 +21,16 @@ export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, opti
   let retryMs = MIN_RETRY_MS;
   while (!signal.aborted) {
     try {
-      if (!(await store.isAwaited(signal))) return;
+      const isAwaited = await store.isAwaited(signal);
+      options.onAwaited(isAwaited);
+      if (!isAwaited) return;
       // Asking is cheap, but each further attempt downloads the backup.
       retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
       await using context = await openScratch(options);
+      context.log(`The store waits for a backup. Reading ${options.destination.url}`);
       context.log((await fetchBackup(system, { ...options, folder: context.scratch })).text);
-      return context.log(await store.load(context, context.scratch));
+      context.log(await store.load(context, context.scratch));
+      return options.onAwaited(false);
     } catch (error) {
       if (!signal.aborted) options.onProblem(messageOf(error));
     }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createHealth } from "@coracle/pod";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { registerMetrics } from "../../../backup/src/agent/metrics.ts";
+import { registerFirstLoadMetric, registerMetrics } from "../../../backup/src/agent/metrics.ts";
 import { systemNames } from "../../src/systems.ts";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -13,6 +13,7 @@ it.each(await systemNames())(
   async (system) => {
     const { metrics } = await createHealth({ defaultMetrics: false });
     await registerMetrics(metrics, () => ({ system }), { gaps: 0, uploadedBytes: 0, failures: {} }, 1);
+    (await registerFirstLoadMetric(metrics, system))(false);
     const exported = await metrics.metrics();
     const files = ["alerts.yaml", "dashboard.json"].map((name) => read(`systems/${system}/monitoring/${name}`));
     for (const text of files)
