@@ -33,6 +33,9 @@ const addressOf = (name: string) => cluster.registry.get("services", "default", 
 const ask = (agent: Agent, name: string) =>
   agent.run(`return require("dns").promises.lookup("${name}").then(({ address }) => address, ({ code }) => code)`);
 
+/** The full name is never passed on to the machine's resolvers, which can't be reached offline. */
+const askForService = (agent: Agent, name: string) => ask(agent, `${name}.default.svc.cluster.local.`);
+
 testOnePod("the fault dns-error fails the DNS queries of one pod", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", pods: ["first"], names: ["web.default"] });
   expect(await ask(first, "web")).toBe("EAI_AGAIN");
@@ -44,8 +47,7 @@ testOnePod("the fault dns-error fails the DNS queries of one pod", async () => {
 
 test("the fault dns-error can answer NXDOMAIN", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-error", names: ["svc.cluster.local"], code: "NXDOMAIN" });
-  // With the final dot, the machine's resolvers are not asked, which can't be reached offline.
-  expect(await ask(second, "web.default.svc.cluster.local.")).toBe("ENOTFOUND");
+  expect(await askForService(second, "web")).toBe("ENOTFOUND");
   await cluster.faults.clear(id);
 });
 
@@ -61,12 +63,12 @@ testOnePod("the fault dns-stale serves outdated records to one pod until it is c
   const { id } = await cluster.faults.add({ kind: "dns-stale", pods: ["first"], ageMs: 3_600_000 });
   await cluster.registry.delete("services", "default", "web");
   await createService("newcomer");
-  expect(await ask(first, "web")).toBe(before);
-  expect(await ask(first, "newcomer")).toBe("ENOTFOUND");
-  expect(await ask(second, "web")).toBe("ENOTFOUND");
-  expect(await ask(second, "newcomer")).toBe(addressOf("newcomer"));
+  expect(await askForService(first, "web")).toBe(before);
+  expect(await askForService(first, "newcomer")).toBe("ENOTFOUND");
+  expect(await askForService(second, "web")).toBe("ENOTFOUND");
+  expect(await askForService(second, "newcomer")).toBe(addressOf("newcomer"));
   await cluster.faults.clear(id);
-  expect(await ask(first, "web")).toBe("ENOTFOUND");
+  expect(await askForService(first, "web")).toBe("ENOTFOUND");
 });
 
 test("the fault dns-stale serves a new record after ageMs, and no sooner", async () => {
@@ -92,12 +94,12 @@ test("the fault dns-stale serves a new record after ageMs, and no sooner", async
 
 testOnePod("the fault dns-negative-cache keeps answering NXDOMAIN after the Service is created", async () => {
   const { id } = await cluster.faults.add({ kind: "dns-negative-cache", pods: ["first"], ttlMs: 3_600_000 });
-  expect(await ask(first, "missing")).toBe("ENOTFOUND");
+  expect(await askForService(first, "missing")).toBe("ENOTFOUND");
   await createService("missing");
-  expect(await ask(first, "missing")).toBe("ENOTFOUND");
-  expect(await ask(second, "missing")).toBe(addressOf("missing"));
+  expect(await askForService(first, "missing")).toBe("ENOTFOUND");
+  expect(await askForService(second, "missing")).toBe(addressOf("missing"));
   await cluster.faults.clear(id);
-  expect(await ask(first, "missing")).toBe(addressOf("missing"));
+  expect(await askForService(first, "missing")).toBe(addressOf("missing"));
 });
 
 test("a full dns-negative-cache takes new answers once the old ones have expired", async () => {
