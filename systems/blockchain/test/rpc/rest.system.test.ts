@@ -66,7 +66,7 @@ describe("the REST interface", () => {
     await same(`tx/${txid}.hex`, "getrawtransaction", txid);
     await same("mempool/contents.json?verbose=false", "getrawmempool");
     await same(`deploymentinfo/${hash}.json`, "getdeploymentinfo", hash);
-    await filters.caughtUp();
+    await expect.poll(() => filters.caughtUp()).toBe(true);
     const [row] = await filters.rows([node.chain.tip]);
     expect((await get(`blockfilterheaders/basic/${hash}.json`)).body).toEqual([hashText(row.header)]);
     const [filter] = await filters.filters([node.chain.tip]);
