@@ -1,7 +1,7 @@
 /** The program as users run it: started, killed, started again, and used through its own client. */
 
 import { spawnSync } from "node:child_process";
-import { mkdir, readdir, readFile, truncate, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathsOpenToOthers } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -172,10 +172,10 @@ describe("the command line", () => {
     for (let i = 0; i < 10; i++) await callOnce(target(port), "SET", `k${i}`, "v");
     const folder = join(dir, "backups");
     await writeFile(join(dir, "unrelated"), "");
-    for (const old of ["20200101T000000Z", "20210101T000000Z"]) {
-      kvstore("backup", folder, "--port", String(port));
-      await writeFile(join(folder, `kvstore-${old}-e1-i1.kvbackup`), "old");
-    }
+    kvstore("backup", folder, "--port", String(port));
+    const [first] = (await readdir(folder)).filter((name) => name.endsWith(".kvbackup"));
+    for (const old of ["20200101T000000Z", "20210101T000000Z"])
+      await copyFile(join(folder, first), join(folder, `kvstore-${old}-e1-i1.kvbackup`));
     const { stdout, status } = kvstore("backup", folder, "--keep", "2", "--port", String(port));
     expect([status, stdout]).toEqual([0, expect.stringContaining("10 keys")]);
     const kept = (await readdir(folder)).filter((name) => name.endsWith(".kvbackup"));

@@ -82,14 +82,14 @@ function beginCall(client: RawClient, name: string, request: object): Begun {
   };
 }
 
-function beginRoute({ kv }: RunningServer, name: string, target: string): Begun {
+function beginRoute({ kv, raft, store }: RunningServer, name: string, target: string): Begun {
   const [method = ""] = name.split(" ");
   const url = new URL(target, "http://localhost");
   const found = findRoute(method, url.pathname);
   if (!("route" in found)) throw new TypeError(`no route for ${target}`);
   const over = new AbortController();
   onTestFinished(() => over.abort());
-  const context = { member: () => ({ kv }) } as unknown as HttpContext;
+  const context = { member: () => ({ kv, raft, store }) } as unknown as HttpContext;
   const call = { rest: found.rest, query: url.searchParams, signal: over.signal } as RouteRequest;
   let events = 0;
   const run = async (): Promise<status> => {

@@ -12,6 +12,8 @@ type Bytes =
   | "admitted"
   /** The answer is made as it is read, from pinned revisions (`kv/revision-pins.ts`). */
   | "streamed"
+  /** One page of the log (`http/log-routes.ts`). */
+  | "paged"
   /** The limits on users and roles, on members, and on alarms. */
   | "accounts"
   | "members"
@@ -127,6 +129,9 @@ export const routeBounds: Readonly<Record<string, Bound>> = {
   "POST /v1/members/*/promote": fixed("members"),
   "POST /v1/leader": fixed("request"),
   "GET /v1/snapshot": inSteps("streamed", { request: "/v1/snapshot" }, { request: "/v1/snapshot?format=etcd" }),
+  "GET /v1/log": fixed("paged"),
+  "GET /v1/log/end": fixed("request"),
+  "GET /v1/log/base": inSteps("streamed", { request: "/v1/log/base" }),
   // These work on the copy, not on the store's keys. `store/staged-restore.system.test.ts` has large copies.
   "POST /v1/restore": fixed("request"),
   "PUT /v1/restore/*": fixed("admitted"),

@@ -16,6 +16,7 @@ import {
   until,
 } from "@coracle/testing";
 import { afterAll, afterEach, beforeEach, expect, it } from "vitest";
+import { withTime } from "../src/store/command-time.ts";
 import { encodeCommand } from "../src/store/commands.ts";
 import type { MemberProcess, ProcessGroup } from "../src/testing/process-group.ts";
 import { processGroup } from "./process-group.ts";
@@ -185,9 +186,11 @@ it("a leader that alone has skipped an entry is outvoted, and repairs itself wit
   await kill(["w-0"]);
   const log = readFileSync(logOf("w-0"));
   const command = encodeCommand("put", { key: "key-1005", value: Buffer.from("value 1005") });
-  const at = log.indexOf(command);
-  // With the proposal's id. Only the index at which this checksum fits is skipped.
-  const checksum = crc32(log.subarray(at - 12, at + command.length))
+  const fields = command.subarray(1);
+  expect(log.includes(fields)).toBe(true);
+  const end = log.indexOf(fields) + fields.length;
+  // With the proposal's id and time. Only the index at which this checksum fits is skipped.
+  const checksum = crc32(log.subarray(end - withTime(command, 1).length - 12, end))
     .toString(16)
     .padStart(8, "0");
   env.SKIP_ENTRIES = Array.from({ length: 40 }, (_, index) => `${index}-${checksum}`).join();

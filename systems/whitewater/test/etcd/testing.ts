@@ -21,6 +21,7 @@ export interface RunningServer {
   readonly kv: ReturnType<typeof createKv>;
   readonly auth: ReturnType<typeof createAuth>;
   readonly store: ReturnType<typeof createStore>;
+  readonly raft: Awaited<ReturnType<typeof openRaft>>;
   /** Connects with its first call, without TLS. `stop` closes it. */
   readonly client: RawClient;
   stop(): Promise<void>;
@@ -69,6 +70,7 @@ export async function startServer(overrides: Overrides = {}): Promise<RunningSer
     kv,
     auth,
     store,
+    raft,
     async stop() {
       client.close();
       await server.stop(100);
