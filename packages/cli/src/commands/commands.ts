@@ -299,7 +299,7 @@ export const commands: readonly CommandDefinition[] = [
   },
   {
     usage: "node stop <name>",
-    summary: "stop a node abruptly, like a power failure",
+    summary: "stop a node abruptly; its unsynced writes survive",
     options: [
       {
         flags: "--out-of-service",

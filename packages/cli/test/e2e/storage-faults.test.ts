@@ -25,7 +25,9 @@ async function drill(system: string, faults: string) {
 /** A store of one pod, which opens its log with these flags. Resolves with its folder. */
 async function writeStore(name: string, flags: string): Promise<string> {
   const program = `const fs = require("fs"), fd = fs.openSync(process.env.LOG, "${flags}");
-    const data = new Map(fs.readFileSync(process.env.LOG, "utf8").split(";").map((line) => line.split(" ")));
+    const text = fs.readFileSync(process.env.LOG, "utf8"), whole = text.slice(0, text.lastIndexOf(";") + 1);
+    fs.ftruncateSync(fd, whole.length);
+    const data = new Map(whole.split(";").map((line) => line.split(" ")));
     require("http").createServer(async (request, response) => {
       const key = request.url;
       if (request.method === "GET") return response.writeHead(data.has(key) ? 200 : 404).end(data.get(key));

@@ -81,7 +81,7 @@ export interface ProcessControl {
    * back-off, as after a reboot. Until then no pod of the same name starts. Calls must not overlap.
    */
   whileStopped<T>(pods: readonly PodRef[], work: () => Promise<T>): Promise<T>;
-  /** Stops a node with all its processes, like a power failure. */
+  /** Stops a node and kills all its processes. Their unsynced writes survive. */
   stopNode(name: string): Promise<void>;
   startNode(name: string): Promise<void>;
 }

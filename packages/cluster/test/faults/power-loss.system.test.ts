@@ -104,7 +104,7 @@ describe.runIf(hasProc).each(isolationLevels)("power-loss with isolation %s", (i
       inFolder("O_DSYNC", "kept.log = await fs.promises.open(file, fs.constants.O_WRONLY | fs.constants.O_DSYNC)"),
     );
     await agent.run(inFolder("blocked", BLOCKED_WORKER));
-    const { status } = await whileArmed(cluster, { kind: "power-loss", pods: ["db"] }, async () => {
+    const { status } = await whileArmed(cluster, { kind: "power-loss", pods: ["db"], tear: false }, async () => {
       for (const [name, [code]] of Object.entries(cases)) await agent.run(inFolder(name, code));
     });
     await restarted(cluster, agent, 1);
@@ -118,4 +118,23 @@ describe.runIf(hasProc).each(isolationLevels)("power-loss with isolation %s", (i
       change: "1 unsynced change dropped",
     });
   });
+});
+
+test.runIf(hasProc)("power-loss catches a sync under way, and tears its record", async ({ onTestFinished }) => {
+  const cluster = await openCluster();
+  onTestFinished(() => cluster.stop());
+  const agent = await startAgent(cluster, "db");
+  const appends = {
+    callback: `await promisify(fs.appendFile)(file, "record;", { flush: true })`,
+    promise: `await fs.promises.appendFile(file, "record;", { flag: "as" })`,
+  };
+  for (const name of Object.keys(appends)) await agent.run(inFolder(name, "fs.mkdirSync(dir)"));
+  await whileArmed(cluster, { kind: "power-loss", pods: ["db"] }, async () => {
+    const pause = `await require("timers/promises").setTimeout(10)`;
+    for (const [name, append] of Object.entries(appends))
+      await agent.run(inFolder(name, `${append}; (async () => { for (;;) { ${pause}; ${append} } })()`));
+  });
+  await restarted(cluster, agent, 1);
+  for (const name of Object.keys(appends))
+    expect(await agent.run(inFolder(name, `return fs.readFileSync(file, "utf8")`))).toMatch(/^(record;)+r[a-z]*$/);
 });

@@ -24,6 +24,8 @@ interface StorageFault {
 
 const MAX_FILES_SHOWN = 4;
 
+const seedOf = (context: StorageContext): number => Math.floor(context.random() * 2 ** 32);
+
 const damaging =
   (kind: "bit-flip" | "lost-tail" | "old-volume"): StorageFault["inject"] =>
   async (context, pod) => {
@@ -31,16 +33,19 @@ const damaging =
     const copies = await requireCopies(context, pod, { sparesKeys: true });
     const isOldVolume = kind === "old-volume";
     // While the others run, an old member merely catches up. It is dangerous when it can win the first election.
-    const settings = isOldVolume
-      ? { afterMs: context.holdMs, restartCopies: true }
-      : { seed: Math.floor(context.random() * 2 ** 32) };
+    const settings = isOldVolume ? { afterMs: context.holdMs, restartCopies: true } : { seed: seedOf(context) };
     const expect = () => context.data?.expectDamage(nameOf(pod), { canHide: !isOldVolume });
     return strikeAndRestart(context, { kind, pods: [nameOf(pod)], copies, ...settings }, expect);
   };
 
 /** No damage is expected: a member must survive this without a repair. */
 const cutPower = (context: StorageContext, pods: readonly Pod[]): Promise<string> =>
-  strikeAndRestart(context, { kind: "power-loss", pods: pods.map(nameOf), afterMs: context.holdMs });
+  strikeAndRestart(context, {
+    kind: "power-loss",
+    pods: pods.map(nameOf),
+    afterMs: context.holdMs,
+    seed: seedOf(context),
+  });
 
 const STORAGE_FAULTS = {
   "bit-flip": { summary: (whose) => `one bit of ${whose} stored data flipped`, inject: damaging("bit-flip") },
@@ -52,11 +57,11 @@ const STORAGE_FAULTS = {
     inject: damaging("old-volume"),
   },
   "power-loss": {
-    summary: () => "all members killed at once, and their unsynced writes dropped",
+    summary: () => "all members killed at once, and their unsynced writes dropped or torn",
     inject: async (context, pod) => cutPower(context, membersLike(pod, await context.pods())),
   },
   "power-loss-one": {
-    summary: (whose) => `${whose} pod killed, and its unsynced writes dropped`,
+    summary: (whose) => `${whose} pod killed, and its unsynced writes dropped or torn`,
     inject: (context, pod) => cutPower(context, [pod]),
   },
 } satisfies Readonly<Record<string, StorageFault>>;

@@ -9,13 +9,21 @@ import type { Stored } from "../../machinery/types.ts";
 import { ARMING_MS, nowUs } from "../../network/preload/faults/journal-records.ts";
 import { FaultError } from "../errors.ts";
 import { createJournal, dropUnsynced, recordedBytes } from "../storage/journal.ts";
+import type { Random } from "../storage/roll-back.ts";
 import type { Volume } from "../storage/tree.ts";
 import { noRunningPodMessage, type PodTarget, podsOf, qualifiedNameOf, refOf, requireSamePods } from "../targets.ts";
+import { mulberry32 } from "../trigger.ts";
 import type { ActiveFault, FaultEnvironment, FaultRef } from "../types.ts";
 
 const ATTACH_TIMEOUT_MS = 10_000;
 /** The power fails early once a journal has this size, since it is read into memory. */
 const MAX_JOURNAL_BYTES = 128 << 20;
+
+interface Settings extends PodTarget {
+  readonly afterMs?: number | undefined;
+  readonly tear?: boolean | undefined;
+  readonly seed?: number | undefined;
+}
 
 interface Target {
   readonly pod: Stored<Pod>;
@@ -24,7 +32,7 @@ interface Target {
 }
 
 export async function cutPower(
-  settings: PodTarget & { readonly afterMs?: number | undefined },
+  settings: Settings,
   environment: FaultEnvironment,
   fault: FaultRef,
 ): Promise<ActiveFault> {
@@ -34,21 +42,28 @@ export async function cutPower(
   const rules = new Map(
     targets.map(({ pod, journal }) => [pod.metadata.uid, { journal: relative(dirname(live.fileFor(pod)), journal) }]),
   );
-  let disarm: (() => void) | undefined;
+  const tear = settings.tear === false ? undefined : mulberry32(settings.seed ?? 1);
+  const removers: (() => void)[] = [];
+  const disarm = (): void => {
+    for (const remove of removers) remove();
+  };
   try {
     for (const { journal } of targets) await createJournal(journal);
-    disarm = live.add(({ metadata }) => rules.get(metadata.uid));
+    removers.push(live.add(({ metadata }) => rules.get(metadata.uid)));
     await untilRecording(targets, fault);
     const armedAtUs = nowUs();
     const isFull = () => targets.some(({ journal }) => recordedBytes(journal) > MAX_JOURNAL_BYTES);
     await fault.arm(settings.afterMs ?? DEFAULT_ARMED_MS, isFull);
     const damage = await volumes.exclusively(async () => {
+      // A fast disk is hardly ever caught between a write and its sync, unless it stops before the programs do.
+      removers.push(live.add(({ metadata }) => (rules.has(metadata.uid) ? { syncsHang: true } : undefined)));
+      await fault.wait(ARMING_MS);
       requireSamePods(registry, pods);
-      return processes.whileStopped(pods.map(refOf), () => dropAll(targets, armedAtUs).finally(disarm));
+      return processes.whileStopped(pods.map(refOf), () => dropAll(targets, armedAtUs, tear).finally(disarm));
     });
     return { affected: pods.map(qualifiedNameOf), damage };
   } finally {
-    disarm?.();
+    disarm();
     for (const { journal } of targets) await rm(journal, { force: true });
   }
 }
@@ -74,10 +89,10 @@ async function untilRecording(targets: readonly Target[], fault: FaultRef): Prom
   await fault.wait(ARMING_MS);
 }
 
-async function dropAll(targets: readonly Target[], armedAtUs: number): Promise<PodDamage[]> {
+async function dropAll(targets: readonly Target[], armedAtUs: number, tear?: Random): Promise<PodDamage[]> {
   const damage: PodDamage[] = [];
   for (const { pod, volumes, journal } of targets)
-    for (const file of await dropUnsynced(journal, volumes, armedAtUs))
+    for (const file of await dropUnsynced(journal, volumes, armedAtUs, tear))
       damage.push({ pod: pod.metadata.name, ...file });
   return damage;
 }

@@ -5,7 +5,8 @@ import { createInterface } from "node:readline";
 import type { FileDamage } from "../../machinery/fault-spec/api.ts";
 import { idOf, type JournalRecord, stampOf } from "../../network/preload/faults/journal-records.ts";
 import { FaultError } from "../errors.ts";
-import { rollBack } from "./roll-back.ts";
+import { nativeFiles } from "./native-files.ts";
+import { type Random, rollBack } from "./roll-back.ts";
 import { listTree, type Volume } from "./tree.ts";
 import { unsyncedChanges } from "./unsynced.ts";
 
@@ -20,11 +21,17 @@ export async function createJournal(path: string): Promise<void> {
 export const recordedBytes = (path: string): number => statSync(path).size - FIRST_LINE.length;
 
 /** The pod must be stopped. Rejects with FaultError, and changes nothing, if the journal is incomplete. */
-export async function dropUnsynced(path: string, volumes: readonly Volume[], armedAtUs: number): Promise<FileDamage[]> {
+export async function dropUnsynced(
+  path: string,
+  volumes: readonly Volume[],
+  armedAtUs: number,
+  tear?: Random,
+): Promise<FileDamage[]> {
   const records = await readJournal(path);
   const tree = await listTree(volumes);
   const stamps = new Map(tree.map(({ stats }) => [idOf(stats), stampOf(stats)]));
-  return rollBack(unsyncedChanges(records, stamps, armedAtUs), tree);
+  const native = (await nativeFiles(tree)).map(({ stats }) => idOf(stats));
+  return rollBack(unsyncedChanges(records, { stamps, native }, armedAtUs), tree, tear);
 }
 
 async function readJournal(path: string): Promise<JournalRecord[]> {

@@ -10,6 +10,7 @@ import {
   type RemovedFile,
   type WriteRecord,
 } from "../../network/preload/faults/journal-records.ts";
+import { tearOffset } from "./tear.ts";
 import { openToChange, setPermissions, type TreeEntry, unsharedFiles } from "./tree.ts";
 import type { Change } from "./unsynced.ts";
 
@@ -20,24 +21,48 @@ const UNTOUCHABLE = Symbol("untouchable");
 /** A path, or a name with a lone surrogate, which is another name on disk. */
 const NO_FILE_NAME = /^\.{0,2}$|[/\p{Surrogate}]/u;
 
-/** Nothing outside of `tree` changes, whatever the pod has recorded. Resolves with one entry for each affected file. */
-export async function rollBack(changes: readonly Change[], tree: readonly TreeEntry[]): Promise<FileDamage[]> {
+export type Random = () => number;
+
+interface Undone {
+  readonly file: string;
+  /** Where the lost bytes begin. */
+  readonly offset?: number;
+  readonly isTorn?: boolean;
+}
+
+/**
+ * Nothing outside of `tree` changes, whatever the pod has recorded. With `tear`, the disk was in the middle of each
+ * file's oldest write. Resolves with one entry for each affected file.
+ */
+export async function rollBack(
+  changes: readonly Change[],
+  tree: readonly TreeEntry[],
+  tear?: Random,
+): Promise<FileDamage[]> {
   const files = new FileTable(tree);
-  const counts = new Map<string, number>();
-  const offsets = new Map<string, number>();
-  for (const change of changes.toReversed()) {
-    const name = await (change.type === "write" ? files.undoWrite(change) : files.undoName(change));
-    if (name === undefined) continue;
-    counts.set(name, (counts.get(name) ?? 0) + 1);
-    if (change.type !== "write") continue;
-    const offset = change.bytes === "" ? change.sizeBytes : change.offset;
-    offsets.set(name, Math.min(offset, offsets.get(name) ?? offset));
+  const newestFirst = changes.toReversed();
+  const oldestWrites = new Map(newestFirst.filter((each) => each.type === "write").map((each) => [each.file, each]));
+  const undoneByFile = new Map<string, Undone[]>();
+  for (const change of newestFirst) {
+    const undone = await (change.type === "write"
+      ? files.undoWrite(change, oldestWrites.get(change.file) === change ? tear : undefined)
+      : files.undoName(change));
+    if (!undone) continue;
+    if (!undoneByFile.has(undone.file)) undoneByFile.set(undone.file, []);
+    undoneByFile.get(undone.file)?.push(undone);
   }
-  return [...counts].map(([file, count]) => ({
-    file,
-    ...(offsets.has(file) && { offset: offsets.get(file) }),
-    change: `${count} unsynced ${count === 1 ? "change" : "changes"} dropped`,
-  }));
+  return [...undoneByFile].map(([file, undone]) => damageOf(file, undone));
+}
+
+function damageOf(file: string, undone: readonly Undone[]): FileDamage {
+  const offsets = undone.flatMap(({ offset }) => offset ?? []);
+  const dropped = undone.filter(({ isTorn }) => !isTorn).length;
+  const parts = [
+    ...(dropped > 0 ? [`${dropped} unsynced ${dropped === 1 ? "change" : "changes"} dropped`] : []),
+    ...(dropped < undone.length ? ["a write torn"] : []),
+  ];
+  const where = offsets.length > 0 && { offset: offsets.reduce((a, b) => Math.min(a, b)) };
+  return { file, ...where, change: parts.join(", ") };
 }
 
 /** Knows files by the ids that they had for the pod, also after they were made anew. */
@@ -57,20 +82,32 @@ class FileTable {
     for (const file of unsharedFiles(tree)) this.#add(file, idOf(file.stats));
   }
 
-  /** Resolves with the file's name, unless it is gone or lies elsewhere. */
-  async undoWrite({ file, sizeBytes, offset, bytes, stamp }: WriteRecord): Promise<string | undefined> {
+  /** Undefined if nothing was undone, as for a file that is gone or lies elsewhere. */
+  async undoWrite({ file, sizeBytes, offset, bytes, stamp }: WriteRecord, tear?: Random): Promise<Undone | undefined> {
     const [location] = this.#locationsOf(file);
     if (!location) return undefined;
-    await using handle = await openToChange(location.hostPath);
-    const old = Buffer.from(bytes, "base64");
-    if (old.length > 0) await handle.write(old, 0, old.length, offset);
-    await handle.truncate(sizeBytes);
     // Before this creation, the inode belonged to another file.
     if (stamp === undefined) this.#locationsById.delete(file);
-    return location.name;
+    await using handle = await openToChange(location.hostPath);
+    const old = Buffer.from(bytes, "base64");
+    let tornAt: number | undefined;
+    if (tear) {
+      const { size } = await handle.stat();
+      // A truncation has no middle. It stays, which is how a file that is replaced in place ends up empty.
+      if (size === offset && size < sizeBytes) return undefined;
+      tornAt = tearOffset(
+        { offset, overwrittenBytes: old.length, sizeBeforeBytes: sizeBytes, sizeAfterBytes: size },
+        tear,
+      );
+    }
+    const lostFrom = tornAt ?? (old.length > 0 ? offset : sizeBytes);
+    const restored = old.subarray(lostFrom - offset);
+    if (restored.length > 0) await handle.write(restored, 0, restored.length, lostFrom);
+    await handle.truncate(Math.max(sizeBytes, lostFrom));
+    return { file: location.name, offset: lostFrom, isTorn: tornAt !== undefined };
   }
 
-  async undoName({ entry, added, from, removed }: NameRecord): Promise<string | undefined> {
+  async undoName({ entry, added, from, removed }: NameRecord): Promise<Undone | undefined> {
     const [location, origin] = [this.#locate(entry), from && this.#locate(from)];
     if (!location && !origin) return undefined;
     const isOriginFree = !from || (origin !== undefined && !this.#idByName.has(origin.name));
@@ -82,7 +119,7 @@ class FileTable {
       if (origin) this.#add(origin, added.file);
     }
     if (removed) await this.#bringBack(location, removed);
-    return location.name;
+    return { file: location.name };
   }
 
   async #bringBack(location: Location, removed: RemovedFile): Promise<void> {

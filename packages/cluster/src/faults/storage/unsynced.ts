@@ -6,18 +6,24 @@
  * 2. A creation, rename or removal is durable once its folder or its file is synced. As in a journaling file system,
  *    all earlier ones are then durable too.
  * 3. If a file has changed without a record, native code has written to it. That counts as a sync.
+ * 4. What belongs to a native database is always durable.
  */
 import type { FileId, JournalRecord, NameRecord, WriteRecord } from "../../network/preload/faults/journal-records.ts";
 
 export type Change = WriteRecord | NameRecord;
 
-/** In the journal's order. `stamps` are the files' present ones. All that happened until `armedAtUs` is durable. */
+export interface PresentFiles {
+  readonly stamps: ReadonlyMap<FileId, string>;
+  readonly native: readonly FileId[];
+}
+
+/** In the journal's order. All that happened until `armedAtUs` is durable. */
 export function unsyncedChanges(
   records: readonly JournalRecord[],
-  stamps: ReadonlyMap<FileId, string>,
+  { stamps, native }: PresentFiles,
   armedAtUs: number,
 ): Change[] {
-  const syncedAtUs = new Map<FileId | undefined, number>();
+  const syncedAtUs = new Map<FileId | undefined, number>(native.map((file) => [file, Number.POSITIVE_INFINITY]));
   for (const { file, atUs } of [...records.filter((each) => each.type === "sync"), ...nativeWrites(records, stamps)])
     syncedAtUs.set(file, Math.max(atUs, syncedAtUs.get(file) ?? 0));
   const isSynced = (change: Change): boolean =>

@@ -128,7 +128,7 @@ export class PodWorker {
     });
   }
 
-  /** Kills all processes at once, like a power failure. */
+  /** Kills all processes at once, without a grace period. */
   killAll(): Promise<void> {
     return this.#endContainers((running) => running.kill());
   }

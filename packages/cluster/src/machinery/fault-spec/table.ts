@@ -263,6 +263,8 @@ export const faultDescriptions = {
     parameters: {
       ...podParameters,
       afterMs: armedFor("for how many milliseconds writes are recorded before it strikes"),
+      tear: boolean("whether a part of each file's oldest unsynced write survives (default true)"),
+      seed: integer("chooses where writes are torn (default 1)", { min: 0, max: 0xffff_ffff }),
     },
   }),
   "node-stop": row({

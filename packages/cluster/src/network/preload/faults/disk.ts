@@ -130,12 +130,15 @@ function systemError(syscall: string, code: string): SystemError {
   return new SystemError(syscall, code, -errno);
 }
 
+/** Nobody notifies this array, so the wait lasts until its timeout. */
+export const sleepSync = (delayMs: number): void =>
+  void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, delayMs);
+
 function withFaultSync(original: Method, findFault: (args: readonly unknown[]) => FaultEffect | undefined): Method {
   return function (...args) {
     const effect = findFault(args);
     if (effect === undefined) return original.apply(this, args);
-    // A blocking sleep: nobody notifies this array, so the wait lasts until its timeout.
-    if (effect.delayMs > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, effect.delayMs);
+    if (effect.delayMs > 0) sleepSync(effect.delayMs);
     if (effect.error !== undefined) throw effect.error;
     return original.apply(this, args);
   };

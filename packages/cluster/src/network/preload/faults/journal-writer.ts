@@ -12,7 +12,7 @@ const MAX_SAVED_BYTES = 16 << 20;
 const STDERR = 2;
 
 /** To be called when the call has ended, before the program hears of it. */
-export type AfterCall = ((hasSucceeded: boolean) => void) | undefined;
+export type AfterCall = { (hasSucceeded: boolean): void; readonly isSync?: boolean } | undefined;
 
 export class JournalWriter {
   readonly #fd: number;
@@ -36,8 +36,9 @@ export class JournalWriter {
     if (fd <= STDERR || !statsOf(pathOf(fd))?.isFile()) return undefined;
     const info = readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
     const flags = Number.parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? "", 8);
+    if (flags & O_APPEND) return this.#overwrite(pathOf(fd), 0, 0, flags);
     const offset = Number(Number(position ?? -1) >= 0 ? position : /^pos:\s*(\d+)/m.exec(info)?.[1]);
-    return this.#overwrite(pathOf(fd), offset, flags & O_APPEND ? 0 : lengthBytes, flags);
+    return this.#overwrite(pathOf(fd), offset, lengthBytes, flags);
   }
 
   truncate(fd: number, sizeBytes: number): AfterCall {
@@ -56,13 +57,15 @@ export class JournalWriter {
   sync(fd: number): AfterCall {
     const stats = statsOf(pathOf(fd));
     const atUs = nowUs();
-    return stats && onSuccess(() => this.#append({ type: "sync", atUs, file: idOf(stats) }));
+    return stats && asSync(onSuccess(() => this.#append({ type: "sync", atUs, file: idOf(stats) })));
   }
 
   /** Makes `path` name the file at `source.path`, or nothing. */
   changeName(path: string, source?: { readonly path: string; readonly isMoved: boolean }): AfterCall {
     const atUs = nowUs();
     const [old, next] = [statsOf(path, lstatSync), source && statsOf(source.path, lstatSync)];
+    // A rename between two names of one file does nothing.
+    if (old && next && idOf(old) === idOf(next)) return undefined;
     const [entry, from] = [entryOf(path), source?.isMoved ? entryOf(source.path) : undefined];
     const removed = old && saveFile(path, old);
     if (!entry || (old && !removed) || (source && !next?.isFile())) return this.barrier();
@@ -100,7 +103,8 @@ export class JournalWriter {
     const bytes = saveBytes(path, offset, Math.min(lengthBytes, sizeBytes - offset));
     this.#append({ type: "write", atUs, file, stamp: stampOf(stats), sizeBytes, offset, bytes: bytes ?? "" });
     if (bytes === undefined) this.#append({ type: "sync", atUs, file });
-    return (hasSucceeded) => this.#written(path, file, hasSucceeded ? flags : 0);
+    const after: AfterCall = (hasSucceeded) => this.#written(path, file, hasSucceeded ? flags : 0);
+    return flags & O_DSYNC ? asSync(after) : after;
   }
 
   /** O_SYNC includes O_DSYNC. Such a write counts as a sync of its file, so that undoing another can't overwrite it. */
@@ -116,6 +120,8 @@ export class JournalWriter {
     if (writeSync(this.#fd, line) < line.length) this.invalidate();
   }
 }
+
+const asSync = (after: AfterCall): AfterCall => after && Object.assign(after, { isSync: true });
 
 const onSuccess =
   (record: () => void): AfterCall =>

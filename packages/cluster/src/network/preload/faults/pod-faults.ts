@@ -33,6 +33,8 @@ export interface PodFaults {
   readonly network?: readonly DelayFault[];
   /** The undo journal of an armed power loss, relative to the folder of this file, whose path varies by pod. */
   readonly journal?: string;
+  /** The power is about to fail: writes go on, but no sync returns. */
+  readonly syncsHang?: true;
 }
 
 /** The pod's time when the real time is `nowMs`. */
@@ -76,6 +78,7 @@ export const mergeFaults = (parts: readonly PodFaults[]): PodFaults => {
   const [journal] = parts.flatMap((part) => part.journal ?? []);
   return {
     ...(journal !== undefined && { journal }),
+    ...(parts.some((part) => part.syncsHang) && { syncsHang: true }),
     ...(clock.length > 0 && { clock }),
     ...(disk.length > 0 && { disk }),
     ...(network.length > 0 && { network }),

@@ -7,8 +7,10 @@
  */
 import { constants } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { FollowedFile } from "../follow-file.ts";
 import { type Method, wrap } from "../wrap.ts";
+import { sleepSync } from "./disk.ts";
 import { ARMING_MS } from "./journal-records.ts";
 import { type AfterCall, JournalWriter } from "./journal-writer.ts";
 import type { PodFaults } from "./pod-faults.ts";
@@ -16,6 +18,9 @@ import { splitWriteFile } from "./split-write-file.ts";
 
 type Path = string | Uint8Array;
 type BeforeCall = (journal: JournalWriter, ...args: never[]) => AfterCall;
+
+/** The pod is killed long before. If the fault is called off instead, the sync was only slow. */
+const HANG_MS = 3000;
 
 const textOf = (path: Path): string => Buffer.from(path as string).toString();
 const open: BeforeCall = (journal, path: Path, flags: number) => journal.open(textOf(path), flags);
@@ -58,7 +63,10 @@ const calls: Readonly<Record<string, BeforeCall>> = {
 export function followPowerLoss(faults: FollowedFile<PodFaults>, dir: string): () => void {
   const recorder = new Recorder();
   splitWriteFile(() => recorder.isArmed);
-  const follow = ({ journal }: PodFaults): void => recorder.recordTo(journal && join(dir, journal));
+  const follow = ({ journal, syncsHang }: PodFaults): void => {
+    recorder.syncDelayMs = syncsHang ? HANG_MS : 0;
+    recorder.recordTo(journal && join(dir, journal));
+  };
   faults.onChange(() => follow(faults.current()));
   follow(faults.current());
   let checkedAtMs = 0;
@@ -71,6 +79,7 @@ export function followPowerLoss(faults: FollowedFile<PodFaults>, dir: string): (
 }
 
 class Recorder {
+  syncDelayMs = 0;
   #path: string | undefined;
   #journal: JournalWriter | undefined;
   #hasWrapped = false;
@@ -107,7 +116,8 @@ class Recorder {
       const journal = this.#journal;
       const after = journal && this.#record(journal, () => before(journal, ...(args as never[])));
       if (!journal || !after) return call(...args);
-      return observe(call, args, (hasSucceeded) => this.#record(journal, () => after(hasSucceeded)));
+      const delayMs = after.isSync ? this.syncDelayMs : 0;
+      return observe(call, args, delayMs, (hasSucceeded) => this.#record(journal, () => after(hasSucceeded)));
     };
   }
 
@@ -142,14 +152,17 @@ interface Request {
   readonly errno?: number;
 }
 
-/** Makes the call, and reports its end in whichever of the three styles it has. */
-function observe(call: Method, args: unknown[], onEnd: (hasSucceeded: boolean) => void): unknown {
+/** Makes the call, and reports its end in whichever of the three styles it has. Success comes `delayMs` late. */
+function observe(call: Method, args: unknown[], delayMs: number, onEnd: (hasSucceeded: boolean) => void): unknown {
   const request = args.at(-1) as Request | undefined;
   const callback = request?.oncomplete;
   if (callback) {
     request.oncomplete = function (...results) {
-      onEnd(!results[0]);
-      return callback.apply(this, results);
+      const complete = (): unknown => {
+        onEnd(!results[0]);
+        return callback.apply(this, results);
+      };
+      return delayMs > 0 ? setTimeout(complete, delayMs) : complete();
     };
     return call(...args);
   }
@@ -163,7 +176,10 @@ function observe(call: Method, args: unknown[], onEnd: (hasSucceeded: boolean) =
   };
   try {
     const result = call(...args);
-    return result instanceof Promise ? result.then(end, fail) : end(result);
+    if (result instanceof Promise)
+      return result.then((value) => (delayMs > 0 ? delay(delayMs, value).then(end) : end(value)), fail);
+    if (delayMs > 0) sleepSync(delayMs);
+    return end(result);
   } catch (error) {
     return fail(error);
   }
