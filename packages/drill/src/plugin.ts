@@ -31,7 +31,12 @@ export interface Access {
   secret(name: string, key: string): Promise<string | undefined>;
 }
 
-export type Outcome<Out> =
+export type Outcome<Out> = Answer<Out> & {
+  /** The pod that was asked, if the client knows it. */
+  readonly member?: string | undefined;
+};
+
+type Answer<Out> =
   /** `shard` is the shard that answered. Faults hit the leader of shard 0, so downtime is measured on its writes. */
   | { readonly kind: "done"; readonly output: Out; readonly shard?: number | undefined }
   /** The operation certainly has no effect, now or later. */
@@ -115,6 +120,11 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   lostWrites?(history: readonly Operation<In, Out>[]): readonly { write: Operation<In, Out>; found: unknown }[];
   /** For `read-back`, the client should wait for slow answers: a key that it can't read counts as a violation. */
   connect(access: Access, purpose?: "read-back"): DrillClient<In, Out>;
+  /**
+   * Returns a client that stays with one member and follows no redirect, also when that member is cut off or deposed.
+   * An answer that the system does not promise to be linearizable, such as a replica's, must count as `refused`.
+   */
+  connectTo?(access: Access, member: string): DrillClient<In, Out>;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
   /**

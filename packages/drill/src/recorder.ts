@@ -52,9 +52,10 @@ export class HistoryRecorder<In, Out> {
     outcome: Outcome<Out>,
   ) {
     const atMs = this.now();
+    const sent = outcome.member === undefined ? call : { ...call, member: outcome.member };
     if (outcome.kind === "done") {
       this.#count(atMs, isWrite ? "writes" : "reads");
-      const operation = { ...call, returnedAt: atMs, output: outcome.output };
+      const operation = { ...sent, returnedAt: atMs, output: outcome.output };
       this.history.push(operation);
       if (isWrite && !outcome.shard) this.writeTimes.push(atMs);
       if (isWrite) this.lastWrites.set(call.key, operation);
@@ -63,7 +64,7 @@ export class HistoryRecorder<In, Out> {
     this.counts[outcome.kind]++;
     this.failureTimes.push(atMs);
     this.#slice(atMs).failures++;
-    if (outcome.kind === "unknown" && isWrite) this.history.push({ ...call, returnedAt: Infinity, output: undefined });
+    if (outcome.kind === "unknown" && isWrite) this.history.push({ ...sent, returnedAt: Infinity, output: undefined });
   }
 
   /** All slices from the one with that number until now, without gaps. */

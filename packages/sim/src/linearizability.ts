@@ -17,6 +17,8 @@ export interface Operation<In, Out> {
   readonly returnedAt: number;
   /** What it returned; undefined if it never did. */
   readonly output: Out | undefined;
+  /** The server that was asked, if that is known. It is for reports: the check does not use it. */
+  readonly member?: string | undefined;
 }
 
 /** How a single copy of the object behaves, one operation at a time. `print` must give each `State` its own text. */
