@@ -14,13 +14,7 @@ import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
 import { HistoryRecorder } from "./recorder.ts";
-import {
-  type DowntimeReport,
-  type DrillReport,
-  NOTHING_SHOWN,
-  unreachableMessage,
-  violatedGuarantees,
-} from "./report.ts";
+import { concludeReport, type DowntimeReport, type DrillReport, NOTHING_SHOWN, unreachableMessage } from "./report.ts";
 import { comparisonFacts } from "./storage/comparison.ts";
 import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
@@ -105,14 +99,14 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
       skipped: run.skipped,
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
-      ...checkHistory(recorder.history, options.plugin, recorder.lastWrites),
+      ...checkHistory(recorder.history, options.plugin, recorder.lastWrites, recorder.refusedWrites),
       unread,
       slices,
       ...comparisonFacts(comparison),
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
       ...earlyEnd,
     };
-    return { ...facts, broken: violatedGuarantees(facts) };
+    return concludeReport(facts);
   } finally {
     members.stop();
     terms.stop();

@@ -249,6 +249,7 @@ export class FaultRun {
       detectedMs: since(firstFailure),
       electedMs: since(term?.atMs),
       firstWriteMs: since(firstWrite),
+      formerLeader: leader.name,
       newLeader: term?.holder,
       downtimeMs: longestGap(writeTimes, atMs, until),
       recoveredMs: until - atMs,

@@ -27,6 +27,7 @@ export {
   volumePodOf,
 } from "@coracle/backup";
 export type { Model } from "@coracle/sim";
+export type { Anomaly, AnomalyKind } from "./anomalies/anomaly.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
 export {
   amongThemselves,
@@ -47,6 +48,7 @@ export { injectedNames, injectedSpec } from "./faults/injected.ts";
 export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";
+export { junitOf, junitOfError } from "./junit.ts";
 export { pageOf } from "./page.ts";
 export type {
   Access,

@@ -1,9 +1,23 @@
-/** Renders a drill's report as a self-contained HTML page: the plot, the faults, and the verdict. */
+/** Renders a drill's report as a self-contained HTML page: the evidence, the verdict, the plot and the faults. */
 
+import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
+import { isFailover, skippedOf, withoutFailover } from "./coverage.ts";
+import { anomalyTitle, EVIDENCE_HEAD, evidenceRows } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
+import { escapeMarkup } from "./markup.ts";
 import { plot } from "./plot.ts";
-import { type DrillReport, skippedText, untriedOf, verdictOf, withoutFailover } from "./report.ts";
-import { formatMs, historyLines, LOST_HEAD, linearizableText, lostCells, lostCount } from "./summary.ts";
+import { type DrillReport, skippedText, verdictOf } from "./report.ts";
+import {
+  faultTimes,
+  formatMs,
+  historyLines,
+  LOST_HEAD,
+  limitsOfPass,
+  linearizableText,
+  lostCells,
+  lostCount,
+} from "./summary.ts";
+import { timeline } from "./timeline.ts";
 
 export function pageOf(report: DrillReport): string {
   const title = `Drill of ${report.system}: ${headlineOf(report)}`;
@@ -18,22 +32,26 @@ export function pageOf(report: DrillReport): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escapeHtml(title)}</title>
+<title>${escapeMarkup(title)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
 <main>
-<h1>${escapeHtml(title)}</h1>
-<p class="facts">${escapeHtml(factsOf(report))}</p>
-${report.broken.map((line) => `<p class="broken">${escapeHtml(line)}</p>`).join("\n") || `<p>${escapeHtml(verdictOf(report))}</p>`}
+<h1>${escapeMarkup(title)}</h1>
+<p class="facts">${escapeMarkup(factsOf(report))}</p>
+${(report.anomalies ?? []).map((anomaly) => evidence(report, anomaly)).join("\n")}
+<h2>Verdict</h2>
+${report.broken.map((line) => `<p class="broken">${escapeMarkup(line)}</p>`).join("\n") || `<p>${escapeMarkup(verdictOf(report))}</p>`}
+${limitsOfPass(report)
+  .map(([title, text]) => `<p><b>${title}:</b> ${escapeMarkup(text)}.</p>`)
+  .join("\n")}
 ${tiles(report)}
 <h2>Throughput</h2>
 ${plot(report)}
-<h2>Time without an acknowledged write</h2>
 ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
-${notes.map((note) => `<p>${escapeHtml(note)}</p>`).join("\n")}
+${notes.map((note) => `<p>${escapeMarkup(note)}</p>`).join("\n")}
 ${comparisonTable(report)}
 ${lostTable(report)}
 ${badHistory(report)}
@@ -44,10 +62,17 @@ ${badHistory(report)}
 }
 
 function headlineOf(report: DrillReport): string {
-  const { broken, noVerdict } = report;
-  if (broken.length > 0) return "a promise broke";
+  const { broken, noVerdict, faults, anomalies: [anomaly] = [] } = report;
+  if (broken.length > 0) return `a promise broke${anomaly ? ` (${anomalyName(anomaly.kind)})` : ""}`;
   if (noVerdict !== undefined) return "no verdict";
-  return untriedOf(report).length === 0 ? "every promise held" : "every promise held under the faults that took effect";
+  const scope = skippedOf(report).length === 0 ? "" : " under the faults that took effect";
+  return `every promise held${scope}${faults.some(isFailover) ? "" : ", but no failover took place"}`;
+}
+
+function evidence(report: DrillReport, anomaly: Anomaly): string {
+  const heading = `<h2>Anomaly: ${escapeMarkup(anomalyTitle(anomaly))}</h2><p class="broken">${escapeMarkup(anomaly.sentence)}</p>`;
+  if (anomaly.operations.length === 0) return heading;
+  return `${heading}\n${timeline(anomaly, report.faults)}\n${table(EVIDENCE_HEAD, evidenceRows(report, anomaly))}`;
 }
 
 const STYLE = `
@@ -68,6 +93,7 @@ table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nu
 th, td { text-align: left; padding: .35rem .75rem .35rem 0; border-bottom: 1px solid var(--line); white-space: nowrap; }
 th { color: var(--soft); font-weight: 500; } pre { background: var(--card); padding: 1rem; overflow-x: auto; border-radius: .5rem; }
 svg { width: 100%; min-width: 44rem; height: auto; display: block; background: var(--card); border-radius: .5rem; } svg text { fill: var(--soft); font-size: 11px; }
+.timeline .label { fill: var(--ink); font-size: 13px; paint-order: stroke; stroke: var(--card); stroke-width: 4px; }
 .legend span { margin-right: 1rem; } .legend i { display: inline-block; width: .8em; height: .8em; margin-right: .35em; border-radius: 2px; }
 `;
 
@@ -87,20 +113,26 @@ function tiles(report: DrillReport): string {
       downtime.length === 0 ? "-" : formatMs(Math.max(...downtime.map(({ maxMs }) => maxMs))),
     ],
   ];
-  const cells = facts.map(([name, value]) => `<div><dt>${escapeHtml(name)}</dt><dd>${escapeHtml(value)}</dd></div>`);
+  const cells = facts.map(
+    ([name, value]) => `<div><dt>${escapeMarkup(name)}</dt><dd>${escapeMarkup(value)}</dd></div>`,
+  );
   return `<dl class="tiles">${cells.join("")}</dl>`;
 }
 
+/** With fewer samples, the 99th percentile is just the longest. */
+const MIN_P99_SAMPLES = 100;
+
+/** Only for repeated faults: the table of faults has each single time. */
 function downtimeTable({ downtime }: DrillReport): string {
-  const head = ["Fault", "Times", "Half took no longer than", "99 of 100", "Longest"];
-  return table(
-    head,
-    downtime.map(({ fault, count, p50Ms, p99Ms, maxMs }) => [
+  const rows = downtime
+    .filter(({ count }) => count > 1)
+    .map(({ fault, count, p50Ms, p99Ms, maxMs }) => [
       fault,
       String(count),
-      ...[p50Ms, p99Ms, maxMs].map(formatMs),
-    ]),
-  );
+      ...[p50Ms, count < MIN_P99_SAMPLES ? undefined : p99Ms, maxMs].map(formatMs),
+    ]);
+  const head = ["Fault", "Times", "Median", "99th percentile", "Longest"];
+  return rows.length === 0 ? "" : `<h2>Time without an acknowledged write</h2>${table(head, rows)}`;
 }
 
 function faultTable({ faults }: DrillReport): string {
@@ -109,7 +141,7 @@ function faultTable({ faults }: DrillReport): string {
     `${(fault.atMs / 1000).toFixed(1)} s`,
     fault.fault,
     fault.how,
-    ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
+    ...faultTimes(fault),
   ];
   return table(head, faults.map(cells));
 }
@@ -131,15 +163,11 @@ function lostTable(report: DrillReport): string {
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const row = (texts: readonly string[], tag: string): string =>
-    `<tr>${texts.map((text) => `<${tag}>${escapeHtml(text)}</${tag}>`).join("")}</tr>`;
+    `<tr>${texts.map((text) => `<${tag}>${escapeMarkup(text)}</${tag}>`).join("")}</tr>`;
   return `<div class="scroll"><table>${row(head, "th")}${rows.map((cells) => row(cells, "td")).join("")}</table></div>`;
 }
 
 const badHistory = (report: DrillReport): string =>
   report.badHistory.length === 0
     ? ""
-    : `<h2>The shortest history that nothing explains</h2><pre>${escapeHtml(historyLines(report).join("\n").trim())}</pre>`;
-
-const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-
-const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (character) => ENTITIES[character] as string);
+    : `<h2>The shortest history that nothing explains</h2><pre>${escapeMarkup(historyLines(report).join("\n").trim())}</pre>`;

@@ -25,11 +25,15 @@ export class HistoryRecorder<In, Out> {
   readonly history: Operation<In, Out>[] = [];
   /** The last acknowledged write of each key. */
   readonly lastWrites = new Map<string, Operation<In, Out>>();
+  /** Writes that must have had no effect. */
+  readonly refusedWrites: Operation<In, Out>[] = [];
   readonly counts: OperationCounts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
   /** When writes were acknowledged, in ascending order. With shards, only those of shard 0. */
   readonly writeTimes: number[] = [];
   /** When operations failed, in ascending order. */
   readonly failureTimes: number[] = [];
+  /** When each write of `writeTimes` was sent. */
+  readonly #writeCallTimes: number[] = [];
   readonly #slices: { reads: number; writes: number; failures: number }[] = [];
   readonly #startedAt: number;
   readonly #clock: () => number;
@@ -57,14 +61,24 @@ export class HistoryRecorder<In, Out> {
       this.#count(atMs, isWrite ? "writes" : "reads");
       const operation = { ...sent, returnedAt: atMs, output: outcome.output };
       this.history.push(operation);
-      if (isWrite && !outcome.shard) this.writeTimes.push(atMs);
+      if (isWrite && !outcome.shard) {
+        this.writeTimes.push(atMs);
+        this.#writeCallTimes.push(call.calledAt);
+      }
       if (isWrite) this.lastWrites.set(call.key, operation);
       return;
     }
+    if (outcome.kind === "refused" && isWrite)
+      this.refusedWrites.push({ ...call, returnedAt: Infinity, output: undefined });
     this.counts[outcome.kind]++;
     this.failureTimes.push(atMs);
     this.#slice(atMs).failures++;
     if (outcome.kind === "unknown" && isWrite) this.history.push({ ...sent, returnedAt: Infinity, output: undefined });
+  }
+
+  /** When the first write that was sent at `atMs` or later was acknowledged. An answer on its way shows no recovery. */
+  firstWriteSentAfter(atMs: number): number | undefined {
+    return this.writeTimes[this.#writeCallTimes.findIndex((calledAt) => calledAt >= atMs)];
   }
 
   /** All slices from the one with that number until now, without gaps. */

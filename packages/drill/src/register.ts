@@ -1,5 +1,5 @@
 /** The model for the linearizability check of a key-value store: each key is a read/write/delete register. */
-import type { Model } from "@coracle/sim";
+import type { TypedModel } from "./anomalies/classify.ts";
 import type { DrillPlugin } from "./plugin.ts";
 
 export type RegisterInput =
@@ -10,7 +10,8 @@ export type RegisterInput =
 /** The value read or null, the number of deleted keys, or anything for a write. */
 export type RegisterOutput = string | number | null;
 
-const model: Model<string | null, RegisterInput, RegisterOutput> = {
+const model: TypedModel<string | null, RegisterInput, RegisterOutput> = {
+  dataType: "register",
   initial: null,
   step(state, input, output) {
     if (input.op === "set") return { state: input.value };

@@ -2,7 +2,8 @@
  * The result of a drill (a fault-injection test), which is written as JSON and shown as a page and in the terminal.
  * Times are milliseconds; `atMs` counts from the start of the drill.
  */
-import type { Operation } from "@coracle/sim";
+import { type Anomaly, anomalyName, type Finding, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
+import { isFailover, skippedOf, untriedOf } from "./coverage.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { OperationCounts, TimeSlice } from "./recorder.ts";
@@ -42,7 +43,11 @@ export interface DrillReport {
   readonly skipped: readonly SkippedFault[];
   readonly downtime: readonly DowntimeReport[];
   readonly operations: Readonly<OperationCounts>;
-  /** Keys that have lost an acknowledged write. */
+  /** What went wrong, by name and with its evidence; the most telling first. Older reports lack it. */
+  readonly anomalies?: readonly Anomaly[];
+  /** What the verdict says nothing about: "failover", skipped faults, and classes of failure. Older reports lack it. */
+  readonly untried?: readonly string[];
+  /** Keys of which an acknowledged write is missing at the end. */
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. Older reports lack them. */
   readonly lostWrites?: readonly LostWrite[];
@@ -53,7 +58,7 @@ export interface DrillReport {
    * The shortest non-linearizable prefix of any key's history; empty if there is none. In JSON, `returnedAt` is null
    * for a call that never returned.
    */
-  readonly badHistory: readonly Operation<unknown, unknown>[];
+  readonly badHistory: readonly RecordedOperation[];
   readonly slices: readonly TimeSlice[];
   /** The final check of the members' data. Absent for a system that has none, and in older reports. */
   readonly comparison?: Comparison;
@@ -65,17 +70,43 @@ export interface DrillReport {
   readonly broken: readonly string[];
 }
 
+type DrillFacts = Omit<DrillReport, "broken">;
+
+/** Adds the conclusions to what a drill has seen. `facts` has only the anomalies of the history. */
+export function concludeReport(facts: DrillFacts): DrillReport {
+  const { anomalies = [], comparison, gaveUp, unread } = facts;
+  const named = (kind: Finding["kind"], sentences: readonly string[] = []): Finding[] =>
+    sentences.map((sentence) => ({ kind, sentence, operations: [] }));
+  const others = rankAnomalies([
+    ...named("damaged-data", comparison?.unexplained),
+    ...named("did-not-recover", gaveUp === undefined ? unreadSentences(unread) : [gaveUp]),
+  ]);
+  return {
+    ...facts,
+    anomalies: [...anomalies, ...others],
+    untried: untriedOf(facts),
+    broken: violatedGuarantees(facts),
+  };
+}
+
+const unreadSentences = (unread: readonly string[]): string[] =>
+  unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : [];
+
 /** Checks what must hold in every drill. */
-export function violatedGuarantees(report: Omit<DrillReport, "broken">): string[] {
+export function violatedGuarantees(report: DrillFacts): string[] {
   const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
+  const names = report.anomalies
+    ?.filter(({ kind }) => kind !== "not-linearizable")
+    .map(({ kind }) => anomalyName(kind));
+  const found = names?.length ? ` Found: ${names.join(", ")}.` : "";
   return [
     ...(lost.length > 0
       ? [
           `Acknowledged writes are lost on ${lost.length === 1 ? "the key" : `${lost.length} keys, such as`} ${lost[0]}.`,
         ]
       : []),
-    ...(unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : []),
-    ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.`]),
+    ...unreadSentences(unread),
+    ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.${found}`]),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((violation) => `Under ${fault}: ${violation}`)),
     ...(report.comparison?.unexplained ?? []),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
@@ -90,29 +121,15 @@ export const unreachableMessage = (timeoutMessage: string): string =>
 
 export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
 
-/** Names the kills after which the same member led again, so that their short downtime isn't taken for a failover. */
-export function withoutFailover({ faults }: Pick<DrillReport, "faults">): string[] {
-  const withSameLeader = faults.filter(
-    ({ fault, target, newLeader = target }) => (fault === "kill" || fault === "kill-pod") && newLeader === target,
-  );
-  return [...new Set(withSameLeader.map(({ fault, target }) => `${fault} of ${target}`))].map(
-    (kill) => `After ${kill}, no other member took over: that tested a restart. For a failover, use --fault pause.`,
-  );
-}
-
-/** The faults, and parts of faults, that did not take place. */
-export const untriedOf = ({ skipped, faults }: DrillReport): string[] => [
-  ...new Set([...skipped.map(({ fault }) => fault), ...faults.flatMap(({ untried }) => untried ?? [])]),
-];
-
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {
   const { broken, noVerdict, operations, comparison } = report;
   if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
   const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
-  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked.${compared}`;
-  const untried = untriedOf(report).join(", ");
+  const limit = report.faults.some(isFailover) ? "" : " But no failover took place, so none is shown to be safe.";
+  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked.${compared}${limit}`;
+  const untried = skippedOf(report).join(", ");
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`
     : `Every promise held. ${checked}`;

@@ -1,16 +1,19 @@
 /** Formats a drill's report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
+import { coverageOf, isFailover, withoutFailover } from "./coverage.ts";
+import { evidenceText, sinceFaultText } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
-import { type DrillReport, type LostWrite, skippedText, verdictOf, withoutFailover } from "./report.ts";
+import { type DrillReport, type LostWrite, skippedText, verdictOf } from "./report.ts";
 import { comparisonText } from "./storage/comparison.ts";
 
 export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 export function summaryOf(report: DrillReport): string {
-  const { operations, faults, skipped, downtime } = report;
+  const { operations, faults, skipped, downtime, anomalies = [] } = report;
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
+    ...anomalies.flatMap((anomaly) => [evidenceText(report, anomaly), ""]),
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
@@ -25,18 +28,32 @@ export function summaryOf(report: DrillReport): string {
       ({ fault, count, p50Ms, p99Ms, maxMs }) =>
         `Downtime       ${fault} x${count}: p50 ${formatMs(p50Ms)}, p99 ${formatMs(p99Ms)}, longest ${formatMs(maxMs)}`,
     ),
+    ...limitsOfPass(report).map(([title, text]) => `${title.padEnd(14)} ${text}`),
     ...lostLines(report),
-    ...historyLines(report),
+    ...(isExplained(report) ? [] : historyLines(report)),
     "",
     verdictOf(report),
   ].join("\n");
 }
 
-const row = (fault: FaultReport): string[] => [
-  fault.fault,
-  fault.target,
-  ...[fault.detectedMs, fault.electedMs, fault.firstWriteMs, fault.downtimeMs, fault.recoveredMs].map(formatMs),
-];
+export const limitsOfPass = (report: DrillReport): ReturnType<typeof coverageOf> =>
+  report.broken.length === 0 && report.noVerdict === undefined ? coverageOf(report) : [];
+
+/** Whether a named anomaly makes the raw history needless. */
+const isExplained = ({ anomalies = [] }: DrillReport): boolean =>
+  anomalies.some(({ kind, operations }) => kind !== "not-linearizable" && operations.length > 0);
+
+/** The time of an election is shown only for a failover. */
+export const faultTimes = (fault: FaultReport): string[] =>
+  [
+    fault.detectedMs,
+    isFailover(fault) ? fault.electedMs : undefined,
+    fault.firstWriteMs,
+    fault.downtimeMs,
+    fault.recoveredMs,
+  ].map(formatMs);
+
+const row = (fault: FaultReport): string[] => [fault.fault, fault.target, ...faultTimes(fault)];
 
 function heavyLines({ requests, downtimeMs, peakMemoryBytes = {} }: FaultReport): string[] {
   if (!requests) return [];
@@ -62,13 +79,8 @@ export function linearizableText({ gaveUp, noVerdict, isLinearizable }: DrillRep
 
 export const LOST_HEAD = ["Key", "Lost write", "Acknowledged", "Read afterwards"];
 
-/** The cells of a lost write. Its time counts from the last fault before it, or up to the first one. */
-export function lostCells({ faults }: DrillReport, { key, input, acknowledgedAtMs, found }: LostWrite): string[] {
-  const fault = faults.findLast(({ atMs }) => atMs <= acknowledgedAtMs) ?? faults[0];
-  const sinceMs = acknowledgedAtMs - (fault?.atMs ?? 0);
-  const event = fault ? `${fault.fault} of ${fault.target}` : "the start";
-  const when = `${(Math.abs(sinceMs) / 1000).toFixed(2)} s ${sinceMs < 0 ? "before" : "after"} ${event}`;
-  return [key, JSON.stringify(input), when, JSON.stringify(found)];
+export function lostCells(report: DrillReport, { key, input, acknowledgedAtMs, found }: LostWrite): string[] {
+  return [key, JSON.stringify(input), sinceFaultText(report, acknowledgedAtMs), JSON.stringify(found)];
 }
 
 /** The number of lost writes shown from the start of the list, and again from its end. */
@@ -91,9 +103,9 @@ export function historyLines({ badHistory }: Pick<DrillReport, "badHistory">): s
   const lines = badHistory
     .toSorted((a, b) => a.calledAt - b.calledAt)
     .slice(-MAX_HISTORY_LINES)
-    .map(({ client, input, output, calledAt, returnedAt }) => {
+    .map(({ client, member, input, output, calledAt, returnedAt }) => {
       const span = `${calledAt.toFixed(1)}..${Number.isFinite(returnedAt) ? returnedAt.toFixed(1) : "never"}`;
-      return `  ${span.padEnd(24)} ${client.padEnd(7)} ${JSON.stringify(input)} -> ${JSON.stringify(output) ?? "-"}`;
+      return `  ${span.padEnd(24)} ${client.padEnd(7)} ${JSON.stringify(input)} -> ${JSON.stringify(output) ?? "-"}${member ? ` from ${member}` : ""}`;
     });
   const earlier =
     badHistory.length > lines.length ? [`  (${badHistory.length - lines.length} earlier operations)`] : [];

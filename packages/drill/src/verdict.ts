@@ -3,12 +3,17 @@
  * acknowledged. Pure functions.
  */
 import { checkLinearizable, type Model, type Operation, operationsByKey } from "@coracle/sim";
-import { READER } from "./load.ts";
+import { type Anomaly, type Diagnosis, type Loss, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
+import { type Classifier, classifierOf } from "./anomalies/classify.ts";
+import { lostWrite, notLinearizable } from "./anomalies/findings.ts";
+import { isFinal } from "./anomalies/order.ts";
 import type { DrillPlugin } from "./plugin.ts";
 import type { LostWrite } from "./report.ts";
 
 export interface HistoryVerdict<In = unknown, Out = unknown> {
-  /** Keys that have lost an acknowledged write: no order of the operations explains their final value. */
+  /** The most telling first. Empty if and only if the history is linearizable. */
+  readonly anomalies: readonly Anomaly[];
+  /** Keys of which an acknowledged write is missing at the end. */
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. */
   readonly lostWrites: readonly LostWrite[];
@@ -19,25 +24,48 @@ export interface HistoryVerdict<In = unknown, Out = unknown> {
 
 type HistoryRules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
 
-/** `lastWrites` has the last acknowledged write of each key. */
+/**
+ * The linearizability check alone decides whether a key is broken; anomalies only explain why. `lastWrites` has the last
+ * acknowledged write of each key, and `refused` the writes that must have had no effect.
+ */
 export function checkHistory<State, In, Out>(
-  history: readonly Operation<In, Out>[],
+  history: readonly RecordedOperation<In, Out>[],
   rules: HistoryRules<State, In, Out>,
   lastWrites: ReadonlyMap<string, Operation<In, Out>>,
+  refused: readonly RecordedOperation<In, Out>[] = [],
 ): HistoryVerdict<In, Out> {
-  const lostWrites: LostWrite[] = [];
+  const diagnoses: Diagnosis[] = [];
   let badHistory: readonly Operation<In, Out>[] = [];
+  let classifier: Classifier | undefined;
   for (const [key, all] of operationsByKey(history)) {
     const operations = rules.simplify?.(all) ?? all;
     const verdict = checkLinearizable(operations, rules.model);
     if (verdict.isLinearizable) continue;
     if (badHistory.length === 0 || verdict.operations.length < badHistory.length) badHistory = verdict.operations;
-    for (const { write, found } of rules.lostWrites?.(all) ?? lostAtEnd(operations, rules.model, lastWrites.get(key)))
-      lostWrites.push({ key, input: write.input, acknowledgedAtMs: write.returnedAt, found: found ?? null });
+    classifier ??= classifierOf(rules.model, history, refused);
+    const { findings, losses } = rules.lostWrites
+      ? diagnosisOf(rules.lostWrites(all), all)
+      : (classifier.diagnose(key, all) ?? diagnosisOf(lostAtEnd(operations, rules.model, lastWrites.get(key)), all));
+    diagnoses.push({ findings: findings.length > 0 ? findings : [notLinearizable(verdict.operations)], losses });
   }
-  lostWrites.sort((a, b) => a.acknowledgedAtMs - b.acknowledgedAtMs);
+  const losses = diagnoses.flatMap((each) => each.losses);
+  const findings = [...diagnoses.flatMap((each) => each.findings), ...(classifier?.acrossKeys(losses) ?? [])];
+  const lostWrites = losses.map(lostWriteOf).sort((a, b) => a.acknowledgedAtMs - b.acknowledgedAtMs);
   const lost = [...new Set(lostWrites.map(({ key }) => key))];
-  return { lost, lostWrites, isLinearizable: badHistory.length === 0, badHistory };
+  return { anomalies: rankAnomalies(findings), lost, lostWrites, isLinearizable: badHistory.length === 0, badHistory };
+}
+
+const lostWriteOf = ({ write: { key, input, returnedAt }, found = null }: Loss): LostWrite => ({
+  key,
+  input,
+  acknowledgedAtMs: returnedAt,
+  found,
+});
+
+/** For a plug-in's own model, of which only the losses are known. */
+function diagnosisOf(losses: readonly Loss[], operations: readonly RecordedOperation[]): Diagnosis {
+  const final = operations.find(isFinal);
+  return { findings: losses.map((loss) => lostWrite(loss, final)), losses };
 }
 
 /** Reports `write` as lost if only the final read breaks linearizability. An earlier break may be a stale read. */
@@ -46,7 +74,7 @@ function lostAtEnd<State, In, Out>(
   model: Model<State, In, Out>,
   write: Operation<In, Out> | undefined,
 ) {
-  const last = operations.find(({ client }) => client === READER);
+  const last = operations.find(isFinal);
   const before = operations.filter((operation) => operation !== last);
   return write && last && checkLinearizable(before, model).isLinearizable ? [{ write, found: last.output }] : [];
 }

@@ -135,7 +135,8 @@ describe("a history with a thousand failed writes", () => {
 
   it("is valid for a counter if it rises by at most that many, and never decreases", () => {
     const history = [op({ op: "add" }, 6, 0), op({ op: "add" }, 7, 2), ...failed(() => ({ op: "add" }))];
-    const verdictFor = (last: number) => checkHistory([...history, op({ op: "get" }, last, 5000)], counter, new Map());
+    const verdictFor = (last: number) =>
+      checkHistory([...history, op({ op: "get" }, last, 5000, READER)], counter, new Map());
     expect([7, 500, 1007, 1008].map((last) => verdictFor(last).isLinearizable)).toEqual([true, true, true, false]);
     expect(verdictFor(1008).lostWrites).toEqual([]);
     expect(verdictFor(6).lostWrites).toMatchObject([{ acknowledgedAtMs: 3, found: 6 }]);

@@ -38,7 +38,13 @@ describe("the verdict", () => {
       write("b", "1", 0, Number.POSITIVE_INFINITY),
       last("b", undefined),
     ];
-    expect(verdictOf(history)).toEqual({ lost: [], lostWrites: [], isLinearizable: true, badHistory: [] });
+    expect(verdictOf(history)).toEqual({
+      anomalies: [],
+      lost: [],
+      lostWrites: [],
+      isLinearizable: true,
+      badHistory: [],
+    });
   });
 
   it("counts a key as lost if its acknowledged write is missing at the end", () => {

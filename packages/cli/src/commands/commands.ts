@@ -124,6 +124,7 @@ export const commands: readonly CommandDefinition[] = [
         flags: "--out <folder>",
         description: "where the report goes, as JSON and as a page (default $CORACLE_HOME/drills)",
       },
+      { flags: "--junit <file>", description: "also write the result as JUnit XML, even if the drill fails to run" },
     ],
     examples: [
       "coracle drill kvstore",

@@ -26,6 +26,7 @@ import { recordFile } from "../dashboard/record-file.ts";
 import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, refOf, type SystemDeployment } from "../deployment.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
+import { withJunit } from "../drill-junit.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
@@ -53,7 +54,10 @@ const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
  * guarantee was violated, or to 3 if the drill was inconclusive.
  */
-export async function drill(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+export const drill = (call: CommandContext, [name = ""]: readonly string[]): Promise<void> =>
+  withJunit(call.options.junit as string | undefined, name, () => drillSystem(call, name));
+
+async function drillSystem(call: CommandContext, name: string): Promise<DrillReport | ScenarioReport> {
   const { home, context, options, output } = call;
   const system = await findSystem(name);
   const plugin = await drillPluginOf(system);
@@ -107,6 +111,7 @@ export async function drill(call: CommandContext, [name = ""]: readonly string[]
     );
     output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
     if (broken.length > 0 || hasNoVerdict) process.exitCode = hasNoVerdict ? NO_VERDICT : 1;
+    return done.report;
   } catch (error) {
     record.end(undefined, (error as Error).message);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });

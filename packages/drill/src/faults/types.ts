@@ -78,6 +78,8 @@ export interface FaultReport {
   readonly detectedMs: number | undefined;
   readonly electedMs: number | undefined;
   readonly firstWriteMs: number | undefined;
+  /** The member that led before the fault. Default: `target`. */
+  readonly formerLeader?: string;
   readonly newLeader: string | undefined;
   /** The longest time without an acknowledged write around the fault. */
   readonly downtimeMs: number;

@@ -5,6 +5,7 @@
  * taken effect. An outage makes thousands of them, and the checker would try each subset. So `simplify` rewrites the
  * history into an equivalent one that needs no such search.
  */
+import type { TypedModel } from "../anomalies/classify.ts";
 import type { DrillPlugin, OperationKind } from "../plugin.ts";
 import { type RegisterInput, type RegisterOutput, registers } from "../register.ts";
 
@@ -12,7 +13,7 @@ export type ServiceInput = RegisterInput | { readonly op: "add" };
 
 export type ServiceModel = Pick<
   DrillPlugin<unknown, ServiceInput, RegisterOutput>,
-  "model" | "operations" | "readBack" | "simplify" | "lostWrites"
+  "model" | "operations" | "readBack" | "simplify"
 >;
 
 const { delete: _, ...operations } = registers.operations;
@@ -41,42 +42,27 @@ const counterOperation = (op: "get" | "add"): OperationKind<ServiceInput> => ({
   plan: () => ({ key: "counter", input: { op } }),
 });
 
+const counterModel: TypedModel<CounterState, ServiceInput, RegisterOutput> = {
+  dataType: "counter",
+  initial: { value: undefined, unknown: 0 },
+  step({ value, unknown }, { op }, output) {
+    if (typeof output !== "number") return { state: { value, unknown: unknown + Number(op === "add") } };
+    const appliedUnknown = value === undefined ? 0 : output - value - Number(op === "add");
+    return appliedUnknown >= 0 && appliedUnknown <= unknown
+      ? { state: { value: output, unknown: unknown - appliedUnknown } }
+      : undefined;
+  },
+  print: ({ value, unknown }) => `${value}+${unknown}`,
+};
+
 export const counter: ServiceModel = {
   readBack: { op: "get" },
   operations: { read: counterOperation("get"), write: counterOperation("add") },
-  model: {
-    initial: { value: undefined, unknown: 0 },
-    step({ value, unknown }: CounterState, { op }, output) {
-      if (typeof output !== "number") return { state: { value, unknown: unknown + Number(op === "add") } };
-      const appliedUnknown = value === undefined ? 0 : output - value - Number(op === "add");
-      return appliedUnknown >= 0 && appliedUnknown <= unknown
-        ? { state: { value: output, unknown: unknown - appliedUnknown } }
-        : undefined;
-    },
-    print: ({ value, unknown }: CounterState) => `${value}+${unknown}`,
-  },
+  model: counterModel,
   // A failed increment may apply at any time after its call, which `unknown` models. So treat it as returning at once:
   // the checker then has only one order to try.
   simplify: (history) =>
     history.map((operation) =>
       operation.returnedAt < Infinity ? operation : { ...operation, returnedAt: operation.calledAt },
     ),
-  // An increment is lost if a later operation found the counter below that increment's result. This sweeps backwards in
-  // time, and keeps the lowest value found by any operation that began after the increment returned.
-  lostWrites(history) {
-    const answered = history.filter(({ output }) => typeof output === "number");
-    const byCall = answered.toSorted((a, b) => a.calledAt - b.calledAt);
-    let lowestLaterValue = Infinity;
-    const lost = answered
-      .filter(({ input }) => input.op === "add")
-      .sort((a, b) => b.returnedAt - a.returnedAt)
-      .flatMap((write) => {
-        for (let next = byCall.at(-1); next && next.calledAt > write.returnedAt; next = byCall.at(-1)) {
-          lowestLaterValue = Math.min(lowestLaterValue, Number(next.output) - Number(next.input.op === "add"));
-          byCall.pop();
-        }
-        return lowestLaterValue < Number(write.output) ? [{ write, found: lowestLaterValue }] : [];
-      });
-    return lost.reverse();
-  },
 };

@@ -1,0 +1,53 @@
+/** Names the anomalies of the keys that are not linearizable, if their model is a register or a counter. */
+import { type Model, operationsByKey } from "@coracle/sim";
+import type { Diagnosis, Finding, Loss, RecordedOperation } from "./anomaly.ts";
+import { type CounterOperation, diagnoseCounter } from "./counter.ts";
+import { byMember, firstAfter, isAnswered, isFinal, precedes } from "./order.ts";
+import { diagnoseRegister, type RegisterOperation } from "./register.ts";
+import { findSplitBrain } from "./split-brain.ts";
+
+/** A model that says which data type's inputs and outputs it has. */
+export interface TypedModel<State, In, Out> extends Model<State, In, Out> {
+  readonly dataType?: "register" | "counter";
+}
+
+export interface Classifier {
+  /** Takes one key's operations. Returns undefined if their meaning is not known. */
+  diagnose(key: string, operations: readonly RecordedOperation[]): Diagnosis | undefined;
+  /** What only the losses of all keys together show. */
+  acrossKeys(losses: readonly Loss[]): Finding[];
+}
+
+export function classifierOf(
+  { dataType }: TypedModel<unknown, unknown, unknown>,
+  history: readonly RecordedOperation[],
+  refused: readonly RecordedOperation[],
+): Classifier {
+  if (dataType === "register")
+    return registerClassifier(history as RegisterOperation[], refused as RegisterOperation[]);
+  return {
+    diagnose: (_, operations) => dataType && diagnoseCounter(operations as CounterOperation[]),
+    acrossKeys: () => [],
+  };
+}
+
+function registerClassifier(history: readonly RegisterOperation[], refused: readonly RegisterOperation[]): Classifier {
+  const writes = history.filter((each) => each.input.op !== "get" && isAnswered(each));
+  const [writesOf, refusedOf] = [byMember(writes), operationsByKey(refused)];
+  const hasWrittenBetween = (earlier: RecordedOperation, read: RecordedOperation): boolean => {
+    const write = firstAfter(writesOf.get(read.member) ?? [], earlier);
+    return write !== undefined && precedes(write, read);
+  };
+  return {
+    diagnose: (key, operations) =>
+      diagnoseRegister(operations as RegisterOperation[], { refused: refusedOf.get(key) ?? [], hasWrittenBetween }),
+    acrossKeys(losses) {
+      const finals = new Map(history.filter(isFinal).map(({ key, output }) => [key, output]));
+      const kept = writes.filter(({ key, input }) => input.op === "set" && input.value === finals.get(key));
+      return findSplitBrain<RecordedOperation>(
+        { forked: losses.map(({ write }) => write), main: kept },
+        (first, other) => `two of ${first.member} were lost, and one of ${other.member} between them was kept`,
+      );
+    },
+  };
+}

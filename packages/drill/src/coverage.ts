@@ -1,0 +1,64 @@
+/** What a drill has tested and what it has not, so that a pass is not taken for more than it shows. */
+import type { FaultName } from "./faults/faults.ts";
+import type { FaultReport } from "./faults/types.ts";
+
+interface FaultsRun {
+  readonly faults: readonly FaultReport[];
+  readonly skipped: readonly { readonly fault: FaultName }[];
+}
+
+/** The classes of failure that a stateful service meets, each with the faults that test it. */
+const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
+  crashes: ["kill", "kill-pod", "outage", "power-loss", "power-loss-one"],
+  "process pauses": ["pause"],
+  "network partitions": ["partition", "minority", "one-way"],
+  "loss of unsynced writes": ["power-loss", "power-loss-one"],
+  "clock jumps": ["clock-forward", "clock-back"],
+  "loss of a disk": ["wipe"],
+  "disk corruption": ["bit-flip", "lost-tail"],
+};
+
+/** The faults that end the leader's process. It may be back before another member takes over. */
+const RESTARTS: readonly FaultName[] = ["kill", "kill-pod", "delete"];
+
+/** Whether another member led after the fault. A new term of the same member is no failover. */
+export const isFailover = ({ target, formerLeader = target, newLeader = formerLeader }: FaultReport): boolean =>
+  newLeader !== formerLeader;
+
+/** The faults, and parts of faults, that were asked for and did not take place. */
+export const skippedOf = ({ skipped, faults }: FaultsRun): string[] => [
+  ...new Set([...skipped.map(({ fault }) => fault), ...faults.flatMap(({ untried }) => untried ?? [])]),
+];
+
+const untestedClasses = ({ faults }: FaultsRun): string[] =>
+  Object.entries(FAILURE_CLASSES)
+    .filter(([, names]) => !faults.some(({ fault }) => names.includes(fault)))
+    .map(([name]) => name);
+
+/** Everything that the verdict says nothing about. */
+export const untriedOf = (run: FaultsRun): string[] => [
+  ...(run.faults.some(isFailover) ? [] : ["failover"]),
+  ...skippedOf(run),
+  ...untestedClasses(run),
+];
+
+/** Names the faults after which the same member led again, so that their downtime isn't taken for a failover's. */
+export function withoutFailover({ faults }: FaultsRun): string[] {
+  const restarts = faults.filter((each) => RESTARTS.includes(each.fault) && !isFailover(each));
+  const advice = faults.some(isFailover) ? "" : " For a failover, use --fault pause, with two replicas or more.";
+  return [...new Set(restarts.map(({ fault, target }) => `${fault} of ${target}`))].map(
+    (restart) => `After ${restart}, no other member took over: that tested a restart.${advice}`,
+  );
+}
+
+/** The limits of a pass, each as a title and a phrase. */
+export function coverageOf(run: FaultsRun): (readonly [string, string])[] {
+  const names = [...new Set(run.faults.map(({ fault }) => fault))].join(", ") || "no fault";
+  const count = run.faults.filter(isFailover).length;
+  const failovers = count > 1 ? `${count} failovers` : `${count || "no"} failover`;
+  const untested = untestedClasses(run).join(", ");
+  return [
+    ["Shown", `no lost write and no stale read under ${names}, with ${failovers}`],
+    ...(untested ? [["Not tested", untested] as const] : []),
+  ];
+}
