@@ -17,7 +17,7 @@ import { restart, scale } from "./drill/rollouts.ts";
 import { scenario } from "./drill/scenario.ts";
 
 export const drill: ScenarioPlugin = {
-  usual: ["kill", "partition", "outage", "wipe"],
+  usual: ["kill", "partition", "outage", "power-loss", "wipe"],
   scenarios: {
     ...podScenarios("one node's", (summary, fault) => scenario(summary, onOneNode(fault))),
     partition: scenario("half of the nodes cut off from the others, then healed", partition),

@@ -7,8 +7,8 @@ import { KvStoreError } from "./errors.ts";
 
 const TIMEOUT_MS = 1000;
 
-export async function targetOf(access: Access, { host, port }: Member): Promise<Target> {
-  return { host, port, timeoutMs: TIMEOUT_MS, ...(await credentialsFrom((name, key) => access.secret(name, key))) };
+export async function targetOf(access: Access, { host, port }: Member, timeoutMs = TIMEOUT_MS): Promise<Target> {
+  return { host, port, timeoutMs, ...(await credentialsFrom((name, key) => access.secret(name, key))) };
 }
 
 export async function statusOf(access: Access, member: Member): Promise<LogStatus & { readonly pid: number }> {
@@ -17,15 +17,20 @@ export async function statusOf(access: Access, member: Member): Promise<LogStatu
 }
 
 /**
- * Connects to the member if it is the primary, since a replica may serve stale reads. A primary closes its connections
- * when it is deposed.
+ * Rejects with MOVED at a replica, which may serve stale reads. Once for a connection is enough, since a primary closes
+ * them when it is deposed.
  */
-export async function openPrimary(access: Access, member: Member, timeoutMs = TIMEOUT_MS): Promise<Client> {
-  const client = await Client.open({ ...(await targetOf(access, member)), timeoutMs });
+export async function requirePrimary(client: Client): Promise<void> {
+  const { role, primary }: LogStatus = JSON.parse(formatReply(await client.call("STATUS")));
+  if (role !== "primary") throw new KvStoreError("connection", `MOVED 0 ${primary ?? ""}`);
+}
+
+/** Connects to the member if it is the primary. */
+export async function openPrimary(access: Access, member: Member, timeoutMs?: number): Promise<Client> {
+  const client = await Client.open(await targetOf(access, member, timeoutMs));
   try {
-    const { role, primary }: LogStatus = JSON.parse(formatReply(await client.call("STATUS")));
-    if (role === "primary") return client;
-    throw new KvStoreError("connection", `MOVED 0 ${primary ?? ""}`);
+    await requirePrimary(client);
+    return client;
   } catch (error) {
     await client[Symbol.asyncDispose]();
     throw error;

@@ -13,7 +13,7 @@ import {
   unreachable,
 } from "@coracle/drill";
 import { callOnce, followRedirects, formatReply } from "./client/client.ts";
-import { RoutingClient } from "./drill-client.ts";
+import { MemberClient, RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";
 import { shards } from "./drill-shards.ts";
@@ -31,11 +31,12 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   leader: "kvstore-leader",
   ...registers,
   shards,
-  connect,
+  connect: (access) => registersAt(new RoutingClient(access)),
+  connectTo: (access, member) => registersAt(new MemberClient(access, member)),
   processId: async (access, member) => (await statusOf(access, member)).pid,
   heavy: (access, leader, prefix) =>
     heavyWork(leader.shard === undefined ? prefix : prefix + SLOT_0_TAG, async (work) =>
-      followRedirects({ ...(await targetOf(access, leader)), timeoutMs: HEAVY_MS }, work),
+      followRedirects(await targetOf(access, leader, HEAVY_MS), work),
     ),
   async unsettled(access, members) {
     const found = access.members();
@@ -71,8 +72,7 @@ async function unsettledIn(access: Access, group: readonly Member[]): Promise<st
     : undefined;
 }
 
-function connect(access: Access): DrillClient<RegisterInput, RegisterOutput> {
-  const client = new RoutingClient(access);
+function registersAt(client: MemberClient | RoutingClient): DrillClient<RegisterInput, RegisterOutput> {
   return {
     async perform(key, input) {
       const outcome = await client.send(wordsOf(key, input));

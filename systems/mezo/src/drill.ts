@@ -19,7 +19,7 @@ import { PORTS } from "./drill/validators.ts";
 const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<DrillMonitor> = {
-  usual: ["kill", "halves", "outage", "wipe"],
+  usual: ["kill", "halves", "outage", "power-loss", "wipe"],
   ports: PORTS,
   scenarios: {
     ...podScenarios("one validator's", (summary, fault) => scenario(summary, onOneValidator(fault))),

@@ -31,7 +31,7 @@ import { scenario } from "./drill/scenario.ts";
 const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<Observation> = {
-  usual: ["kill", "delete", "outage", "wipe"],
+  usual: ["kill", "delete", "partition", "outage", "power-loss", "wipe"],
   ports: PORTS,
   scenarios: {
     ...podScenarios("the leader's", (summary, fault) => scenario(summary, endLeader(fault)), { isLeader: true }),

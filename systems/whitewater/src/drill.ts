@@ -55,6 +55,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   leader: newestLeader,
   ...registers,
   connect: (access) => new RoamingClient(access),
+  connectTo: memberClient,
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
   heavy: (access, leader, prefix) =>
@@ -166,18 +167,40 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
     const members = this.#access.members();
     const member = members[this.#memberIndex % members.length];
     if (!member) return { kind: "refused", reason: "No member has an address." };
-    try {
-      return { kind: "done", output: await perform(this.#access, member, key, input) };
-    } catch (error) {
-      if (input.op === "get" && systemCode(error) === "not-found") return { kind: "done", output: null };
-      this.#memberIndex++;
-      const hadNoEffect = DEFINITE_FAILURES.has(systemCode(error) ?? "");
-      return { kind: hadNoEffect ? "refused" : "unknown", reason: messageOf(error) };
-    }
+    const outcome = await outcomeAt(this.#access, member, key, input);
+    if (outcome.kind !== "done") this.#memberIndex++;
+    return outcome;
   }
 
   close(): void {
     // Nothing to close: each request has its own connection.
+  }
+}
+
+/** Every member promises linearizable answers, also a follower and one that is cut off. */
+function memberClient(access: Access, name: string): DrillClient<RegisterInput, RegisterOutput> {
+  return {
+    async perform(key, input) {
+      const member = access.members().find((each) => each.name === name);
+      return member ? outcomeAt(access, member, key, input) : { kind: "refused", reason: `${name} has no address.` };
+    },
+    close: () => undefined,
+  };
+}
+
+async function outcomeAt(
+  access: Access,
+  at: Member,
+  key: string,
+  input: RegisterInput,
+): Promise<Outcome<RegisterOutput>> {
+  const member = at.name;
+  try {
+    return { kind: "done", output: await perform(access, at, key, input), member };
+  } catch (error) {
+    if (input.op === "get" && systemCode(error) === "not-found") return { kind: "done", output: null, member };
+    const hadNoEffect = DEFINITE_FAILURES.has(systemCode(error) ?? "");
+    return { kind: hadNoEffect ? "refused" : "unknown", reason: messageOf(error), member };
   }
 }
 

@@ -32,7 +32,7 @@ it.runIf(program("openssl") !== undefined)(
     const perform = (input) => client.perform("a", input);
     await expect
       .poll(() => perform({ op: "set", value: "1" }), { timeout: 30_000 })
-      .toEqual({ kind: "done", output: "OK" });
+      .toEqual({ kind: "done", output: "OK", member: "w-0" });
 
     const etcd = new RawClient(Number(group.members[0]?.etcdAddress.split(":")[1]), readFileSync(join(dir, "ca.crt")));
     await etcd.answer("Auth/UserAdd", { name: "root", password: "all" });
@@ -40,11 +40,13 @@ it.runIf(program("openssl") !== undefined)(
     await etcd.answer("Auth/AuthEnable", {});
     etcd.close();
     // On a busy machine, an answer may take longer than the drill waits.
-    await expect.poll(() => perform({ op: "get" })).toEqual({ kind: "done", output: "1" });
+    await expect.poll(() => perform({ op: "get" })).toEqual({ kind: "done", output: "1", member: "w-0" });
     await expect.poll(() => drill.unsettled(access, 1)).toBeUndefined();
     await group.members[0]?.kill("SIGKILL");
     await member();
-    await expect.poll(() => perform({ op: "get" }), { timeout: 30_000 }).toEqual({ kind: "done", output: "1" });
+    await expect
+      .poll(() => perform({ op: "get" }), { timeout: 30_000 })
+      .toEqual({ kind: "done", output: "1", member: "w-0" });
   },
   90_000,
 );
@@ -59,10 +61,22 @@ it("the drill's client uses plaintext if the pods' probes do, even if the Secret
           secret: async (_: string, key: string) => (key === "ca.crt" ? "" : undefined),
         })
         .perform("a", { op: "get" });
-    expect(await outcomeOf(false)).toEqual({ kind: "done", output: "1" });
+    expect(await outcomeOf(false)).toEqual({ kind: "done", output: "1", member: "w-0" });
     for (const servesTls of [true, undefined]) expect((await outcomeOf(servesTls)).kind).not.toBe("done");
   } finally {
     close();
+  }
+});
+
+it("a client that stays with a member asks no other when that one is down", async ({ onTestFinished }) => {
+  const [down, up] = [await plainServer(), await plainServer()];
+  down.close();
+  onTestFinished(() => void up.close());
+  const members = [down, up].map(({ port }, n) => ({ name: `w-${n}`, host: "127.0.0.1", port }));
+  const access = { members: () => members, secret: async () => undefined };
+  for (const [member, kind] of Object.entries({ "w-0": "refused", "w-1": "done" })) {
+    const client = drill.connectTo(access, member);
+    for (const key of ["a", "b"]) expect(await client.perform(key, { op: "get" })).toMatchObject({ kind, member });
   }
 });
 

@@ -9,8 +9,8 @@ const dryRun = { flags: "--dry-run", description: "show what would be deleted an
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
 bit-flip, lost-tail, old-volume, power-loss, power-loss-one`;
-const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, wipe; mezo: kill, halves, outage, wipe; \
-mojave: kill, delete, outage, wipe. A wipe deletes one member's data, and is no default with --context`;
+const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
+mojave: kill, delete, partition, outage, power-loss, wipe. A wipe deletes one member's data, and is no default with --context`;
 
 export const commands: readonly CommandDefinition[] = [
   upCommand,

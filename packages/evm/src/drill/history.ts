@@ -27,6 +27,8 @@ export class ChainHistory {
   readonly #blocks = new Map<number, SeenBlock>();
   /** Contradictions between blocks, each described in a sentence. */
   readonly problems: string[] = [];
+  /** By peer: the height of its newest block that was compared with the record. */
+  readonly #compared = new Map<string, number>();
   #first = 0;
   #head = 0;
 
@@ -55,6 +57,7 @@ export class ChainHistory {
       (a, b) => (b.height > a.height ? b : a),
       { height: 0 },
     );
+    await Promise.all(heights.map(({ peer, height }) => this.#compareHead(peer, height)));
     const added: SeenBlock[] = [];
     for (let height = this.#head === 0 ? best.height : this.#head + 1; height <= best.height; height = this.#head + 1) {
       const block = await best.peer?.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
@@ -63,6 +66,17 @@ export class ChainHistory {
       if (this.#head === 0 || height === this.#head + 1) added.push(this.#record(height, block));
     }
     return added;
+  }
+
+  /** A member that is cut off may show a block of its own, and replace it before `differences` asks. */
+  async #compareHead(peer: ChainPeer, height: number): Promise<void> {
+    const seen = this.at(height)?.hash;
+    if (seen === undefined || height === 0 || this.#compared.get(peer.name) === height) return;
+    const block = await peer.ask<RpcBlock>("eth_getBlockByNumber", quantity(height), false);
+    if (!block) return;
+    this.#compared.set(peer.name, height);
+    if (block.hash !== seen)
+      this.problems.push(`${peer.name} showed ${block.hash} as block ${height}, which was ${seen}`);
   }
 
   #record(height: number, { hash, parentHash, transactions, extraData }: RpcBlock): SeenBlock {

@@ -46,6 +46,15 @@ describe("the chain history", () => {
     expect(await history.differences([ahead], history.firstHeight, history.height)).toEqual([]);
   });
 
+  it("names a peer that shows another block for a while, once", async () => {
+    const [leader, deposed] = [fakePeer("leader", ["1", "2"].map(hash)), fakePeer("deposed", ["1", "9"].map(hash))];
+    const history = new ChainHistory();
+    for (const peer of [leader, deposed, leader, deposed]) await history.advance([peer]);
+    deposed.hashes = leader.hashes;
+    expect(await history.differences([leader, deposed], 1, 1)).toEqual([]);
+    expect(history.problems).toEqual([`deposed showed ${hash("9")} as block 1, which was ${hash("2")}`]);
+  });
+
   it("names peers whose blocks differ from the recorded ones", async () => {
     const [one, other] = [
       ["1", "2", "3"],
