@@ -5,12 +5,22 @@ import { join, relative } from "node:path";
 import { finished } from "node:stream/promises";
 import { watchValidators } from "@coracle/bft";
 import { Random } from "@coracle/sim";
-import { copyVolume, damageFile, damageSeeds, dataFiles, eventually, FILE_DAMAGES, tempDir } from "@coracle/testing";
+import {
+  copyVolume,
+  damageFile,
+  damageSeeds,
+  dataFiles,
+  eventually,
+  FILE_DAMAGES,
+  freePorts,
+  tempDir,
+} from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { consensusStartOf, nextRevision } from "../../src/genesis/consensus-start.ts";
 import { restoreCopy, writeCopy } from "../../src/node/copies.ts";
+import { runMezod } from "../cli/run.ts";
 import { CHAIN_ID } from "../genesis/fixtures.ts";
-import { startTestnet } from "./processes.ts";
+import { startTestnet, Validator } from "./processes.ts";
 
 const dir = tempDir(beforeAll, afterAll);
 const isIntact = ({ problem, lastCheck }) => !problem && lastCheck !== undefined && !lastCheck.failure;
@@ -145,6 +155,40 @@ describe("one of four validators", { timeout: 180_000 }, () => {
     expect(othersAfter).toEqual(othersBefore);
     const outcome = problem ? "stopped for its sign state" : after > before ? "repaired" : "needed no repair";
     tally[kind] = { ...tally[kind], [outcome]: (tally[kind]?.[outcome] ?? 0) + 1 };
+  });
+
+  // "Between machines without Kubernetes" of operating-mezo.md. It comes last, because the peers keep the old address.
+  it("migrates to another folder and address, and signs there without double signing", async () => {
+    const [peer, , , old] = net.validators;
+    const moved = new Validator(dir, "moved", await freePorts(3));
+    showLogOnFailure(moved);
+    await old.kill("SIGTERM");
+    copyVolume(old.home.dir, moved.home.dir);
+    moved.env = old.env;
+    rmSync(old.home.validatorKey);
+    await runMezod(["toml", "check", "--home", moved.home.dir]);
+    net.validators[3] = moved;
+    moved.start();
+    await moved.untilSigning();
+
+    old.log = "";
+    old.start();
+    onTestFinished(() => old.kill());
+    await eventually(
+      () => old.log,
+      (log) => log.includes("priv_validator_key.json"),
+    );
+    await old.kill();
+    expect(old.log).not.toContain("block committed");
+    expect(existsSync(old.home.validatorKey)).toBe(false);
+    rmSync(old.home.dir, { recursive: true });
+
+    // While a peer restarts with the new address, no block is made without the moved validator's vote.
+    await peer.kill("SIGTERM");
+    await net.pay(moved);
+    const peers = peer.env.MEZOD_P2P_PERSISTENT_PEERS.replace(`:${old.ports.p2p}`, `:${moved.ports.p2p}`);
+    peer.start({ MEZOD_P2P_PERSISTENT_PEERS: peers });
+    await expectAllWell(moved);
   });
 });
 

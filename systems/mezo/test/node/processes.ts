@@ -29,7 +29,7 @@ const SETTINGS = {
 const PAYEE = new Uint8Array(20).fill(0xa1);
 const AMOUNT = 0x1122_3344_5566_77n;
 
-class Validator {
+export class Validator {
   readonly name;
   readonly home;
   readonly data;
@@ -61,10 +61,10 @@ class Validator {
     this.#child = child.once("exit", () => this.#child === child && this.start(settings));
   }
 
-  async kill() {
+  async kill(signal = "SIGKILL") {
     const child = this.#child;
     this.#child = undefined;
-    if (child?.kill("SIGKILL")) await once(child, "exit");
+    if (child?.kill(signal)) await once(child, "exit");
   }
 
   async get(path, method = "GET") {
