@@ -35,7 +35,7 @@ export const drill: ScenarioPlugin<DrillMonitor> = {
     "api-away": scenario(`the API server answers 503 to everybody ${EMBEDDED_ONLY}`, apiUnavailable),
     "clock-forward": scenario(`one validator's clock an hour ahead ${EMBEDDED_ONLY}`, injected("clock-forward")),
     "clock-back": scenario(`one validator's clock an hour behind ${EMBEDDED_ONLY}`, injected("clock-back")),
-    "disk-full": scenario(`no room on one validator's disk: it signs nothing ${EMBEDDED_ONLY}`, injected("disk-full")),
+    "disk-full": scenario(`one validator's disk is full: it signs nothing ${EMBEDDED_ONLY}`, injected("disk-full")),
   },
   begin: startMonitor,
   end: (context, watch) => checkFinalGuarantees(context, watch).finally(() => watch.stop()),

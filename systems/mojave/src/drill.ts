@@ -63,10 +63,7 @@ export const drill: ScenarioPlugin<Observation> = {
     "watch-drop": scenario(`watches are cut again and again ${EMBEDDED_ONLY}`, apiFault("watch-drop")),
     "clock-forward": scenario(`the leader's clock an hour ahead ${EMBEDDED_ONLY}`, leaderFault("clock-forward")),
     "clock-back": scenario(`the leader's clock an hour behind ${EMBEDDED_ONLY}`, leaderFault("clock-back")),
-    "disk-full": scenario(
-      `no room on the leader's disk: another leads ${EMBEDDED_ONLY}`,
-      leaderFault("disk-full", true),
-    ),
+    "disk-full": scenario(`the leader's disk is full: another leads ${EMBEDDED_ONLY}`, leaderFault("disk-full", true)),
     "disk-slow": scenario(`a slow disk under the leader ${EMBEDDED_ONLY}`, leaderFault("disk-slow")),
   },
   begin: observe,

@@ -270,11 +270,11 @@ export class BftNode implements Bft {
     for (let wasFull = false; !this.#hasEnded; wasFull = true) {
       try {
         await write();
-        if (wasFull) logger.info({}, "the disk has room again: this validator signs again");
+        if (wasFull) logger.info({}, "the disk has free space again: this validator signs again");
         return;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
-        if (!wasFull) logger.warn({}, "the disk is full: this validator signs nothing until there is room");
+        if (!wasFull) logger.warn({}, "the disk is full: this validator signs nothing until space is freed");
         await new Promise((resolve) => setTimeout(resolve, FULL_DISK_RETRY_MS));
       }
     }

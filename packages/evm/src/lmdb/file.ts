@@ -132,7 +132,7 @@ export class CheckedFile implements TableFile {
     } catch (error) {
       const cause = this.classify(error);
       if (damageIn(cause)) throw cause;
-      const message = `The upgrade of ${this.#options.dir} has stopped: ${(cause as Error).message}. Nothing is lost. Make room on its disk for twice the chain's size, and start this version again.`;
+      const message = `The upgrade of ${this.#options.dir} has stopped: ${(cause as Error).message}. Nothing is lost. Free space on its disk for twice the chain's size, and start this version again.`;
       throw new EvmError("disk", message, { cause });
     }
   }

@@ -31,7 +31,7 @@ const HEADER_ROW_BYTES = 256;
 /** How far above the tip a block may be that nobody requested. */
 const MAX_UNREQUESTED_AHEAD = 288;
 
-const diskFull = (): Rejection => refuse("refused", "disk-full", "this node's disk has no room");
+const diskFull = (): Rejection => refuse("refused", "disk-full", "this node's disk is full");
 
 export class BlockAcceptor {
   readonly #deps: BlockAcceptorDependencies;

@@ -101,7 +101,7 @@ export class DiskWatch {
 }
 
 export function logState(logger: Logger, state: ChainState): void {
-  if (state.kind === "disk-full") logger.error("no room for blocks", { problem: state.message });
+  if (state.kind === "disk-full") logger.error("no free space for blocks", { problem: state.message });
   if (state.kind === "failed") logger.error("the chain database failed", { problem: state.message });
-  if (state.kind === "running") logger.info("there is room for blocks again");
+  if (state.kind === "running") logger.info("there is free space for blocks again");
 }

@@ -28,7 +28,7 @@ export const damagedFileError = (file: string, problem: string): BlockchainError
 export const diskFullError = (dir: string, cause?: unknown): BlockchainError =>
   new BlockchainError(
     "disk-full",
-    `The disk that holds ${dir} has no room. What was stored before is safe, and reads go on. ` +
+    `The disk that holds ${dir} is full. What was stored before is safe, and reads go on. ` +
       "Free space or enlarge the volume; the node goes on by itself then.",
     { cause },
   );

@@ -93,7 +93,7 @@ it("on a full disk, replacing a wallet file fails and leaves the old content int
   const path = join(disk, "wallets", "w.dat");
   await replaceFile(path, "before");
   fill();
-  const error = { code: "disk-full", message: expect.stringMatching(/w\.dat has no room.*as it was before/) };
+  const error = { code: "disk-full", message: expect.stringMatching(/w\.dat is full.*as it was before/) };
   await expect(replaceFile(path, "x".repeat(10_000))).rejects.toMatchObject(error);
   expect(await readdir(join(disk, "wallets"))).toEqual(["w.dat"]);
   expect(await readFile(path, "utf8")).toBe("before");

@@ -53,7 +53,7 @@ export async function checkGuarantees(context: ScenarioContext, monitor: DrillMo
     ...(await forks(context, monitor, first, last)),
     ...equivocationMonitor.contradictions.slice(monitor.checked.contradictions).map(({ validator, texts }) => {
       const [one, other] = texts.map((text) => JSON.stringify(text));
-      return `validator ${validator} has signed twice: ${one} and ${other}`;
+      return `validator ${validator} has double-signed: ${one} and ${other}`;
     }),
   ];
   monitor.checked = { height: last, contradictions: equivocationMonitor.contradictions.length };
@@ -82,7 +82,7 @@ async function forks(
       hashes.set(commit.height, known);
       if (known !== commit.hash) broken.push(`a fork at ${commit.height}: ${service} has ${commit.hash}, not ${known}`);
       for (const { first: vote } of block.evidence)
-        broken.push(`block ${commit.height} proves that ${vote.validator} has signed twice at ${vote.height}`);
+        broken.push(`block ${commit.height} proves that ${vote.validator} has double-signed at ${vote.height}`);
     }
   }
   return broken;

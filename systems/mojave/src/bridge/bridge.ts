@@ -196,7 +196,7 @@ export class Bridge {
     if (undoneAbove === undefined && blocks.length === 0) return false;
     const draft = new Draft(records);
     if (undoneAbove !== undefined) {
-      logger.warn("Bitcoin has undone blocks that counted as confirmed", { above: undoneAbove });
+      logger.warn("a Bitcoin reorg has undone blocks that counted as confirmed", { above: undoneAbove });
       if (!(await undoAbove(draft, undoneAbove, yieldNow))) await beginRescan(draft, yieldNow);
     }
     for (const block of blocks) await connectBlock(draft, block, wallet.script, yieldNow);

@@ -82,7 +82,7 @@ function shortfallIn(records: Records): bigint | undefined {
 function shortfallProblem(records: Records, shortfall: bigint): string {
   const [undone] = records.list(UNDONE, { limit: 1 });
   const cause = undone
-    ? `Bitcoin has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
+    ? `a Bitcoin reorg has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
     : "its coins have paid what the rollup has no withdrawal for, as after a restore";
   // Nodes accept only a deposit for `COVER_ACCOUNT`, and need the full amount even if the bridge has a surplus.
   const remedy =

@@ -314,7 +314,7 @@ export class Checker {
   #describe({ gwei, example }: Deficit): string {
     const basis = this.#activation ? `up to its block ${scannedHeight(this.#store)}` : "and the checks are not on";
     const fault = `the rollup has ${inSatoshis(gwei)} satoshis more than Bitcoin backs, ${basis}: ${example}.`;
-    const remedy = `The sequencers' key may be stolen. Only if you know that Bitcoin has undone deposits of that amount for good, deposit it for the account ${toHex(COVER_ACCOUNT)}.`;
+    const remedy = `The sequencers' key may be stolen. Only if you know that a Bitcoin reorg has undone deposits of that amount for good, deposit it for the account ${toHex(COVER_ACCOUNT)}.`;
     return this.#activation ? `${fault} ${remedy}` : fault;
   }
 

@@ -22,7 +22,7 @@ type Settings = ConfigOf<typeof OPTIONS>;
 export function addCustodyCommands(root: Command): void {
   const custody = root
     .command("custody")
-    .summary("shows the vault of the deposits, and its signers")
+    .summary("shows the multisig vault of the deposits, and its signers")
     .description(ABOUT);
   const gather = async () => {
     const { datadir, "signer.urls": urls = [] } = custody.opts<Settings>();

@@ -112,7 +112,7 @@ const COMMANDS: readonly OperatorCommand[] = [
       ...rest
     }: BridgeStatus) =>
       [
-        `deposits      ${address}, with the account as 20 bytes behind OP_RETURN`,
+        `deposits      ${address}, with the account as 20 bytes after OP_RETURN`,
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
         `waiting       ${pluralize(rest.creditsWaiting, "credit")} for a block, ${pluralize(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,

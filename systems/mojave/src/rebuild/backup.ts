@@ -158,7 +158,7 @@ async function catchUp(
         `The backup has all blocks that are on Bitcoin, up to ${height}. Restore it as it is.`,
       );
     if (height < chain.head.number)
-      throw new MojaveError("refused", `Bitcoin has undone the commitments after block ${height}. Run this again.`);
+      throw new MojaveError("refused", `A reorg has undone the commitments after block ${height}. Run this again.`);
     log?.(`blocks ${startHeight + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
     records.write(batchChanges(records, commitments));
     const ledger = await ledgerOf(bitcoin, keys, reader, number, fromHeight);

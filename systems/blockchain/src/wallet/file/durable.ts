@@ -34,6 +34,6 @@ export async function removePartial(path: string): Promise<void> {
 const diskFull = (path: string, cause: unknown): BlockchainError =>
   new BlockchainError(
     "disk-full",
-    `The disk that holds ${basename(path)} has no room. The file is as it was before. Free space or enlarge the volume, then try again.`,
+    `The disk that holds ${basename(path)} is full. The file is as it was before. Free space or enlarge the volume, then try again.`,
     { cause },
   );

@@ -39,7 +39,7 @@ export function createBuckets({ local, redis, logger }: BucketsOptions): Buckets
   let probe: NodeJS.Timeout | undefined;
 
   const fallBackToLocal = (reason: string): void => {
-    if (degraded === undefined) logger.warn("Redis is away: each webserver counts requests for itself", { reason });
+    if (degraded === undefined) logger.warn("Redis is down: each webserver counts requests for itself", { reason });
     degraded = reason;
     // Check regularly. If a connection stays open but stops answering, no event tells when it works again.
     probe ??= setInterval(() => void tryRedisAgain(), RETRY_MS).unref();
