@@ -4,6 +4,7 @@ import type { KubeClient } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { Access } from "./plugin.ts";
 import type { DataWatch } from "./storage/data-watch.ts";
+import type { UndoRecorder } from "./undo-step.ts";
 
 export interface ExecResult {
   readonly code: number;
@@ -11,7 +12,7 @@ export interface ExecResult {
   readonly output: string;
 }
 
-export interface DrillContext {
+export interface DrillContext extends UndoRecorder {
   readonly kube: KubeClient;
   readonly namespace: string;
   /** The name of the installation, for `nameIn` of `@coracle/kube`. Default: the name of the system. */
@@ -42,7 +43,7 @@ export interface FaultContext extends DrillContext {
 }
 
 export interface ScenarioContext
-  extends Pick<DrillContext, "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses"> {
+  extends Pick<DrillContext, "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "recordUndo"> {
   /**
    * Local folder with the files that `coracle up` generated for the system, such as keys. Absent if the system was
    * installed in another way.

@@ -44,6 +44,8 @@ export interface RunDrillOptions {
   /** Aborts the drill. Injected faults are undone. */
   readonly signal?: AbortSignal;
   readonly report: (line: string) => void;
+  /** Called before the history is checked, which may block the thread for long. */
+  readonly onCheck?: () => void;
   /** Called several times a second while the clients are at work. */
   readonly progress?: (progress: DrillProgress) => void;
 }
@@ -85,6 +87,7 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     if (!earlyEnd) options.report("reading back what was written");
     const unread = earlyEnd ? [] : await readBack(load);
     const comparison = await run.data.compare({ hasEndedEarly: earlyEnd !== undefined });
+    options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
     const facts = {

@@ -3,6 +3,7 @@ import { ifFound, type KubeClient, type Resource, resources } from "@coracle/kub
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";
+import type { UndoRecorder } from "./undo-step.ts";
 
 export interface WorkloadContext {
   readonly kube: KubeClient;
@@ -13,6 +14,7 @@ export interface WorkloadContext {
 export interface Workload {
   /** As `kind/name`. */
   readonly title: string;
+  readonly uid?: string | undefined;
   /** How many replicas it had when it was found. */
   readonly replicas: number;
   scaleTo(replicas: number): Promise<void>;
@@ -39,6 +41,7 @@ export async function findWorkload({ kube, namespace, waitFor }: WorkloadContext
     const stamp = () => ({ "kubectl.kubernetes.io/restartedAt": new Date().toISOString() });
     return {
       title: `${kind}/${name}`,
+      uid: found.metadata?.uid,
       replicas: found.spec?.replicas ?? 1,
       scaleTo: (replicas) => patch({ replicas }),
       restart: () => patch({ template: { metadata: { annotations: stamp() } } }),
@@ -46,6 +49,18 @@ export async function findWorkload({ kube, namespace, waitFor }: WorkloadContext
     };
   }
   throw new DrillError("impossible", `${name} is not running here`);
+}
+
+/** Call this before a fault scales a workload through these `steps`. Returns the function that scales it back. */
+export function prepareScaling(
+  { namespace, recordUndo }: UndoRecorder & { readonly namespace: string },
+  name: string,
+  { uid, replicas, scaleTo }: Workload,
+  steps: readonly number[],
+): () => Promise<void> {
+  const during = steps.filter((step) => step !== replicas);
+  const forget = recordUndo?.({ kind: "replicas", namespace, name, uid, replicas, during });
+  return () => scaleTo(replicas).then(forget);
 }
 
 /** Whether the controller has finished everything that the object asks for. */

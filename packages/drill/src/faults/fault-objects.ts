@@ -13,7 +13,7 @@ const MAX_ARMED_MS = 600_000;
 const ARMED_POLL_MS = 200;
 
 type Spec = Readonly<Record<string, unknown>>;
-type WithKube = Pick<ScenarioContext, "kube">;
+type WithKube = Pick<ScenarioContext, "kube" | "recordUndo">;
 
 export interface FileDamage {
   readonly pod: string;
@@ -59,19 +59,22 @@ export async function requireEmbeddedCluster(context: WithKube): Promise<void> {
  * a duration, such as a kill. Rejects with `impossible` on other clusters, and if the fault can have no effect.
  */
 export async function injectFault(
-  { kube }: WithKube,
+  context: WithKube,
   name: string,
   spec: Spec,
   holdMs: number | undefined,
 ): Promise<() => Promise<void>> {
-  const id = await create(kube, name, { ...spec, ...(holdMs !== undefined && { durationMs: holdMs + GRACE_MS }) });
+  const { id, remove } = await create(context, name, {
+    ...spec,
+    ...(holdMs !== undefined && { durationMs: holdMs + GRACE_MS }),
+  });
   try {
-    await waitForPhase(kube, id, ["Armed", "Active", "Over"]);
+    await waitForPhase(context.kube, id, ["Armed", "Active", "Over"]);
   } catch (error) {
-    await remove(kube, id);
+    await remove();
     throw error;
   }
-  return () => remove(kube, id);
+  return remove;
 }
 
 /**
@@ -79,13 +82,13 @@ export async function injectFault(
  * the moment. Rejects like `injectFault`.
  */
 export async function strike(
-  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log"> & { markStart?(): void },
+  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo"> & { markStart?(): void },
   { afterMs, ...spec }: Spec & { readonly kind: string; readonly afterMs?: number | undefined },
 ): Promise<Outcome> {
   const { kube, namespace } = context;
   const latest = afterMs !== undefined && { afterMs: Math.min(afterMs + GRACE_MS, MAX_ARMED_MS) };
   context.markStart?.();
-  const id = await create(kube, spec.kind, { ...spec, namespace, ...latest });
+  const { id, remove } = await create(context, spec.kind, { ...spec, namespace, ...latest });
   try {
     if (afterMs !== undefined) {
       await waitForPhase(kube, id, ["Armed", "Active", "Over"]);
@@ -99,24 +102,26 @@ export async function strike(
     await waitForPhase(kube, id, ["Active", "Over"]);
     return { affected: [], damage: [], ...(await statusOf(kube, id)) };
   } finally {
-    await remove(kube, id);
+    await remove();
   }
 }
 
-/** Resolves with the object's name. */
-async function create(kube: KubeClient, name: string, spec: Spec): Promise<string> {
+/** Resolves with the object's name, and the function that deletes it. */
+async function create({ kube, recordUndo }: WithKube, name: string, spec: Spec) {
   await requireEmbeddedCluster({ kube });
   const metadata = { name: `drill-${name}-${randomUUID().slice(0, 5)}` };
+  const forget = recordUndo?.({ kind: "fault", name: metadata.name });
   try {
     await kube.create(faultObjects, { apiVersion: API_VERSION, kind: "Fault", metadata, spec });
-    return metadata.name;
+    return { id: metadata.name, remove: () => removeFault(kube, metadata.name).then(forget) };
   } catch (error) {
-    if (isKubeError(error, "invalid")) throw new DrillError("impossible", error.message);
-    throw error;
+    if (!isKubeError(error, "invalid", "forbidden")) throw error;
+    forget?.();
+    throw isKubeError(error, "invalid") ? new DrillError("impossible", error.message) : error;
   }
 }
 
-const remove = async (kube: KubeClient, id: string): Promise<void> =>
+export const removeFault = async (kube: KubeClient, id: string): Promise<void> =>
   void (await kube.delete(faultObjects, id).catch(ifFound));
 
 const statusOf = async (kube: KubeClient, id: string): Promise<FaultStatus> =>

@@ -1,10 +1,9 @@
 /** Faults that are ordinary changes of Kubernetes objects: deletions, a rolling restart, another number of replicas. */
 import { nameOf, resources } from "@coracle/kube";
-import { DrillError } from "../errors.ts";
-import { readShards } from "../shards/report.ts";
 import { laterStatefulSets } from "../shards/statefulsets.ts";
 import { requireCopies } from "../storage/copies.ts";
 import { deleteClaims, findWorkload, type Workload } from "../workloads.ts";
+import { planScaling, type Sizes } from "./scaling.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 const deletePod: Fault = {
@@ -50,12 +49,6 @@ async function workloadsOfLaterShards({ context, plugin, waitFor }: FaultInput):
   return Promise.all([...sets.values()].map((set) => findWorkload({ ...context, waitFor }, nameOf(set))));
 }
 
-async function refuseFixedSize({ context, plugin, pods }: FaultInput): Promise<void> {
-  const report = plugin.shards && (await readShards(context.kube, plugin.shards.rule, pods()));
-  if (report?.layout?.statefulSetPerShard)
-    throw new DrillError("impossible", "a shard's number of members can't change. The fault reshard adds shards");
-}
-
 const restart: Fault = {
   endsTerm: false,
   summary: "a rolling restart, as kubectl rollout restart does it",
@@ -72,22 +65,17 @@ const restart: Fault = {
 };
 
 /** A fault that scales through the replica counts from `sizes`, and then back to the original count. */
-const resizing = (summary: string, sizes: (before: number) => readonly number[]): Fault => ({
+const resizing = (summary: string, sizes: Sizes): Fault => ({
   endsTerm: false,
   summary,
   async inject(input) {
-    await refuseFixedSize(input);
-    const { replicas: before, scaleTo, rolledOut } = await workloadOf(input);
-    const steps = [...sizes(before), before];
+    const { before, steps, scaleTo, heal } = await planScaling(input, sizes);
     return {
       how: `${before} to ${steps.join(" to ")} replicas`,
       completed: async () => {
-        for (const replicas of steps) {
-          await scaleTo(replicas);
-          await rolledOut(`${replicas} replicas to be ready`);
-        }
+        for (const replicas of steps) await scaleTo(replicas);
       },
-      heal: () => scaleTo(before),
+      heal,
     };
   },
 });

@@ -26,7 +26,7 @@ const ISOLATION_POLICY_NAME = "coracle-drill-isolation";
 const POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name";
 const OTHER_PARTITION = `another drill's partition is in force. If that drill was killed, remove the expression "${POD_NAME_LABEL} NotIn" from the podSelector of each NetworkPolicy, and delete the policy ${ISOLATION_POLICY_NAME}`;
 
-type PolicyContext = Pick<FaultContext, "kube" | "namespace">;
+type PolicyContext = Pick<FaultContext, "kube" | "namespace" | "recordUndo">;
 type PolicyRules = Omit<NetworkPolicySpec, "podSelector">;
 
 /** Which pods are cut off, and what they may still do. */
@@ -125,14 +125,18 @@ async function applyIsolation(
   await checkPolicyCanIsolate(context, names, similarPods);
   const all = (await kube.list(policies, { namespace })).items;
   const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
-  const heal = () => restore(context, affected);
+  const forget = context.recordUndo?.({ kind: "isolation", namespace, name: ISOLATION_POLICY_NAME, pods: names });
+  const heal = () => restore(context, affected).then(forget);
   try {
     // Created first and deleted last, so that it exists for as long as any selector is changed.
     await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
     for (const policy of affected)
       await setSelector(context, policy, excludingPods(policy.spec?.podSelector ?? {}, names));
   } catch (error) {
-    if (isKubeError(error, "already-exists")) throw new DrillError("impossible", OTHER_PARTITION, { cause: error });
+    if (isKubeError(error, "already-exists")) {
+      forget?.();
+      throw new DrillError("impossible", OTHER_PARTITION, { cause: error });
+    }
     await heal();
     throw error;
   }

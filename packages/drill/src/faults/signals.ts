@@ -12,11 +12,11 @@
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
-import { DrillError } from "../errors.ts";
+import { DrillError, isDrillError } from "../errors.ts";
 import { injectFault, isEmbeddedCluster } from "./fault-objects.ts";
 
 type Signal = "KILL" | "STOP" | "CONT";
-type SignalContext = Pick<DrillContext, "kube" | "namespace" | "exec">;
+type SignalContext = Pick<DrillContext, "kube" | "namespace" | "exec" | "recordUndo">;
 
 export interface Target {
   readonly pod: Pod;
@@ -81,13 +81,22 @@ export async function pauseProgram(
       forMs,
     );
   const pid = await target.processId?.();
-  await send(context, target, "STOP", pid);
+  const { container, pod } = target;
+  const command = signalCommand(pod, "CONT", pid);
+  const ref = { namespace: context.namespace, name: nameOf(target), uid: pod.metadata?.uid };
+  const forget = command && context.recordUndo?.({ kind: "pause", ...ref, container, command });
+  await send(context, target, "STOP", pid).catch((error: unknown) => {
+    if (isDrillError(error, "impossible")) forget?.();
+    throw error;
+  });
   return () =>
-    send(context, target, "CONT", pid).catch(async (error: unknown) => {
-      // A liveness probe may have ended the frozen process. The pause took effect then, and must not count as skipped.
-      const pod = await context.kube.get(resources.pods, nameOf(target), { namespace: context.namespace });
-      if (!hasRestarted(target, pod)) throw error;
-    });
+    send(context, target, "CONT", pid)
+      .catch(async (error: unknown) => {
+        // A liveness probe may have ended the frozen process. The pause took effect then, and must not count as skipped.
+        const now = await context.kube.get(resources.pods, nameOf(target), { namespace: context.namespace });
+        if (!hasRestarted(target, now)) throw error;
+      })
+      .then(forget);
 }
 
 /** Whether the container has started again since `before`, in the same pod or in one that has replaced it. */

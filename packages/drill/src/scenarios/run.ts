@@ -19,7 +19,7 @@ export interface RunScenariosOptions {
   readonly plugin: ScenarioPlugin<unknown>;
   readonly context: Pick<
     ScenarioContext,
-    "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "ownFolder"
+    "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "recordUndo" | "ownFolder"
   >;
   readonly scenarios: readonly string[];
   readonly seed: number;

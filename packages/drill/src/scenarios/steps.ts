@@ -4,7 +4,7 @@ import type { ScenarioContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
 import { pauseProgram } from "../faults/signals.ts";
 import { unreachable } from "../wait.ts";
-import { findWorkload } from "../workloads.ts";
+import { findWorkload, prepareScaling } from "../workloads.ts";
 import { targetOf } from "./pods.ts";
 import type { ScenarioVerdict } from "./types.ts";
 
@@ -27,12 +27,13 @@ export const pausePod = (context: ScenarioContext, pod: Pod): Promise<Heal> =>
 
 /** Scales a StatefulSet or Deployment to zero. Healing waits until it is back. */
 export async function stopWorkload(context: ScenarioContext, name: string): Promise<Heal> {
-  const { replicas, scaleTo, rolledOut } = await findWorkload(context, name);
-  await scaleTo(0);
+  const workload = await findWorkload(context, name);
+  const scaleBack = prepareScaling(context, name, workload, [0]);
+  await workload.scaleTo(0);
   context.log(`${name} is gone`);
   return async () => {
-    await scaleTo(replicas);
-    await rolledOut(`${name} to be back`);
+    await scaleBack();
+    await workload.rolledOut(`${name} to be back`);
   };
 }
 

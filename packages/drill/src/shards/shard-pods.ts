@@ -48,7 +48,7 @@ export async function inOwnStatefulSets(cluster: Cluster, first: StatefulSet, me
     async growTo(shards) {
       for (let shard = 0; shard < shards; shard++) {
         const set = sets.get(shard);
-        if (!set) sets.set(shard, await create(cluster, first, statefulSetOfShard(first, shard, members)));
+        if (!set) sets.set(shard, await createStatefulSet(cluster, first, statefulSetOfShard(first, shard, members)));
         else if (replicasOf(set) < members) await scale(cluster, set, members);
       }
     },
@@ -65,7 +65,11 @@ export async function inOwnStatefulSets(cluster: Cluster, first: StatefulSet, me
  * The copy is applied in the name of whoever applied the original, whose next upgrade would otherwise conflict with it.
  * It belongs to the original, so that `helm uninstall` and `kubectl delete` remove it although no manifest has it.
  */
-function create({ kube, namespace }: Cluster, first: StatefulSet, copy: StatefulSet): Promise<StatefulSet> {
+export function createStatefulSet(
+  { kube, namespace }: Cluster,
+  first: StatefulSet,
+  copy: StatefulSet,
+): Promise<StatefulSet> {
   const { uid = "", managedFields = [] } = first.metadata ?? {};
   const fieldManager = managedFields.find(({ operation }) => operation === "Apply")?.manager ?? "coracle";
   const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name: nameOf(first), uid }];
