@@ -8,10 +8,13 @@ import { officialConfig } from "./connect.ts";
 import { installationAccess, namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { forwardPorts, pipeInPod } from "./pod-streams.ts";
+import { importUserModule } from "./supervision/supervised.ts";
 import type { System } from "./systems.ts";
 
-export const backupModuleOf = async ({ backup }: System): Promise<BackupModule | undefined> =>
-  backup === undefined ? undefined : ((await import(pathToFileURL(backup).href)) as BackupModule);
+export async function backupModuleOf({ backup, folder }: System): Promise<BackupModule | undefined> {
+  if (backup === undefined) return undefined;
+  return folder === undefined ? import(pathToFileURL(backup).href) : importUserModule(backup);
+}
 
 export async function backupContextOf(
   clusterRef: ClusterRef,

@@ -12,12 +12,13 @@ import type { ClusterRef } from "./hints.ts";
 import { isOfNeighbour } from "./installations/labels.ts";
 import type { FoundInstallation } from "./installations/list.ts";
 import { secretReader } from "./installations/secrets.ts";
-import { type Manifest, readManifests } from "./manifests.ts";
+import type { Manifest } from "./manifests.ts";
 import { chooseMove, type ScopedClient } from "./namespaces/choose.ts";
 import { type Move, moveManifest } from "./namespaces/move.ts";
 import { selectorText } from "./objects.ts";
 import { inApplyOrder } from "./order.ts";
 import { resourceFinder } from "./resources.ts";
+import { needsCluster, withObjects } from "./sources/source.ts";
 import type { System } from "./systems.ts";
 
 export interface DeployedObject {
@@ -51,14 +52,14 @@ export interface SystemDeployment {
  */
 export async function planDeployment(
   kube: ScopedClient,
-  system: System,
+  given: System,
   others: readonly Manifest[] = [],
-  namespace = kube.flagNamespace,
+  namespace = kube.flagNamespace ?? given.namespace,
 ): Promise<SystemDeployment> {
   const find = resourceFinder(kube);
-  const manifests = await readManifests(system.manifests);
-  const move = await chooseMove(kube, system, manifests, namespace);
-  const objects = inApplyOrder([...manifests, ...others]);
+  const system = await withObjects(kube, given);
+  const move = needsCluster(system) ? undefined : await chooseMove(kube, system, system.objects, namespace);
+  const objects = inApplyOrder([...system.objects, ...others]);
   const planned = objects.map(async (object) => {
     const resource = definedResource(objects, object) ?? (await find(object));
     const placed = move ? moveManifest(object, move, resource.namespaced) : object;

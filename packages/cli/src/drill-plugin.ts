@@ -3,7 +3,7 @@
  * settings of a user's folder.
  */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
   type DrillPlugin,
@@ -18,15 +18,24 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Container } from "kubernetes-types/core/v1.js";
 import { usageError } from "./errors.ts";
 import { isProtocol } from "./folder-settings.ts";
-import { type Manifest, readManifests } from "./manifests.ts";
+import type { Manifest } from "./manifests.ts";
+import { knownObjects } from "./sources/source.ts";
+import type { ModuleCalls } from "./supervision/module-calls.ts";
+import { importUserModule } from "./supervision/supervised.ts";
 import type { System } from "./systems.ts";
 
 export type Plugin = DrillPlugin | ScenarioPlugin<unknown>;
 
 const settingsFile = ({ name }: System): string => join(name, "package.json");
 
-export async function drillPluginOf(system: System): Promise<Plugin> {
-  const { name, drill } = system;
+/** Whether it was named as `KIND/NAME`, so that options take the place of settings. */
+const hasNoFolder = ({ running, manifests }: System): boolean => running !== undefined && !isAbsolute(manifests);
+
+/** `calls` watches a user's module. */
+export async function drillPluginOf(system: System, calls?: ModuleCalls): Promise<Plugin> {
+  const { name, drill = system.running && protocolByPort(system) } = system;
+  if (drill === undefined && hasNoFolder(system))
+    throw usageError(`Say how to read and write ${name}: --client redis, etcd, http, or the file of a module.`);
   if (drill === undefined)
     throw usageError(
       `${name} does not say how to drill it. Write into ${settingsFile(system)}: { "coracle": { "drill": "redis" } }\n` +
@@ -38,12 +47,24 @@ export async function drillPluginOf(system: System): Promise<Plugin> {
       `There is no protocol ${drill}. Use ${Object.keys(protocols).join(", ")}, or a module such as "drill.mjs".`,
     );
   }
-  const module = await moduleAt(drill);
-  return module.drill ?? serviceOf(system, module);
+  // Loaded by its path, because the command must not import systems.
+  if (system.folder === undefined) return (await import(pathToFileURL(drill).href)).drill;
+  if (!existsSync(drill))
+    throw usageError(`${drill} does not exist. --client, or coracle.drill in package.json, names it.`);
+  const module = await importUserModule<ServiceClient & { readonly drill?: Plugin }>(drill);
+  if (module.drill) return calls?.watchPlugin(module.drill) ?? module.drill;
+  return serviceOf(system, calls?.watchClient(module) ?? module);
+}
+
+function protocolByPort({ objects = [] }: System): string | undefined {
+  const declared = objects.flatMap(containersOf).flatMap(portsOf);
+  return Object.entries(protocols).find(([, { port }]) => port !== undefined && declared.includes(port))?.[0];
 }
 
 /** What to check if a user's own service does not serve before the first fault. */
 export function startupAdvice(system: System): string {
+  if (hasNoFolder(system))
+    return "If the service works, check --client, --port and the --leader options. For a password or a path, see docs/guides/drill-inputs.md.";
   const { drill = "" } = system;
   const protocolSetting = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
   const module = isProtocol(drill)
@@ -52,30 +73,26 @@ export function startupAdvice(system: System): string {
   return `If the service works, check "leader", "port"${protocolSetting} in ${settingsFile(system)}. ${module}`;
 }
 
-/** The module is loaded by its path, because the command must not import systems. */
-async function moduleAt(file: string): Promise<ServiceClient & { readonly drill?: Plugin }> {
-  if (!existsSync(file)) throw usageError(`${file} does not exist. coracle.drill in package.json names it.`);
-  return import(pathToFileURL(file).href).catch((error: unknown) => {
-    throw usageError(`${file} could not be loaded: ${String(error)}`);
-  });
-}
-
 async function serviceOf(system: System, client: ServiceOptions["client"]): Promise<DrillPlugin> {
   const usualPort = typeof client === "string" ? protocols[client].port : undefined;
   const { port, container } = await serverOf(system, usualPort);
   if (port === undefined)
-    throw usageError(`The pods declare no port. Add the clients' port to ${settingsFile(system)}: "port": NUMBER`);
+    throw usageError(
+      `The pods declare no port. Name the clients' port with --port, or in package.json: "port": NUMBER`,
+    );
   try {
     return serviceDrill({ ...system.service, client, port, container });
   } catch (error) {
-    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
+    if (!isDrillError(error, "bad-plan")) throw error;
+    const options = error.message.includes("who leads") ? " Or add --leader-lease or --leader-label." : "";
+    throw usageError(error.message + options);
   }
 }
 
 /** The members' container, and its port if one is known. */
 export async function serverOf(system: System, usualPort?: number) {
   const wanted = system.service?.port;
-  const containers = containersOf(workloadOf(system, await readManifests(system.manifests), wanted ?? usualPort));
+  const containers = containersOf(workloadOf(system, await knownObjects(system), wanted ?? usualPort));
   const declared = containers.flatMap(portsOf);
   const port =
     wanted ?? (usualPort !== undefined && declared.includes(usualPort) ? usualPort : (declared[0] ?? usualPort));

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { parseJson, readText } from "@coracle/base/text";
 import type { LeaderRule } from "@coracle/drill";
 import { type CliError, usageError } from "./errors.ts";
+import { contentOf } from "./folder-content.ts";
 import type { System } from "./systems.ts";
 
 /** How to find the members of a user's own service, and talk to them. */
@@ -17,11 +18,18 @@ export interface ServiceSettings {
   readonly password?: { readonly secret: string; readonly key: string };
 }
 
+interface ChartSettings {
+  readonly chart?: string;
+  readonly release?: string;
+  readonly values?: string | readonly string[];
+}
+
 const isText = (value: unknown): value is string => typeof value === "string" && value !== "";
 const isWords = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(isText);
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
+const isName = (value: unknown): boolean => isText(value) && /^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/.test(value);
 const hasPort = (rule: unknown): boolean => isObject(rule) && (Number.isInteger(rule.port) || isText(rule.port));
 
 const isLeaderRule = (rule: unknown): boolean =>
@@ -34,6 +42,10 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
   drill: ['"redis", "etcd", "http", or the file of a module', isText],
   leader: ['{ "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [WORDS] }', isLeaderRule],
   workload: ["the name of a StatefulSet or Deployment", isText],
+  namespace: ["the name of a namespace", isName],
+  chart: ["the path of a chart's folder or archive", isText],
+  release: ["the name of a Helm release", isName],
+  values: ["the file with a chart's values, or a list of such", (files) => isWords([files].flat())],
   port: ["a number from 1 to 65535", (port) => Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535],
   path: ['a path with {key} in it, such as "/kv/{key}"', (path) => isText(path) && /^\/.*\{key\}/.test(path)],
   password: ['{ "secret": NAME, "key": KEY }', (value) => isObject(value) && isText(value.secret) && isText(value.key)],
@@ -50,14 +62,14 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
 /** Tells a protocol, such as `redis`, from the path of a module, such as `drill.mjs`. */
 export const isProtocol = (drill: string): boolean => /^\w+$/.test(drill);
 
-/** Undefined if the folder has no settings. Rejects with CliError if one is unknown or wrong. */
-export async function folderSettings(folder: string): Promise<Partial<System> | undefined> {
+/** Rejects with CliError if a setting is unknown or wrong. */
+export async function folderSettings(folder: string): Promise<Partial<System>> {
   const file = join(folder, "package.json");
   const found = existsSync(file) ? await settingsIn(file) : undefined;
-  if (found === undefined) return undefined;
-  const { leader, workload, port, path, password, drill, backup, ...others } = found as Partial<System> &
-    ServiceSettings;
+  if (found === undefined) return sourceOf(folder, {});
+  const { leader, workload, port, path, password, drill, backup, chart, release, values, ...others } = found;
   return {
+    ...(await sourceOf(folder, found)),
     ...((drill ?? leader) && { role: { service: true, leader: "leader", otherwise: "" } }),
     ...others,
     service: { leader, workload, port, path, password },
@@ -66,7 +78,20 @@ export async function folderSettings(folder: string): Promise<Partial<System> | 
   };
 }
 
-async function settingsIn(file: string): Promise<object | undefined> {
+type Settings = Omit<Partial<System>, "chart"> & ServiceSettings & ChartSettings;
+
+async function sourceOf(folder: string, { chart, release, values, workload }: Settings): Promise<Partial<System>> {
+  const content = await contentOf(folder);
+  if (chart !== undefined || content === "chart") {
+    const valueFlags = [values ?? []].flat().map((file) => `--values=${resolve(folder, file)}`);
+    return { chart: { path: resolve(folder, chart ?? "."), release, valueFlags } };
+  }
+  if (release ?? values)
+    throw usageError(`${join(folder, "package.json")}: "release" and "values" need a Chart.yaml, or "chart": PATH.`);
+  return content === "nothing" && workload !== undefined ? { running: { name: workload } } : {};
+}
+
+async function settingsIn(file: string): Promise<Settings | undefined> {
   const invalid = (problem: string): CliError => usageError(`${file}: ${problem}`);
   const { coracle } = await readText(file)
     .then((text) => (parseJson(text) ?? {}) as { readonly coracle?: unknown })

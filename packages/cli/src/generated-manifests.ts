@@ -43,7 +43,8 @@ export async function createMissing(
   report: (name: string) => void,
 ): Promise<void> {
   const { kube, system, move } = deployment;
-  if (move) await createNamespace(kube, system, move.to);
+  const namespace = system.chart ? (kube.flagNamespace ?? system.namespace) : move?.to;
+  if (namespace !== undefined) await createNamespace(kube, system, namespace);
   const find = resourceFinder(kube);
   for (const generated of await generate(deployment, clusterRef)) {
     const resource = await find(generated);

@@ -2,16 +2,16 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import type { Home } from "./home.ts";
 import type { System } from "./systems.ts";
 
 /** Has one file per remembered folder, so that concurrent commands need no lock. */
 const listDir = ({ dir }: Home): string => join(dir, "folders");
 
-/** Does nothing for built-in systems. Ignores write errors. */
+/** Does nothing for a system without a folder. Ignores write errors. */
 export async function rememberFolder(home: Home, { folder }: System): Promise<void> {
-  if (folder === undefined) return;
+  if (folder === undefined || !isAbsolute(folder)) return;
   const file = join(listDir(home), createHash("sha256").update(folder).digest("hex").slice(0, 16));
   if (existsSync(file)) return;
   await mkdir(listDir(home), { recursive: true, mode: 0o700 })

@@ -1,11 +1,15 @@
 /** The entry point of the `coracle` command: runs the command line, and turns errors into messages and exit codes. */
 import { closeSync } from "node:fs";
 import { isatty } from "node:tty";
+import { INTERRUPTED } from "./errors.ts";
 import { createProgram } from "./program.ts";
+import { areInterruptsCaught } from "./supervision/interrupt.ts";
+import { endCommand, exitNow, isSupervised, mayLinger, moduleFailure } from "./supervision/supervised.ts";
 
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (areInterruptsCaught()) return;
   // The reader may close the pipe early, as in `coracle logs kvstore | head`.
-  if (error.code === "EPIPE") process.exit();
+  if (error.code === "EPIPE") exitNow();
   // A closed terminal also sends SIGHUP, after which a command may still have to clean up.
   if (!process.stdout.isTTY) throw error;
 });
@@ -27,10 +31,10 @@ try {
 } catch (error) {
   const { name, message, stack, exitCode } = error as Error & { exitCode?: number };
   const isExpected = /^(Cli|Kube|Drill|Backup|Blockchain|KvStore|Mezo|Mojave|Whitewater)Error$/.test(name);
-  process.stderr.write(`${isExpected ? message : stack}\n`);
+  // The supervisor reports these, once it has seen that no fault is left.
+  const isReported = moduleFailure() !== undefined || (isSupervised && exitCode === INTERRUPTED);
+  if (!isReported) process.stderr.write(`${isExpected ? message : stack}\n`);
   process.exitCode = exitCode ?? 1;
 }
 
-// These commands run users' modules, whose libraries may keep connections open for ever.
-if (["drill", "status"].includes(process.argv[2] ?? ""))
-  process.stdout.write("", () => setTimeout(() => process.exit(), 200).unref());
+if (mayLinger()) await endCommand();

@@ -1,12 +1,15 @@
-/** Reads Kubernetes objects from a file, a folder of files, or a folder with a kustomization that lists them. */
+/** Reads Kubernetes objects from a file, a folder of files, or a folder with a kustomization. */
 
+import { existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { readText } from "@coracle/base/text";
 import type { KubeObject } from "@coracle/kube";
 import { parseAllDocuments, type ScalarTag } from "yaml";
-import { CliError } from "./errors.ts";
+import { usageError } from "./errors.ts";
+import { isKustomization, isManifest } from "./folder-content.ts";
 import { type ImageChange, withImages } from "./images.ts";
+import { render } from "./render.ts";
 
 export interface Manifest extends KubeObject {
   readonly apiVersion: string;
@@ -18,7 +21,7 @@ export interface Manifest extends KubeObject {
   };
 }
 
-/** The supported fields of a kustomization. */
+/** The fields of a kustomization that need no kubectl. */
 interface Kustomization {
   readonly resources?: unknown;
   readonly images?: readonly ImageChange[];
@@ -29,33 +32,31 @@ interface Kustomization {
 export async function readManifests(path: string): Promise<Manifest[]> {
   const objects = await objectsAt(path);
   if (objects.length === 0)
-    throw new CliError(`${path} holds no Kubernetes objects (.yaml, .yml or .json). Nothing was applied.`);
+    throw usageError(
+      `${path} holds no Kubernetes objects (.yaml, .yml or .json). Nothing was applied.\n` +
+        'To drill what runs already, name it under "coracle" in package.json: "workload": NAME, "namespace": NAME',
+    );
   return objects;
 }
 
-/** Node.js project files that may lie beside the manifests, for a drill's settings or module. They are skipped. */
-const NODE_PROJECT_FILES = /^(package(-lock)?\.json|tsconfig.*\.json|pnpm-lock\.yaml)$/;
-
 async function objectsAt(path: string): Promise<Manifest[]> {
   const info = await stat(path).catch(() => undefined);
-  if (!info) throw new CliError(`${path} does not exist. Nothing was applied.`);
+  if (!info) throw usageError(`${path} does not exist. Nothing was applied.`);
   if (!info.isDirectory()) return readObjects(path);
   const names = await readdir(path);
-  const kustomization = names.find((name) => /^(kustomization\.ya?ml|Kustomization)$/.test(name));
+  const kustomization = names.find(isKustomization);
   if (kustomization) return readKustomization(path, join(path, kustomization));
-  const files = names.filter((name) => /\.(ya?ml|json)$/.test(name) && !NODE_PROJECT_FILES.test(name)).sort();
+  const files = names.filter(isManifest).sort();
   return (await Promise.all(files.map((name) => readObjects(join(path, name))))).flat();
 }
 
-/** Only supports resources and images. For patches and generators, users can run `kubectl apply -k`. */
+/** Local resources and images are read here, so that the built-in systems need no kubectl. It renders all else. */
 async function readKustomization(dir: string, file: string): Promise<Manifest[]> {
   const [document] = parseAllDocuments(await readText(file));
   const { resources, images = [], apiVersion: _, kind: __, ...others } = (document?.toJS() ?? {}) as Kustomization;
-  const unknown = Object.keys(others);
-  if (unknown.length > 0 || !Array.isArray(resources) || !Array.isArray(images))
-    throw new CliError(
-      `${file} uses ${unknown.join(", ") || "no resources"}; coracle reads only its resources and images. Use: kubectl apply -k ${dir}`,
-    );
+  const isLocal = Array.isArray(resources) && resources.every((resource) => existsSync(join(dir, String(resource))));
+  if (!isLocal || !Array.isArray(images) || Object.keys(others).length > 0)
+    return parseManifests(file, await render("kubectl", file, ["kustomize", "--enable-helm", "--", dir]));
   const objects = (await Promise.all(resources.map((resource) => objectsAt(join(dir, String(resource)))))).flat();
   return images.length === 0 ? objects : objects.map((object) => withImages(object, images));
 }
@@ -76,12 +77,14 @@ const boolean: ScalarTag = {
   resolve: (text) => /^(y|on)/i.test(text),
 };
 
-async function readObjects(file: string): Promise<Manifest[]> {
-  const text = await readText(file);
+const readObjects = async (file: string): Promise<Manifest[]> => parseManifests(file, await readText(file));
+
+/** `file` is for errors. */
+export function parseManifests(file: string, text: string): Manifest[] {
   return parseAllDocuments(text, { merge: true, customTags: (tags) => [octal, boolean, ...tags] }).flatMap(
     (document) => {
       const [error] = document.errors;
-      if (error) throw new CliError(`${file}: ${error.message}\nNothing was applied.`);
+      if (error) throw usageError(`${file}: ${error.message}\nNothing was applied.`);
       return flatten(document.toJS()).map((object) => toManifest(file, object));
     },
   );
@@ -97,7 +100,7 @@ function toManifest(file: string, object: unknown): Manifest {
   const { apiVersion, kind, metadata } = object as Partial<Manifest>;
   const missing = [!apiVersion && "apiVersion", !kind && "kind", !metadata?.name && "metadata.name"].filter(Boolean);
   if (missing.length > 0)
-    throw new CliError(
+    throw usageError(
       `${file}: an object without ${missing.join(", ")} is not a Kubernetes object. Nothing was applied.`,
     );
   return object as Manifest;

@@ -3,7 +3,7 @@ import type { KubeObject } from "@coracle/kube";
 import { type DeployedObject, getCurrent, itemName, namespaceOf, type SystemDeployment } from "./deployment.ts";
 import { usageError } from "./errors.ts";
 import { installationOf, isLabelledFor, isOfNeighbour, titleOf } from "./installations/labels.ts";
-import { managerOf } from "./installations/manager.ts";
+import { managerOf, RENDERED_CHART } from "./installations/manager.ts";
 import { ignoring } from "./objects.ts";
 
 /** Others may well provide these, and they outlast an uninstalled release. */
@@ -18,12 +18,21 @@ async function existingObjects(deployment: SystemDeployment) {
   return (await Promise.all(found)).flat();
 }
 
-/** Who else applies the objects of a built-in system. */
-export const findManager = async (deployment: SystemDeployment): Promise<string | undefined> =>
-  deployment.system.bin && (await existingObjects(deployment)).find(({ manager }) => manager)?.manager;
+/** Who else applies the objects of a built-in system, or of a user's chart, which `up` itself renders. */
+export async function findManager(deployment: SystemDeployment): Promise<string | undefined> {
+  const { bin, chart } = deployment.system;
+  if (!bin && !chart) return undefined;
+  const managers = (await existingObjects(deployment)).map(({ manager }) => manager);
+  return managers.find((manager) => manager && !(chart && manager === RENDERED_CHART));
+}
 
 export async function refuseOverwrite(deployment: SystemDeployment, isForced: boolean): Promise<void> {
   const { system } = deployment;
+  const installer = system.chart && !isForced && (await findManager(deployment));
+  if (installer)
+    throw usageError(
+      `${system.name} is managed by ${installer}. Nothing was changed. It can be drilled as it is; to apply over it, add --force`,
+    );
   if (system.bin === undefined) return;
   const existing = await existingObjects(deployment);
   const manager = existing.find((each) => each.manager)?.manager;

@@ -58,8 +58,7 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
       .filter((arg): arg is string => typeof arg === "string");
     const context = options.context as string | undefined;
     const namespace = namespaceOption(options.namespace) ?? (context === undefined ? shellNamespace() : undefined);
-    const release = releaseOption(options.release) ?? (context === undefined ? shellRelease() : undefined);
-    if (options.release !== undefined && args[0] !== undefined) await requireBuiltIn(args[0]);
+    const release = await releaseFor(args[0], options);
     const home = coracleHome();
     await removeAbandonedScratch(home);
     const clusterRef = { home, context, namespace, release };
@@ -73,7 +72,14 @@ function addCommand(parent: Command, definition: CommandDefinition): void {
   });
 }
 
-async function requireBuiltIn(system: string): Promise<void> {
-  const names = await (await import("./systems.ts")).systemNames();
-  if (!names.includes(system)) throw usageError(`--release is for ${names.join(", ")}, and not for ${system}.`);
+/** The shell's release is an installation of a built-in system, so it does not rename a user's chart. */
+async function releaseFor(name: string | undefined, options: OptionValues): Promise<string | undefined> {
+  const flag = releaseOption(options.release);
+  const release = flag ?? (options.context === undefined ? shellRelease() : undefined);
+  if (release === undefined || name === undefined) return release;
+  const { findSystem, systemNames } = await import("./systems.ts");
+  const names = await systemNames();
+  if (names.includes(name)) return release;
+  if (flag === undefined || (await findSystem(name)).chart) return flag;
+  throw usageError(`--release is for ${names.join(", ")} and charts, and not for ${name}.`);
 }

@@ -6,18 +6,17 @@ import type { ShardsRule } from "@coracle/drill/shards";
 import type { IntegrityRule } from "./data-pods.ts";
 import type { DetailsRule } from "./details.ts";
 import { CliError, usageError } from "./errors.ts";
-import { folderSettings, type ServiceSettings } from "./folder-settings.ts";
+import { folderSettings, isProtocol, type ServiceSettings } from "./folder-settings.ts";
 import { programsRoot, workspaceRoot } from "./home.ts";
 import type { RoleRule } from "./roles.ts";
 import type { ShellRule } from "./shell-rule.ts";
+import type { Source } from "./sources/source.ts";
 
-export interface System {
+export interface System extends Source {
   readonly name: string;
   /** Set if the rules below have the names of an installation that is not named after the system; see `namedSystem`. */
   readonly installation?: string;
-  /** The file or folder with the manifests. */
-  readonly manifests: string;
-  /** The same, for a user's own manifests. Unlike `name`, it is an absolute path. */
+  /** Set for a user's own service: the absolute path of its files, or `KIND/NAME` if it has none. */
   readonly folder?: string;
   /** How to reach and drill a user's own service; only if its folder has a package.json that says so. */
   readonly service?: ServiceSettings;
@@ -123,8 +122,18 @@ async function manifestsOnly(path: string): Promise<System> {
       tryElsewhere: [],
       ...(await folderSettings(manifests)),
     };
-  throw new CliError(`There is no system and no path named ${path}. Systems: ${(await systemNames()).join(", ")}.`);
+  const [, kind, name] =
+    /^(statefulsets?|sts|deployments?|deploy)(?:\.apps)?\/([a-z0-9][-a-z0-9.]*)$/i.exec(path) ?? [];
+  if (kind && name) {
+    const running = { kind: /^s/i.test(kind) ? "StatefulSet" : "Deployment", name } as const;
+    return { name: path, manifests: path, folder: path, running, tryNext: [], tryElsewhere: [] };
+  }
+  throw usageError(`There is no system and no path named ${path}. Systems: ${(await systemNames()).join(", ")}.`);
 }
+
+/** Whether a user's code runs when its pods' roles are looked up. */
+export const hasDrillModule = ({ folder, drill }: System): boolean =>
+  folder !== undefined && drill !== undefined && !isProtocol(drill);
 
 /** The systems that can be brought up. */
 export async function systemNames(): Promise<readonly string[]> {

@@ -35,14 +35,12 @@ describe("readManifests", () => {
     ]);
   });
 
-  it("follows the resources of a kustomization and refuses what it does not understand", async () => {
+  it("follows the resources of a kustomization", async () => {
     await mkdir(join(dir, "base"));
     await writeFile(join(dir, "base", "x.yaml"), object("Pod", "based"));
     await writeFile(join(dir, "ignored.yaml"), object("Pod", "ignored"));
     await writeFile(join(dir, "kustomization.yaml"), "resources: [base]\n");
     expect(await names(dir)).toEqual(["based"]);
-    await writeFile(join(dir, "kustomization.yaml"), "resources: [base]\nnamePrefix: x-\n");
-    await expect(readManifests(dir)).rejects.toThrow(/namePrefix.*kubectl apply -k/);
   });
 
   it("parses file modes in manifests as kubectl does", async () => {

@@ -1,7 +1,8 @@
 /** Reads a destination from this machine, without a cluster. */
-import { pathToFileURL } from "node:url";
+
 import { type BackupSystem, parseIdentities } from "@coracle/backup/archive";
 import { readText } from "@coracle/base/text";
+import { backupModuleOf } from "../backup-context.ts";
 import { CliError, usageError } from "../errors.ts";
 import { timeoutOption } from "../options.ts";
 import type { System } from "../systems.ts";
@@ -14,10 +15,10 @@ export interface Selection {
   readonly identities?: readonly string[];
 }
 
-export async function backupSystemOf({ name, backup }: System): Promise<BackupSystem> {
-  const module: { backupSystem?: BackupSystem } = backup ? await import(pathToFileURL(backup).href) : {};
-  if (module.backupSystem) return module.backupSystem;
-  throw usageError(`${name} has no scheduled backups. Nothing was changed.`);
+export async function backupSystemOf(system: System): Promise<BackupSystem> {
+  const module = (await backupModuleOf(system)) as { backupSystem?: BackupSystem } | undefined;
+  if (module?.backupSystem) return module.backupSystem;
+  throw usageError(`${system.name} has no scheduled backups. Nothing was changed.`);
 }
 
 /** The text of the file that `--backup-key` names. Undefined if there is no such file. */

@@ -1,5 +1,5 @@
 /** The rows of the command table that set up, take and restore backups. */
-import { context, keepOptions, namespace, release, variant } from "./common-options.ts";
+import { chartOptions, context, keepOptions, namespace, release, variant } from "./common-options.ts";
 import type { CommandDefinition, CommandOption } from "./types.ts";
 
 const timeout: CommandOption = {
@@ -14,12 +14,13 @@ const backupKey: CommandOption = { flags: "--backup-key <file>", description: "t
 
 export const upCommand: CommandDefinition = {
   usage: "up <system>",
-  summary: "apply a system (or a file or folder of manifests), and wait until it serves",
+  summary: "apply a system (or manifests, a kustomization or a chart), and wait until it serves",
   options: [
     context,
     namespace,
     release,
     variant,
+    ...chartOptions,
     { flags: "--timeout <seconds>", description: "how long to wait (default 300)" },
     { flags: "--force", description: "apply the manifests even over what Helm, Argo CD or Flux manages" },
     {
@@ -40,11 +41,13 @@ export const upCommand: CommandDefinition = {
   examples: [
     "coracle up kvstore",
     "coracle up ./my-manifests",
+    "coracle up ./my-chart --release notes --values test.yaml",
     "coracle up kvstore --context staging",
     "coracle up kvstore --backup-to s3://acme-backups/prod --backup-key backup.key",
   ],
   json: true,
-  run: async (...call) => (await import("./up.ts")).up(...call),
+  run: async (call, args) =>
+    (await import("./supervised.ts")).supervisedIfNeeded(args[0], async () => (await import("./up.ts")).up(call, args)),
 };
 
 export const backupCommands: readonly CommandDefinition[] = [

@@ -1,6 +1,6 @@
 /** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
 import { backupCommands, upCommand } from "./backup-commands.ts";
-import { context, keepOptions, namespace, release, variant } from "./common-options.ts";
+import { chartOptions, context, keepOptions, namespace, release, serviceOptions, variant } from "./common-options.ts";
 import type { CommandDefinition } from "./types.ts";
 
 const dryRun = { flags: "--dry-run", description: "show what would be deleted and lost, and change nothing" };
@@ -17,7 +17,13 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "status [system]",
     summary: "show the pods, roles and addresses of running systems",
-    options: [context, namespace, release, { flags: "-w, --watch", description: "refresh every two seconds" }],
+    options: [
+      context,
+      namespace,
+      release,
+      ...chartOptions,
+      { flags: "-w, --watch", description: "refresh every two seconds" },
+    ],
     examples: [
       "coracle status",
       "coracle status kvstore --json",
@@ -25,7 +31,10 @@ export const commands: readonly CommandDefinition[] = [
       "coracle status kvstore -n shop --release cache",
     ],
     json: true,
-    run: async (...call) => (await import("./status.ts")).status(...call),
+    run: async (call, args) =>
+      (await import("./supervised.ts")).supervisedIfNeeded(args[0], async () =>
+        (await import("./status.ts")).status(call, args),
+      ),
   },
   {
     usage: "dashboard",
@@ -43,6 +52,7 @@ export const commands: readonly CommandDefinition[] = [
       namespace,
       release,
       variant,
+      ...chartOptions,
       { flags: "--delete-data", description: "delete its PVCs, Secrets and own namespace too, after keeping a copy" },
       ...keepOptions,
       dryRun,
@@ -84,11 +94,13 @@ export const commands: readonly CommandDefinition[] = [
   {
     usage: "drill <system>",
     summary:
-      "inject faults into a running system (or a folder of manifests) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
+      "inject faults into a running system (or a folder, a chart, or statefulset/NAME) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
     options: [
       context,
       namespace,
       release,
+      ...chartOptions,
+      ...serviceOptions,
       {
         flags: "--fault <names>",
         description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
@@ -131,10 +143,11 @@ export const commands: readonly CommandDefinition[] = [
       "coracle drill kvstore --fault kill,partition --repeat 5 --clients 16",
       "coracle drill kvstore --fault api-away,clock-forward,disk-full --hold 60",
       "coracle drill ./my-manifests --fault kill,pause",
+      "coracle drill statefulset/redis --namespace shop",
       "coracle drill kvstore --fault delete --context staging",
     ],
     json: true,
-    run: async (...call) => (await import("./drill.ts")).drill(...call),
+    run: async (...call) => (await import("./supervised.ts")).supervisedDrill(...call),
   },
   {
     usage: "verify <system>",

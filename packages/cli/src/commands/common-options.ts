@@ -18,6 +18,17 @@ export const release: CommandOption = {
   flags: "--release <name>",
   description: "which installation, by its name or its Helm release (default: the one named after the system)",
 };
+export const chartOptions: readonly CommandOption[] = [
+  { flags: "--values <files>", description: "values of a chart; later commands remember those of up", isList: true },
+  { flags: "--set <key=value>", description: "a value of a chart, as in helm", isList: true },
+];
+/** These take the place of settings in a folder's package.json. */
+export const serviceOptions: readonly CommandOption[] = [
+  { flags: "--client <name>", description: "for your own service: redis, etcd, http, or the file of a module" },
+  { flags: "--port <number>", description: "its pods' port for clients" },
+  { flags: "--leader-label <key=value>", description: "the label of its leader's pod" },
+  { flags: "--leader-lease <name>", description: "the Lease that its leader holds" },
+];
 /** For commands that keep a copy of what they delete or replace. */
 export const keepOptions: readonly CommandOption[] = [
   { flags: "--no-backup", description: "keep no copy of the present data" },

@@ -11,7 +11,8 @@ import { inspectMachine } from "../doctor/machine-facts.ts";
 import { machineRules } from "../doctor/machine-rules.ts";
 import type { Finding, Rule } from "../doctor/types.ts";
 import { kubectlCommand } from "../hints.ts";
-import { type Manifest, readManifests } from "../manifests.ts";
+import type { Manifest } from "../manifests.ts";
+import { knownObjects } from "../sources/source.ts";
 import { findSystem, systemNames } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
@@ -22,7 +23,7 @@ export async function doctor(call: CommandContext, [name]: readonly string[]): P
     (name === undefined ? await systemNames() : [name]).map((each) => findSystem(each)),
   );
   const running = context === undefined ? await runningDaemon(home) : undefined;
-  const objects = (await Promise.all(systems.map(({ manifests }) => readManifests(manifests)))).flat();
+  const objects = (await Promise.all(systems.map(knownObjects))).flat();
   const findings: Finding[] = [];
   if (context === undefined) {
     const machine = await inspectMachine(home, running ? [] : balancerPorts(objects), running);

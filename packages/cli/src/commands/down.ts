@@ -20,7 +20,7 @@ import { runStep } from "../progress.ts";
 import { deleteAll, waitUntilGone } from "../removal/delete.ts";
 import { isClaim, usedBy } from "../removal/inventory.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
-import { findSystem } from "../systems.ts";
+import { requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
 
 /** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
@@ -69,7 +69,8 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
 }
 
 async function deploymentOf(call: CommandContext, kube: ScopedClient, name: string): Promise<SystemDeployment> {
-  const system = await findSystem(name, call.options.variant as string | undefined);
+  const system = await systemOf(call, name);
+  requireManifests(system, "down");
   const planned = await planDeployment(kube, system);
   const deletesData = call.options.deleteData === true;
   const found = await findExactly(planned, { needsOwnName: deletesData });

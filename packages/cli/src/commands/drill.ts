@@ -42,13 +42,19 @@ import { findLosses } from "../losses/find.ts";
 import { namedPlugin } from "../named-system.ts";
 import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
-import { findSystem, type System } from "../systems.ts";
+import { needsCluster, withObjects } from "../sources/source.ts";
+import { catchInterrupts } from "../supervision/interrupt.ts";
+import { ModuleCalls } from "../supervision/module-calls.ts";
+import { setLimits } from "../supervision/supervised.ts";
+import { recordUndo, undoAbandoned } from "../supervision/undo-log.ts";
+import type { System } from "../systems.ts";
+import { systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
-/** Neither Ctrl-C, nor a cancelled CI job, nor a closed terminal may leave the leader frozen or cut off. */
-const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** How long the check of a history may block a process that has a user's module. */
+const CHECK_TIMEOUT_MS = 600_000;
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -59,18 +65,15 @@ export const drill = (call: CommandContext, [name = ""]: readonly string[]): Pro
 
 async function drillSystem(call: CommandContext, name: string): Promise<DrillReport | ScenarioReport> {
   const { home, context, options, output } = call;
-  const system = await findSystem(name);
-  const plugin = await drillPluginOf(system);
+  await undoAbandoned(call);
+  const system = await drilledSystem(call, name);
+  using abort = catchInterrupts();
+  const { timeoutMs, holdMs } = commonSettings(options);
+  const calls = new ModuleCalls(timeoutMs + holdMs, abort.signal);
+  const plugin = await drillPluginOf(system, calls);
   // This checks the options. It comes first, so that a typo does not overwrite the record of the last drill.
   const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
   using kube = await connect(call);
-  const abort = new AbortController();
-  const interrupt = (signal: NodeJS.Signals): void => {
-    if (abort.signal.aborted && signal !== "SIGHUP") process.exit(INTERRUPTED);
-    abort.abort();
-  };
-  // Not `once`: the library that restores the terminal's cursor ends the process if it finds no other listener.
-  for (const signal of STOP_SIGNALS) process.on(signal, interrupt);
   const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : "kill";
   const finding = findDeployment(kube, system, { isDestructive: true });
   // The dashboard also shows why a drill could not begin.
@@ -85,6 +88,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const backupContext = await backupContextOf(call, deployment);
     drillContext = {
       ...(await openDrillContext(deployment, call, ports)),
+      recordUndo: (step) => recordUndo(call, step),
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
     };
     await rememberFolder(home, system);
@@ -100,7 +104,9 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
       cluster,
       signal: abort.signal,
       record,
+      calls,
     });
+    await calls.check(hasOnlyMissedAnswers(done.report));
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
@@ -114,16 +120,29 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     return done.report;
   } catch (error) {
     record.end(undefined, (error as Error).message);
+    await calls.check(!abort.signal.aborted);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
     // This timeout came before the first fault. Later ones end up in the report instead.
     if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
       throw new CliError(`${error.message}\n${startupAdvice(system)}`);
     throw error;
   } finally {
-    for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
     drillContext?.close();
   }
 }
+
+async function drilledSystem(call: CommandContext, name: string): Promise<System> {
+  const system = await systemOf(call, name);
+  if (!needsCluster(system)) return system;
+  using kube = await connect(call);
+  return await withObjects(kube, system);
+}
+
+/** A module that hangs can cause this, but no wrong answer. */
+const hasOnlyMissedAnswers = (report: DrillResult["report"]): boolean =>
+  "unread" in report &&
+  report.isLinearizable !== false &&
+  (report.gaveUp ?? report.noVerdict ?? report.unread[0]) !== undefined;
 
 const dataChecksOf = (deployment: SystemDeployment, clusterRef: ClusterRef, signal: AbortSignal): DataChecks => ({
   reports: async () => dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
@@ -139,6 +158,7 @@ interface DrillRun {
   readonly cluster: string;
   readonly signal: AbortSignal;
   readonly record: DrillRecord;
+  readonly calls: ModuleCalls;
 }
 
 /** The system's name in reports, and in the names of their files. */
@@ -169,6 +189,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
       context,
       ...settings,
       ...start,
+      onCheck: () => setLimits({ blockedMs: CHECK_TIMEOUT_MS }),
       signal,
     };
     const lineOf = createProgressFormatter();
@@ -214,7 +235,7 @@ function wipeNotice(usual: readonly string[]): string {
 
 /** Runs the drill under a progress display. `log` prints a line; on a terminal, `show` appends details to it. */
 async function runInterruptibly<T>(
-  { signal, record }: DrillRun,
+  { signal, record, calls }: DrillRun,
   title: string,
   run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
 ): Promise<T> {
@@ -227,6 +248,7 @@ async function runInterruptibly<T>(
           last = line;
           log(line);
           record.log(line);
+          calls.noteProgress();
         };
         const show = (details: string): void => {
           if (isLive()) log(`${last} (${details})`);

@@ -7,7 +7,7 @@ import { CliError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { mainContainer } from "../objects.ts";
 import { numberOption } from "../options.ts";
-import { findSystem } from "../systems.ts";
+import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
 
 /**
@@ -18,7 +18,7 @@ export async function logs(call: CommandContext, [name = ""]: readonly string[])
   const { options } = call;
   const tailLines = numberOption("--tail", options.tail, { min: 0, max: 1_000_000, otherwise: 50 });
   using kube = await connect(call);
-  const system = await findSystem(name, options.variant as string | undefined);
+  const system = await systemOf(call, name);
   const pods = await podsOf(await findDeployment(kube, system, { prefersUp: true }));
   if (pods.length === 0) throw new CliError(`${name} has no pods. Bring it up: coracle up ${name}`);
   const width = Math.max(...pods.map(({ metadata }) => metadata?.name?.length ?? 0));

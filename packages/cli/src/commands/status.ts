@@ -3,14 +3,17 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
 import { ifFound } from "@coracle/kube";
 import { connect } from "../connect.ts";
-import type { SystemDeployment } from "../deployment.ts";
+import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { faults, reportOf } from "../faults.ts";
 import { findAllDeployments, findDeployment } from "../find-deployment.ts";
 import { type ClusterRef, targetFlags, withTargetFlags } from "../hints.ts";
 import { knownFolders, rememberFolder } from "../known-folders.ts";
 import { type Summary, summarize, summaryText } from "../summary.ts";
-import { findSystem, type System, systemNames } from "../systems.ts";
+import { shareResult } from "../supervision/supervised.ts";
+import { hasDrillModule, type System, systemNames } from "../systems.ts";
+import { supervisedResult } from "./supervised.ts";
+import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
 
 const PAUSE_MS = 2_000;
@@ -21,14 +24,17 @@ const CLEAR_SCREEN = "\u001b[H\u001b[J";
 export async function status(call: CommandContext, [name]: readonly string[]): Promise<void> {
   const { context, options, output } = call;
   const isWatching = options.watch === true;
+  const isOwn = name !== undefined && !(await systemNames()).includes(name);
   using kube = await connect(call);
   do {
-    const summaries = name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, name, call);
+    const summaries =
+      name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, await systemOf(call, name), call);
+    shareResult(summaries);
     const activeFaults = context === undefined ? await activeFaultsText(kube) : "";
     const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
     output.result(
       name === undefined ? summaries : summaries[0],
-      () => `${start}${statusText(summaries, name, call)}${activeFaults}`,
+      () => `${start}${statusText(summaries, name, call, isOwn)}${activeFaults}`,
     );
     if (isWatching) await delay(PAUSE_MS);
   } while (isWatching);
@@ -45,11 +51,11 @@ async function activeFaultsText(kube: KubeClient): Promise<string> {
 }
 
 /** Covers the built-in systems and the user's folders of manifests. Skips any whose pods are all listed already. */
-async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<Summary[]> {
-  const names = [...(await systemNames()), ...(await knownFolders(clusterRef.home))];
+async function allSummaries(kube: KubeClient, call: CommandContext): Promise<Summary[]> {
+  const names = [...(await systemNames()), ...(await knownFolders(call.home))];
   // A folder whose files are wrong, or a system in several namespaces, must not hide the others.
   const summaries = names.map((name) =>
-    summariesOf(kube, name, clusterRef, findAllDeployments).catch((error: Error) => {
+    listedSummaries(kube, name, call).catch((error: Error) => {
       if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
       process.stderr.write(`${name} is left out. ${error.message}\n`);
       return [];
@@ -63,25 +69,45 @@ async function allSummaries(kube: KubeClient, clusterRef: ClusterRef): Promise<S
   });
 }
 
+/** Each user's module gets a process of its own, so that it can't end or block this one. */
+async function listedSummaries(kube: KubeClient, name: string, call: CommandContext): Promise<Summary[]> {
+  const system = await systemOf(call, name);
+  if (!hasDrillModule(system)) return summariesOf(kube, system, call, findAllDeployments);
+  const [deployment] = await findAllDeployments(kube, system);
+  if (!deployment || (await podsOf(deployment)).length === 0) return [];
+  const { context, namespace } = call;
+  const flags = [...(context ? ["--context", context] : []), ...(namespace ? ["--namespace", namespace] : [])];
+  return (await supervisedResult<Summary[]>(["status", name, ...flags])) ?? [];
+}
+
 type Finder = (kube: KubeClient, system: System) => Promise<SystemDeployment | SystemDeployment[]>;
 
 const findOne: Finder = (kube, system) => findDeployment(kube, system, { prefersUp: true });
 
-async function summariesOf(kube: KubeClient, name: string, clusterRef: ClusterRef, find = findOne): Promise<Summary[]> {
-  const system = await findSystem(name);
+async function summariesOf(
+  kube: KubeClient,
+  system: System,
+  clusterRef: ClusterRef,
+  find = findOne,
+): Promise<Summary[]> {
   const found = [await find(kube, system)].flat().map((each) => summarize(each, clusterRef).catch(ifFound));
   const summaries = (await Promise.all(found)).filter((summary) => summary !== undefined);
   if (summaries.some(({ pods }) => pods.length > 0)) await rememberFolder(clusterRef.home, system);
   return summaries;
 }
 
-function statusText(summaries: readonly Summary[], name: string | undefined, clusterRef: ClusterRef): string {
+function statusText(
+  summaries: readonly Summary[],
+  name: string | undefined,
+  clusterRef: ClusterRef,
+  isOwn: boolean,
+): string {
   const textOf = (summary: Summary): string => {
     const { system, namespaces, release } = summary;
     return withTargetFlags(summaryText(summary), system, { ...clusterRef, namespace: namespaces[0], release });
   };
   if (summaries.some(({ pods }) => pods.length > 0)) return summaries.map(textOf).join("\n\n");
-  const installation = summaries[0]?.installation ?? clusterRef.release ?? name;
+  const installation = summaries[0]?.installation ?? (isOwn ? name : (clusterRef.release ?? name));
   if (installation !== name) return `${installation} has no pods. Its chart brings it up: helm upgrade --install`;
   return name === undefined
     ? `No system is up. Bring one up: coracle up kvstore${targetFlags(clusterRef)}`

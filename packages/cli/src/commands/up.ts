@@ -21,8 +21,9 @@ import { runStep } from "../progress.ts";
 import { refuseDowngrade } from "../releases.ts";
 import { withShards } from "../shards.ts";
 import { summarize, summaryText } from "../summary.ts";
-import { findSystem, type System } from "../systems.ts";
+import type { System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
+import { rememberValues, requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /**
@@ -32,7 +33,8 @@ import type { CommandContext, OptionValues } from "./types.ts";
 export async function up(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const { home, context, options, output } = call;
   const timeoutMs = timeoutOption(options.timeout, 300);
-  const system = await findSystem(name, options.variant as string | undefined);
+  const system = await systemOf(call, name, { isApplied: true });
+  requireManifests(system, "up");
   const backupFlags = backupFlagsOf(system, options);
   const startedAt = performance.now();
   const isEmbedded = context === undefined;
@@ -63,6 +65,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
     await createMissing(deployment, call, report);
     await applyAll(deployment, report);
   });
+  await rememberValues(call, system);
   if (backupFlags === "off") await runStep("Remove the backup agent; its backups stay", () => removeAgent(deployment));
   const serving = await runStep("Wait until it serves", (report) =>
     waitUntilServing(deployment, () => summarize(deployment, call), { timeoutMs, report, isEmbedded }),

@@ -4,6 +4,8 @@ import type { KubeObject } from "@coracle/kube";
 export const helmReleaseOf = ({ metadata }: KubeObject): string | undefined =>
   metadata?.annotations?.["meta.helm.sh/release-name"] ?? metadata?.labels?.["app.kubernetes.io/instance"];
 
+export const RENDERED_CHART = "a rendered Helm chart";
+
 /** As words for a sentence. Undefined if the object is the user's own, or that of `coracle up`. */
 export function managerOf({ metadata }: KubeObject): string | undefined {
   const marks = { ...metadata?.labels, ...metadata?.annotations };
@@ -12,5 +14,5 @@ export function managerOf({ metadata }: KubeObject): string | undefined {
   if (marks["kustomize.toolkit.fluxcd.io/name"] || marks["helm.toolkit.fluxcd.io/name"]) return "Flux";
   const release = marks["meta.helm.sh/release-name"];
   if (release) return `the Helm release ${release}`;
-  return marks["app.kubernetes.io/managed-by"] === "Helm" ? "a rendered Helm chart" : undefined;
+  return marks["app.kubernetes.io/managed-by"] === "Helm" ? RENDERED_CHART : undefined;
 }

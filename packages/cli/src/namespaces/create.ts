@@ -1,6 +1,6 @@
 import { type KubeClient, resources } from "@coracle/kube";
 import type { Namespace } from "kubernetes-types/core/v1.js";
-import { readManifests } from "../manifests.ts";
+import { type Manifest, readManifests } from "../manifests.ts";
 import { ignoring } from "../objects.ts";
 
 /** Marks the namespaces that `up --namespace` has created. `down` may delete those. */
@@ -9,10 +9,11 @@ const CREATED_BY = "coracle.dev/created-by";
 /** Leaves an existing namespace as it is. A user who may not create one can still have rights inside it. */
 export async function createNamespace(
   kube: KubeClient,
-  system: { readonly manifests: string },
+  system: { readonly manifests: string; readonly objects?: readonly Manifest[] },
   name: string,
 ): Promise<void> {
-  const own = (await readManifests(system.manifests)).find(({ kind }) => kind === "Namespace") as Namespace | undefined;
+  const objects = system.objects ?? (await readManifests(system.manifests));
+  const own = objects.find(({ kind }) => kind === "Namespace") as Namespace | undefined;
   const metadata = { name, labels: { ...own?.metadata?.labels }, annotations: { [CREATED_BY]: "coracle" } };
   await kube.create(resources.namespaces, { metadata }).catch(ignoring("already-exists", "conflict", "forbidden"));
 }

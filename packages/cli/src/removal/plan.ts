@@ -40,12 +40,16 @@ export async function planRemoval(deployment: SystemDeployment, deletesData: boo
   ]);
   const toDelete = parts.flatMap((part) => part.toDelete).map((item) => ({ ...item, kind: item.object.kind }));
   return {
-    toDelete: inApplyOrder(toDelete.filter(({ kind }) => deletesData || !DATA_KINDS.has(kind))).reverse(),
+    toDelete: inApplyOrder(toDelete.filter((item) => deletesData || !holdsData(deployment, item))).reverse(),
     stored: parts.flatMap(({ stored }) => stored),
     spared: parts.flatMap(({ spared = [] }) => spared),
     notes: parts.flatMap(({ notes }) => notes),
   };
 }
+
+const holdsData = ({ system }: SystemDeployment, { object }: DeployedObject): boolean =>
+  DATA_KINDS.has(object.kind) ||
+  (system.chart !== undefined && object.metadata.annotations?.["helm.sh/resource-policy"] === "keep");
 
 /** Kubernetes itself deletes the PVCs of a StatefulSet whose retention policy says so. */
 async function planWithoutData(deployment: SystemDeployment, namespace: string): Promise<RemovalPlan> {
@@ -96,7 +100,7 @@ const isOfAgent = ({ system, installation }: SystemDeployment, { object }: Deplo
 
 const ownsNamespace = async (deployment: SystemDeployment, name: string): Promise<boolean> =>
   ofKind(deployment, "Namespace").some(({ object }) => nameOf(object) === name) ||
-  (deployment.move !== undefined && (await isCreatedByUp(deployment.kube, name)));
+  ((deployment.move ?? deployment.system.chart) !== undefined && (await isCreatedByUp(deployment.kube, name)));
 
 /** All installations of the same manifests share these, except for the ClusterRoleBindings. */
 async function planClusterScoped(deployment: SystemDeployment): Promise<RemovalPlan> {

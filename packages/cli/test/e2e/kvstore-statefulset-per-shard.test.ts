@@ -35,6 +35,12 @@ describe.runIf(program("helm") && program("kubectl"))("kvstore with a StatefulSe
     expect(await kvstore("read a")).toBe("before\n");
   });
 
+  it("is scaled by a drill, whose additional shards are gone afterwards", async () => {
+    const report = JSON.parse(await coracle.ok("coracle drill kvstore --fault scale --clients 1 --json"));
+    expect(report).toMatchObject({ broken: [], faults: [{ how: "2 to 4 to 2 replicas" }] });
+    expect(await statefulSets()).toBe("queue queue-shard-1");
+  });
+
   it("refuses the other layout", async () => {
     expect((await coracle.sh(helm("sharding.statefulSetPerShard=false"))).stderr).toContain("can't change");
   });

@@ -71,9 +71,9 @@ describe("coracle up", () => {
       /spec\.replicas: Invalid value: -1/,
     ],
     ["broken YAML", "kind: [", /Nothing was applied/],
-  ])("refuses %s with its reason", async (_, text, message) => {
+  ])("refuses %s with its reason", async (what, text, message) => {
     const { code, stderr } = await up("wrong", text);
-    expect(code).toBe(1);
+    expect(code).toBe(what === "broken YAML" ? 2 : 1);
     expect(stderr).toMatch(message);
   });
 
@@ -137,7 +137,7 @@ spec:
 
 describe("the command line", () => {
   it.each([
-    ["coracle up no-such-system", 1, /no system and no path named no-such-system\. Systems: .*kvstore/],
+    ["coracle up no-such-system", 2, /no system and no path named no-such-system\. Systems: .*kvstore/],
     ["coracle up kvstore --context nowhere", 1, /kubeconfig has no context nowhere/],
     ["coracle up kvstore --timeout soon", 2, /--timeout takes a whole number from 1 to 86400, not soon/],
     ["coracle upp", 1, /unknown command 'upp'[\s\S]*Did you mean up\?/],
