@@ -12,6 +12,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: No node answers."
           action: "coracle status blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} says what the pods wait for."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindown
       # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
       - alert: BlockchainDown
         expr: |
@@ -38,7 +39,8 @@ groups:
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node takes no blocks (1 disk full, 2 failed, 3 closed)."
-          action: "kubectl -n {{ $labels.namespace }} logs POD -c blockchain-node says why. A full disk is tried again by itself once there is room."
+          action: "kubectl -n {{ $labels.namespace }} logs POD -c blockchain-node says why. A full disk is tried again by itself once there is free space."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainstatefailed
       - alert: BlockchainDataDamaged
         expr: blockchain_data_damaged == 1
         for: 5m
@@ -46,6 +48,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node's chain or wallet file is damaged, and it does not serve."
           action: "coracle status blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} names the file. A chain is repaired once a peer has all blocks; a wallet file needs its backup."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindatadamaged
       - alert: BlockchainDataDiverged
         expr: |
           max by (namespace, installation, block) (blockchain_utxo_digest)
@@ -53,13 +56,15 @@ groups:
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Nodes have different coins after the same block."
-          action: "coracle verify blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} names the node that differs. Delete its claim with -data- in the name, and its pod."
+          action: "coracle verify blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} names the node that differs. Replace its PVC with -data- in the name: coracle replace-disk --claim."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindatadiverged
       - alert: BlockchainDataRepaired
         expr: increase(blockchain_data_repairs_total[1h]) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node has repaired damaged data, so its disk is suspect."
           action: "Back up its wallets, and check or replace the disk. A damaged database is kept in the folder quarantine."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindatarepaired
       - alert: BlockchainNoPeers
         expr: |
           min by (namespace, installation) (blockchain_peers_inbound + blockchain_peers_outbound) < 1
@@ -70,6 +75,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node has no peer; payments made there reach nobody."
           action: "kubectl -n {{ $labels.namespace }} get endpoints {{ with $labels.installation }}{{ . }}-{{ end }}miner-headless; look for network policies and bans (blockchain_bans)."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainnopeers
       - alert: BlockchainNodesDisagree
         expr: max by (namespace, installation) (blockchain_height) - min by (namespace, installation) (blockchain_height) > 6
         for: 2m
@@ -77,6 +83,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: One node is more than six blocks behind another."
           action: "blockchain_syncing says whether it catches up; if not, compare getchaintips of both."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainnodesdisagree
       - alert: BlockchainNoBlocks
         expr: |
           time() - max by (namespace, installation) (blockchain_tip_time_seconds) > 300
@@ -86,25 +93,29 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Miners work and no block came for five minutes."
           action: "Expected on regtest. On devnet: compare blockchain_hash_rate and blockchain_difficulty; the difficulty falls by itself."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainnoblocks
       - alert: BlockchainDeepReorganisation
         expr: increase(blockchain_blocks_disconnected_total[10m]) > 6
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Payments with several confirmations were undone."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Reorgs have undone more than six blocks within ten minutes."
           action: "Usually a healed partition: see since when nodes had no common peers."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindeepreorganisation
       - alert: BlockchainRateLimitsLocal
         expr: max by (namespace, installation) (blockchain_rate_limits_degraded) == 1
         for: 5m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Redis is away; each webserver counts requests for itself, so that clients get a multiple of their limit."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Redis is down; each webserver counts requests for itself, so that clients get a multiple of their limit."
           action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ with $labels.installation }}{{ . }}-{{ end }}redis. Limits are shared again within a second of its return."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainratelimitslocal
       - alert: BlockchainPeersBanned
         expr: increase(blockchain_peers_banned_total[10m]) > 3
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Several peers broke the rules within ten minutes."
           action: "The log names them (peer misbehaves); of your own nodes, one may run another version or network."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchainpeersbanned
   - name: blockchain-backups
     rules:
       - alert: BlockchainNoBackups

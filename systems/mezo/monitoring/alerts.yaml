@@ -14,6 +14,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The chain makes no blocks."
           action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `mezo` }}: more than two thirds of the validators must run and reach each other. Their logs say why each round failed."
+          runbook: docs/guides/mezo-troubleshooting.md#mezohalted
       # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
       - alert: MezoHalted
         expr: |
@@ -41,12 +42,14 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator has not signed for ten minutes. With five, the chain stands still when another one fails."
           action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }}, or the validators' logs, name it. Its pod, its disk, or a sign state that was lost: then it watches first."
+          runbook: docs/guides/mezo-troubleshooting.md#mezovalidatordoesnotsign
       - alert: MezoDoubleVote
         expr: max by (namespace, installation) (cometbft_consensus_byzantine_validators) > 0
         labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator has signed two different votes at one place."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Double signing: a validator has signed two different votes in one round."
           action: "Stop it, and look for a second process with its key, or a priv_validator_state.json out of a backup."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodoublevote
       - alert: MezoNodeBehind
         expr: cometbft_blocksync_syncing > 0
         for: 10m
@@ -54,6 +57,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has not followed the chain for ten minutes."
           action: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }}: it fetches blocks from others, or finds no peer."
+          runbook: docs/guides/mezo-troubleshooting.md#mezonodebehind
       - alert: MezoSidecarAway
         expr: |
           max by (namespace, installation) (mezo_sidecar_failing) > 0
@@ -61,8 +65,9 @@ groups:
         for: 5m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Ethereum has not been read for five minutes. The chain goes on, and no coins come over."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Ethereum has not been read for five minutes. The chain goes on, and deposits wait."
           action: "kubectl -n {{ $labels.namespace }} logs deployment/{{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar says why: the Ethereum node, its address in the Secret {{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar-config, or a gap in what it tells."
+          runbook: docs/guides/mezo-troubleshooting.md#mezosidecaraway
       - alert: MezoBridgeStands
         expr: |
           min by (namespace, installation) (mezo_bridge_pending_locks) > 0
@@ -70,8 +75,9 @@ groups:
         for: 5m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Locks on Ethereum have waited for ten minutes, and none became BTC."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Deposits on Ethereum have waited for ten minutes, and none became BTC."
           action: "More than two thirds of the validators must see them: mezo_bridge_sidecar_failing names those that can't ask the sidecar."
+          runbook: docs/guides/mezo-troubleshooting.md#mezobridgestands
       - alert: MezoTransferWaits
         expr: max by (namespace, installation) (mezo_bridge_oldest_transfer_seconds) > 3600
         for: 5m
@@ -79,6 +85,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A deposit or withdrawal has not ended after an hour."
           action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names it, and what it waits for."
+          runbook: docs/guides/mezo-troubleshooting.md#mezotransferwaits
       - alert: MezoBridgeTroubled
         expr: max by (namespace, installation) (mezo_bridge_problems) > 0
         for: 10m
@@ -86,6 +93,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A validator knows a reason why transfers don't go on."
           action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }}, or `health` in mezo_bridgeStatus, names the reason and what to do."
+          runbook: docs/guides/mezo-troubleshooting.md#mezobridgetroubled
       - alert: MezoBridgeShort
         expr: max by (namespace, installation) (mezo_bridge_shortfall_btc) > 0
         for: 2m
@@ -93,19 +101,22 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The contract on Ethereum lacks {{ $value }} tBTC to cover the chain's BTC."
           action: "coracle audit mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} compares both chains. Pause withdrawals with setBridgeLockdown until the contract is covered."
+          runbook: docs/guides/mezo-troubleshooting.md#mezobridgeshort
       - alert: MezoSupplyWrong
         expr: max by (namespace, installation) (abs(mezo_bridge_surplus_btc)) > 0
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: There are more or fewer coins than came over the bridge."
           action: "Keep the data and the logs of a validator, and stop the bridge: kubectl -n {{ $labels.namespace }} scale deployment {{ with $labels.installation }}{{ . }}-{{ end }}ethereum-sidecar --replicas=0."
+          runbook: docs/guides/mezo-troubleshooting.md#mezosupplywrong
       - alert: MezoPoolFull
         expr: max by (namespace, installation) (cometbft_mempool_size) > 9000
         for: 1m
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: More than 9,000 transactions wait. At mempool.size, 10,000 unless you set it, the cheapest are refused."
-          action: "Look at the blocks: full ones (cometbft_consensus_block_size_bytes) mean more demand than room, empty ones a halted chain."
+          action: "Look at the blocks: full ones (cometbft_consensus_block_size_bytes) mean more demand than capacity, empty ones nonce gaps or low fees."
+          runbook: docs/guides/mezo-troubleshooting.md#mezopoolfull
       - alert: MezoDiskFilling
         expr: |
           label_replace(
@@ -118,8 +129,9 @@ groups:
         for: 5m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.persistentvolumeclaim }} has less than a tenth left. A validator without room stops."
-          action: "Grow the claim: kubectl -n {{ $labels.namespace }} edit pvc {{ $labels.persistentvolumeclaim }}."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.persistentvolumeclaim }} has less than a tenth left. A validator with a full disk stops."
+          action: "Enlarge the PVC: kubectl -n {{ $labels.namespace }} edit pvc {{ $labels.persistentvolumeclaim }}."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodiskfilling
       - alert: MezoKilled
         expr: |
           group by (namespace, installation, pod) (last_over_time(mezo_data_repairs_total[1d]))
@@ -131,6 +143,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} was killed, not stopped (exit code 137)."
           action: "kubectl -n {{ $labels.namespace }} describe pod {{ $labels.pod }}: OOMKilled asks for more memory; otherwise the grace period or the node."
+          runbook: docs/guides/mezo-troubleshooting.md#mezokilled
       - alert: MezoDataDamaged
         expr: mezo_data_damaged == 1
         for: 1m
@@ -138,18 +151,21 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has corrupt data, and neither votes nor serves until it is repaired."
           action: "coracle verify mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names the file. The node repairs itself if a peer has the chain; otherwise its log says what to do."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodatadamaged
       - alert: MezoDataDiverged
         expr: mezo_result_differs == 1
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} computes another result than two thirds of the validators have committed."
           action: "It syncs anew once. If it still differs, give it the version that the others run."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodatadiverged
       - alert: MezoDataRepaired
         expr: increase(mezo_data_repairs_total[1d]) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
           action: "Check the disk and the machine's memory. The damaged files are in data/quarantine."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodatarepaired
   - name: mezo-backups
     rules:
       - alert: MezoNoBackups

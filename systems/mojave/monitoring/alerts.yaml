@@ -14,6 +14,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The rollup makes no blocks."
           action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows who leads. kubectl -n {{ $labels.namespace }} exec POD -- mojave-sequencer health says what is wrong."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavestandsstill
       # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
       - alert: MojaveStandsStill
         expr: |
@@ -41,6 +42,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: An operator paused the blocks half an hour ago."
           action: "kubectl -n {{ $labels.namespace }} exec LEADER -- mojave-sequencer resume, once its reason is gone: mojave-sequencer status shows it."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavepaused
       - alert: MojaveUnprotected
         expr: |
           max by (namespace, installation) (mojave_in_sync_members * mojave_is_leader) < 2
@@ -51,6 +53,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: One sequencer alone has every block. Without its disk they are lost."
           action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `mojave` }}-sequencer: bring the other one back. It copies what it lacks by itself."
+          runbook: docs/guides/mojave-troubleshooting.md#mojaveunprotected
       - alert: MojaveDataDamaged
         expr: mojave_data_damaged > 0
         for: 5m
@@ -58,6 +61,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has corrupt data, and is not repaired yet."
           action: "coracle verify mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the file. The pod repairs itself if an intact copy exists. Delete no PVC: see docs/guides/mojave-data-integrity.md."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavedatadamaged
       - alert: MojaveDataDiverged
         expr: mojave_data_diverged > 0
         for: 1m
@@ -65,12 +69,14 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has other data than its peers, and nothing says who is right."
           action: "Pause the blocks and back up each sequencer before you choose one: see docs/guides/mojave-data-integrity.md."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavedatadiverged
       - alert: MojaveDataRepaired
         expr: increase(mojave_data_repairs_total[1d]) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} had corrupt data and has repaired itself. Its disk is suspect."
           action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the file. Look at the node's kernel log, and replace the disk if it happens again."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavedatarepaired
       - alert: MojaveLeadersChange
         expr: |
           sum by (namespace, installation) (increase(mojave_terms_total[15m])) > 4
@@ -80,6 +86,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The lead has changed hands again and again within a quarter of an hour."
           action: "The sequencers' logs say why each term ended: a slow disk, too little CPU, or an API server that does not answer."
+          runbook: docs/guides/mojave-troubleshooting.md#mojaveleaderschange
       - alert: MojaveCommitsSlow
         expr: histogram_quantile(0.99, sum by (namespace, installation, le) (rate(mojave_commit_seconds_bucket[5m]))) > 0.5
         for: 10m
@@ -87,6 +94,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: It takes more than half a second until all sequencers have a block."
           action: "Every block waits for the disks of all sequencers in sync: look at their latency, and at the network between them."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavecommitsslow
       - alert: MojaveNodeBehind
         expr: mojave_node_behind_blocks > 10
         for: 5m
@@ -94,6 +102,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} has been behind the sequencers for five minutes."
           action: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }}: it lacks CPU, or reaches no sequencer."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavenodebehind
       - alert: MojaveProofsWait
         expr: max by (namespace, installation) (mojave_batches) - max by (namespace, installation) (mojave_proven_batches) > 3
         for: 10m
@@ -101,6 +110,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: More than three batches wait for a proof. Blocks go on."
           action: "kubectl -n {{ $labels.namespace }} logs {{ or $labels.installation `mojave` }}-prover-0: it is not there, or batches come faster than it executes them."
+          runbook: docs/guides/mojave-troubleshooting.md#mojaveproofswait
       - alert: MojaveCommitmentsWait
         expr: |
           max by (namespace, installation) (mojave_uncommitted_batches) > 3
@@ -110,6 +120,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: More than three batches are proven and not on Bitcoin. Blocks go on."
           action: "mojave-sequencer health, in the leader's pod, says why: no coins for the fees, or no Bitcoin node that answers."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavecommitmentswait
       - alert: MojaveThrottled
         expr: max by (namespace, installation) (mojave_is_throttled) > 0
         for: 1m
@@ -117,6 +128,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Bitcoin can't keep up with the transactions, so the blocks take only a few."
           action: "mojave-sequencer settlement says whether commitments wait. If they don't, the load is more than Bitcoin takes: raise DATA_FEE_PERCENT."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavethrottled
       - alert: MojaveWithdrawalsInTrouble
         expr: max by (namespace, installation) (mojave_bridge_problem) > 0
         for: 10m
@@ -124,19 +136,22 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Bitcoin refuses a payout, its node lacks blocks, or a withdrawal was returned because the bridge has too few coins."
           action: "mojave-sequencer bridge, in any sequencer's pod, says which."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavewithdrawalsintrouble
       - alert: MojaveBridgeShortfall
         expr: max by (namespace, installation) (mojave_bridge_shortfall_btc > 0)
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The bridge lacks {{ $value }} BTC on Bitcoin."
           action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the transfers."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavebridgeshortfall
       - alert: MojaveChainRefused
         expr: max by (namespace, installation) (mojave_node_checks_refused) > 0
         for: 5m
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A node refuses the chain, which has coins that Bitcoin does not back, or leaves out a forced transaction."
-          action: "The node's log and its /status say which. Unless Bitcoin has undone a deposit or the sequencers can't reach Bitcoin, treat their key as stolen."
+          action: "The node's log and its /status say which. Unless a reorg has undone a deposit or the sequencers can't reach Bitcoin, treat their key as stolen."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavechainrefused
       - alert: MojaveChecksWait
         expr: max by (namespace, installation) (mojave_node_checks_waiting) > 0
         for: 30m
@@ -144,6 +159,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A node can't check the chain against Bitcoin, and takes no block with a deposit meanwhile."
           action: "The node's /status says why. Usually its Bitcoin node is down or behind."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavecheckswait
       - alert: MojaveTransferWaits
         expr: max by (namespace, installation) (mojave_bridge_oldest_transfer_seconds) > 6 * 3600
         for: 10m
@@ -151,6 +167,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A deposit or a withdrawal has been under way for six hours."
           action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows which, and what it waits for."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavetransferwaits
       - alert: MojaveSignerCannotSign
         expr: mojave_signer_can_sign == 0 and mojave_signer_is_on == 1
         for: 30m
@@ -158,6 +175,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} could sign no payout. Withdrawals wait if too few others can."
           action: "mojave-signer status, in its pod, says why. mojave-sequencer custody shows how many signers are left."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavesignercannotsign
       - alert: MojaveSignerGone
         expr: |
           (count by (namespace, installation) (mojave_signer_is_on == 1) or 0 * group by (namespace, installation) (mojave_height))
@@ -167,6 +185,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Fewer signers answer than within the last day."
           action: "mojave-sequencer custody shows which. If its key is lost, replace it before another one is."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavesignergone
       - alert: MojaveVaultShortfall
         expr: max by (namespace, installation) (mojave_signer_shortfall_btc > 0)
         for: 10m
@@ -174,6 +193,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A signer finds that the vault lacks {{ $value }} BTC, and signs no payout."
           action: "Run coracle audit mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }}. If no backup was restored, whoever has the sequencers' key may have minted coins."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavevaultshortfall
       - alert: MojaveDiskFilling
         expr: |
           label_replace(
@@ -185,7 +205,8 @@ groups:
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Less than 15 % is free on {{ $labels.persistentvolumeclaim }}."
-          action: "Grow the claim, or prune old blocks with MIN_RETAIN_BLOCKS. A sequencer whose disk is full gives the lead to another."
+          action: "Enlarge the PVC, or prune old blocks with MIN_RETAIN_BLOCKS. A sequencer whose disk is full gives the lead to another."
+          runbook: docs/guides/mojave-troubleshooting.md#mojavediskfilling
   - name: mojave-backups
     rules:
       - alert: MojaveNoBackups
