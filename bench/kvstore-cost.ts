@@ -43,9 +43,9 @@ const MANY = ["-P", "16", "-r", "500000"];
 const WORKLOADS: readonly Workload[] = [
   { name: "SET", words: [...ONE, "set", "key", "xxx"] },
   { name: "GET", words: [...ONE, "get", "key"], first: ["set", "key", "xxx"] },
-  { name: "SET of 500,000 keys, 16 at once", words: [...MANY, "set", "key:__rand_int__", "xxx"] },
+  { name: "SET of 500,000 keys, pipeline of 16", words: [...MANY, "set", "key:__rand_int__", "xxx"] },
   {
-    name: "GET of 500,000 keys, 16 at once",
+    name: "GET of 500,000 keys, pipeline of 16",
     words: [...MANY, "get", "key:__rand_int__"],
     first: ["-P", "16", "-r", "500000", "-n", "500000", "set", "key:__rand_int__", "xxx"],
   },

@@ -72,7 +72,7 @@ async function idle(system: string, pids: readonly (readonly number[])[]): Promi
 
 const REDIS_LOADS = [
   ["SET, 50 clients", 60_000, "-c 50 -t set"],
-  ["SET, 50 clients, 16 at once", 200_000, "-c 50 -P 16 -t set"],
+  ["SET, 50 clients, pipeline of 16", 200_000, "-c 50 -P 16 -t set"],
   ["SET, one client", 2000, "-c 1 -t set"],
   ["HSET, 50 clients", 40_000, "-c 50 -t hset"],
   ["ZADD, 50 clients", 30_000, "-c 50 -t zadd"],

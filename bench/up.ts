@@ -128,9 +128,9 @@ async function idlePercents(): Promise<number[]> {
 /** The writes come first, so that the reads find their keys. */
 const LOADS = [
   ["SET, 50 clients", "-t set -n 15000 -c 50"],
-  ["SET, 50 clients, 16 at once", "-t set -n 80000 -c 50 -P 16"],
+  ["SET, 50 clients, pipeline of 16", "-t set -n 80000 -c 50 -P 16"],
   ["GET, 50 clients", "-t get -n 50000 -c 50"],
-  ["GET, 50 clients, 16 at once", "-t get -n 300000 -c 50 -P 16"],
+  ["GET, 50 clients, pipeline of 16", "-t get -n 300000 -c 50 -P 16"],
   ["GET, 2 clients", "-t get -n 15000 -c 2"],
 ] as const;
 
@@ -181,7 +181,7 @@ await benchmark(async () => {
   ];
   return [
     table(["what", "measured"], rows),
-    "A process that is killed again and again meets the kubelet's restart back-off, as on any Kubernetes; from then on the Lease has to expire first.",
+    "A process that is killed again and again meets the kubelet's restart back-off, as on any Kubernetes. See [when a failover takes longer](../../docs/guides/kvstore-guarantees.md#failover).",
     table(head, rates),
     `kvstore has three members in sync mode. The peer has \`appendfsync always\` and two replicas that it doesn't wait for: ${valkeyVersion()}.`,
   ];

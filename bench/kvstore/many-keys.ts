@@ -16,7 +16,7 @@ const OVERWRITES = 1_000_000;
 const SIZE_ROWS = [
   `loading, 16 clients with ${LOAD_BATCH} SETs at once`,
   "memory after it",
-  `then ${fixed(OVERWRITES)} SETs of random keys, 50 clients with 16 at once`,
+  `then ${fixed(OVERWRITES)} SETs of random keys, 50 clients, pipeline of 16`,
   "memory after it",
   "on disk, the log included",
   "a whole snapshot, streamed to a client",

@@ -61,10 +61,10 @@ export const COMMON: readonly Workload[] = [
     also: ["bare group"],
   },
   { ...workload("SET, 50 clients", 30_000, "-t set"), also: ["kvstore async", "bare group"] },
-  { ...workload("SET, 16 at once", 150_000, "-t set -P 16"), also: ["kvstore async", "bare group"] },
+  { ...workload("SET, pipeline of 16", 150_000, "-t set -P 16"), also: ["kvstore async", "bare group"] },
   { ...workload("SET, 2 clients", 2000, "-t set -c 2"), also: ["bare group"] },
   { ...workload("GET, 50 clients", 80_000, "-t get"), also: ["bare Node.js"] },
-  { ...workload("GET, 16 at once", 500_000, "-t get -P 16"), also: ["bare Node.js"] },
+  { ...workload("GET, pipeline of 16", 500_000, "-t get -P 16"), also: ["bare Node.js"] },
   { ...workload("GET, 2 clients", 25_000, "-t get -c 2"), also: ["bare Node.js"] },
   workload("HSET", 80_000, "hset hash field:__rand_int__ value"),
   workload("ZADD", 60_000, "zadd scores __rand_int__ member:__rand_int__"),
@@ -74,15 +74,15 @@ export const COMMON: readonly Workload[] = [
 
 /** More keys than kvstore caches, and the other types. */
 export const MORE_DATA: readonly Workload[] = [
-  workload("SET of 500,000 keys, 16 at once", 200_000, "-t set -P 16 -r 500000"),
+  workload("SET of 500,000 keys, pipeline of 16", 200_000, "-t set -P 16 -r 500000"),
   workload("GET of 500,000 keys, 50 clients", 50_000, "-t get -r 500000"),
-  workload("GET of 500,000 keys, 16 at once", 300_000, "-t get -P 16 -r 500000"),
-  workload("SADD, 4 at once", 100_000, "-P 4 sadd set member:__rand_int__"),
-  workload("RPUSH, 4 at once", 100_000, "-P 4 rpush list item"),
-  workload("LPOP, 4 at once", 100_000, "-P 4 lpop list"),
-  workload("XADD, 4 at once", 80_000, "-P 4 xadd stream MAXLEN ~ 10000 * field value"),
-  workload("HGET, 4 at once", 80_000, "-P 4 hget hash field:__rand_int__"),
-  workload("ZRANGE of 10 in the midst, 4 at once", 50_000, "-P 4 zrange scores 10000 10009"),
+  workload("GET of 500,000 keys, pipeline of 16", 300_000, "-t get -P 16 -r 500000"),
+  workload("SADD, pipeline of 4", 100_000, "-P 4 sadd set member:__rand_int__"),
+  workload("RPUSH, pipeline of 4", 100_000, "-P 4 rpush list item"),
+  workload("LPOP, pipeline of 4", 100_000, "-P 4 lpop list"),
+  workload("XADD, pipeline of 4", 80_000, "-P 4 xadd stream MAXLEN ~ 10000 * field value"),
+  workload("HGET, pipeline of 4", 80_000, "-P 4 hget hash field:__rand_int__"),
+  workload("ZRANGE of 10 in the midst, pipeline of 4", 50_000, "-P 4 zrange scores 10000 10009"),
 ];
 
 export const LARGE_VALUES: readonly Workload[] = [

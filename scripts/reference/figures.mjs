@@ -1,7 +1,4 @@
-/**
- * The README's table of figures, computed from the tables of bench/results. Only the rate that Bitcoin can take is
- * written by hand: it is that of the guide that its row links to.
- */
+/** The README's table of figures, computed from the tables of bench/results. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./tables.mjs";
@@ -13,14 +10,14 @@ export function withFigures(readme, read = (name) => readFileSync(join(root, "be
   const [before, after] = readme.split(`${NOTE}\n\n`);
   if (after === undefined) throw new TypeError(`The README lacks the line ${NOTE}`);
   const rows = [
-    upRow(read("up")),
-    failoverRow(read("up")),
-    kvstoreRow(read("kvstore")),
-    whitewaterRow(read("whitewater")),
-    evmRow(read("evm")),
-    chainsRow(read("mezo"), read("mojave")),
+    ...kvstoreRows(read("kvstore")),
+    ...upRows(read("up")),
+    ...whitewaterRows(read("whitewater")),
+    ...evmRows(read("evm")),
+    ...chainRows(read("mezo"), read("mojave")),
   ];
-  const table = ["| | |", "|---|---|", ...rows.map((cells) => `| ${cells.join(" | ")} |`)].join("\n");
+  const lines = rows.map(([workload, ours = "", peer = ""]) => `| ${workload} | ${ours} | ${peer} |`);
+  const table = ["| workload | Coracle | peer |", "|---|---:|---:|", ...lines].join("\n");
   return `${before}${NOTE}\n\n${table}\n${after.replace(/^(\|.*\n)*/, "")}`;
 }
 
@@ -42,65 +39,83 @@ function cells(page, row, column) {
 const medians = (page, row, column) => cells(page, row, column).map((cell) => numbersIn(cell)[0]);
 const median = (page, row, column) => medians(page, row, column)[0];
 
-const range = (values, digits) =>
-  [...new Set([Math.min(...values), Math.max(...values)].map((value) => value.toFixed(digits)))].join(" to ");
+const rounded = (value, digits = 3) => value.toLocaleString("en", { maximumSignificantDigits: digits });
+const perSecond = (value) => `${rounded(value)}/s`;
+const seconds = (ms) => `${rounded(ms / 1000, 2)} s`;
+const megabytes = (text) => `${numbersIn(text)[0]} MB`;
+const heading = (title, page, peer) => [`**[${title}](bench/results/${page}.md)**`, "", peer && `**${peer}**`];
 
-function upRow(page) {
-  const seconds = (row) => (median(page, row, "measured") / 1000).toFixed(1);
+function kvstoreRows(page) {
+  const [, peer, version] = /(\w+) server v=(\d+)/.exec(page);
+  const rates = (label, row = label) => [
+    label,
+    ...["kvstore sync", peer].map((who) => perSecond(median(page, new RegExp(`^${row}.*\\| ${who} `), "per second"))),
+  ];
+  const memory = (label, line) => {
+    const [, theirs, ours] = new RegExp(`${line}: \\w+ (.*?); kvstore sync (.*?);`).exec(page);
+    return [label, megabytes(ours), megabytes(theirs)];
+  };
+  return [
+    heading("kvstore, three members, 50 clients", "kvstore", `${peer} ${version}`),
+    rates("GET", "GET, 50 clients"),
+    rates("GET, pipeline of 16"),
+    rates("ZRANGE of 10 members, pipeline of 4", "ZRANGE"),
+    rates("SET", "SET, 50 clients"),
+    rates(`SET, when ${peer} also waits for three disks (\`WAITAOF\`)`, "SET on three"),
+    rates("SET of 16 KiB"),
+    rates("Lua script with one INCR", "EVAL"),
+    rates("BullMQ jobs, added and processed", "job of BullMQ"),
+    memory("memory of the primary, idle", "Idle"),
+    memory("memory of the primary, after the load", "After the load"),
+  ];
+}
+
+function upRows(page) {
+  const ms = (row) => Math.max(...medians(page, row, "measured"));
   const memory = numbersIn(cells(page, /^memory/, "measured").join(" ")).reduce((sum, mb) => sum + mb);
   return [
-    "[`coracle up kvstore`](bench/results/up.md), once installed",
-    `the cluster answers after ${seconds(/^cluster/)} s, three replicas serve ${seconds(/^three pods/)} s later; ${Math.round(memory / 10) * 10} MB in all`,
+    heading("kvstore on the embedded cluster", "up"),
+    ["`coracle up kvstore` until three pods serve, once installed", seconds(ms(/^cluster/) + ms(/^three pods/))],
+    ["memory of the cluster and the three pods", `${memory} MB`],
+    ["pause of writes when the primary's pod is deleted", seconds(ms(/^leader's pod deleted/))],
+    ["pause of writes when the primary is killed", seconds(ms(/^leader's process killed/))],
   ];
 }
 
-function failoverRow(page) {
-  const seconds = (row) => (Math.max(...medians(page, row, "measured")) / 1000).toFixed(1);
+function whitewaterRows(page) {
+  const both = (label, figure) => [label, ...["whitewater", "etcd"].map(figure)];
+  const rates = (work) => both(work, (who) => perSecond(median(page, new RegExp(`^${work}, ${who} `), "per second")));
+  const checkPerf = (load) =>
+    both(`writes in \`etcdctl check perf --load ${load}\``, (who) => {
+      const row = new RegExp(`^${load}, ${who} `);
+      return `${perSecond(median(page, row, "writes/s"))}, ${cells(page, row, "verdict")[0]}`;
+    });
   return [
-    "[kvstore's primary fails](bench/results/up.md)",
-    `writes pause for ${seconds(/^leader's pod deleted/)} s if its pod is deleted, and for ${seconds(/^leader's process killed/)} s if it is killed; [longer](docs/guides/kvstore-guarantees.md#failover) if it hangs or the machine is busy`,
+    heading("whitewater, three members", "whitewater", `etcd ${/etcd Version: (\d+\.\d+)/.exec(page)[1]}`),
+    ...["put of 1 KiB, 1 client", "put of 1 KiB, 1000 clients", "linearizable get, 100 clients"].map(rates),
+    ...["m", "l"].map(checkPerf),
+    both("pause of writes when the leader is killed", (who) => seconds(median(page, new RegExp(`^${who}`), "median"))),
+    both("memory of a member, idle", (who) => megabytes(new RegExp(`idle:.*? ${who} (\\d+)`).exec(page)[1])),
   ];
 }
 
-function kvstoreRow(page) {
-  const [, peer, version] = /(\w+) server v=(\d+)/.exec(page);
-  const ratios = (workloads) => range(medians(page, new RegExp(`^(${workloads}).*\\| kvstore sync`), `to ${peer}`), 2);
-  const [, theirs, ours] = /After the load: \w+ (.*?); kvstore sync (.*?);/.exec(page).map(numbersIn);
-  const memory = ours.map((mb, member) => mb / theirs[member]);
-  const samePromise = page.includes("WAITAOF") ? `, and ${ratios("SET on three")} if it waits for three too` : "";
+function evmRows(page) {
+  const rates = (label, row) => [label, ...["coracle", "anvil"].map((who) => perSecond(median(page, row, who)))];
   return [
-    `[kvstore](bench/results/kvstore.md) beside ${peer} ${version} with \`appendfsync always\``,
-    `reads ${ratios("GET|HGET|ZRANGE")}; writes ${ratios("SET,|SET of|HSET|SADD|ZADD|RPUSH|LPOP|XADD")}, each on three disks where ${peer} waits for one${samePromise}; scripts ${ratios("EVAL")}; ${range(memory, 1)} times the memory`,
+    heading("the Ethereum engine, per second of CPU time", "evm", "anvil"),
+    rates("payments, one request each", /one request each/),
+    rates("token transfers, 100 in a request", /^token/),
+    rates("`eth_getBalance`", /^eth_getBalance/),
   ];
 }
 
-function whitewaterRow(page) {
-  const rate = (work, system) => median(page, new RegExp(`^${work}.*, ${system} `), "per second");
-  const ratios = (...works) =>
-    range(
-      works.map((work) => rate(work, "whitewater") / rate(work, "etcd")),
-      1,
-    );
-  const failover = (system, digits) => (median(page, system, "median") / 1000).toFixed(digits);
-  return [
-    "[whitewater](bench/results/whitewater.md) beside etcd 3.4",
-    `puts ${ratios("put of 1 KiB, 1 client")} (one client) to ${ratios("put of 1 KiB, 1000 clients")} (a thousand); gets ${ratios("linearizable get", "serializable get")}; a killed leader is replaced in ${failover(/^whitewater/, 2)} s, etcd's in ${failover(/^etcd/, 1)} s`,
-  ];
-}
-
-function evmRow(page) {
-  const ratios = (row) => range(medians(page, row, "ratio"), 1);
-  return [
-    "[the Ethereum engine](bench/results/evm.md) beside anvil, per second of CPU time",
-    `payments ${ratios(/one request each/)} (one request each) to ${ratios(/^payments/)} (in batches); token transfers ${ratios(/^token/)}; small reads ${ratios(/^eth_(call|getBalance)/)}`,
-  ];
-}
-
-function chainsRow(mezo, mojave) {
+function chainRows(mezo, mojave) {
   // In the other column, the client limits both to the same rate.
-  const [rollup, anvil] = [/^two in sync/, /^anvil/].map((row) => median(mojave, row, "flat out, transfers/s"));
+  const flatOut = [/^two in sync/, /^anvil/].map((row) => perSecond(median(mojave, row, "flat out, transfers/s")));
   return [
-    "[mezo](bench/results/mezo.md), five validators; [mojave](bench/results/mojave.md), two sequencers",
-    `${median(mezo, /^as it comes/, "transfers/s")} transfers a second with the default settings; ${rollup.toLocaleString("en")}, which is ${(rollup / anvil).toFixed(2)} of anvil, but Bitcoin [takes the data of only 6 a second](docs/guides/mojave-settlement.md#when-bitcoin-cant-keep-up)`,
+    heading("mezo, five validators", "mezo"),
+    ["transfers, with the default settings", perSecond(median(mezo, /^as it comes/, "transfers/s"))],
+    heading("mojave, two sequencers", "mojave", "anvil"),
+    ["transfers, in a burst", ...flatOut],
   ];
 }

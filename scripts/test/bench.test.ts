@@ -62,7 +62,7 @@ describe("the README's figures", () => {
   it("follow the medians of a new result", () => {
     const page =
       "| | flat out, transfers/s |\n|---|---|\n| two in sync | 3,000 (2,900–3,500) |\n| anvil | 2,000 (10–9,000) |\n";
-    expect(withMojave(page)).toContain("; 3,000, which is 1.50 of anvil");
+    expect(withMojave(page)).toContain("| transfers, in a burst | 3,000/s | 2,000/s |");
   });
 
   it("are refused if a result lacks a row", () => {

@@ -259,7 +259,7 @@ async function runInterruptibly<T>(
     );
   } catch (error) {
     if (!signal.aborted) throw error;
-    throw new CliError("Broken off; the fault under way was undone.", { exitCode: INTERRUPTED });
+    throw new CliError("Interrupted; the fault under way was undone.", { exitCode: INTERRUPTED });
   }
 }
 

@@ -219,7 +219,7 @@ function whyCannotHandOver({ node, at }: Step, to: string): string | undefined {
   if (!leading) return "this node is not the primary";
   if (to === node.config.id) return `${to} is the primary already`;
   if (leading.handover) return `a switchover to ${leading.handover.to} is under way`;
-  if (at.termLeftMs <= 0) return "the Kubernetes API is away";
+  if (at.termLeftMs <= 0) return "the Kubernetes API is unavailable";
   if (!leading.recorded.members.includes(to)) return `${to} is not in sync`;
   const replica = leading.replicas.get(to);
   if (replica?.state !== "streaming" || replica.isLeaving) return `${to} is not connected`;

@@ -11,7 +11,7 @@ export function startNodeFlags(argv: readonly string[]): readonly string[] {
   const end = argv.indexOf("--");
   const [miner, webServer, ...peers] = end < 0 ? argv : argv.slice(0, end);
   const [address, ...more] = end < 0 ? [] : argv.slice(end + 1);
-  if (more.length > 0) throw new BlockchainError("config", "one mining address at most stands behind --");
+  if (more.length > 0) throw new BlockchainError("config", "give at most one mining address after --");
   const isMiner = parseBoolean("miner", miner);
   const isWebServer = parseBoolean("webserver", webServer);
   if (isMiner && isWebServer) throw new BlockchainError("config", "a node is either a miner or a webserver: yes twice");

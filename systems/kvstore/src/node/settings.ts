@@ -29,7 +29,7 @@ export const SETTINGS = {
     max: 100,
   }),
   failsafe: setting.boolean({
-    help: "go on while the Kubernetes API is away, as long as all in-sync replicas agree",
+    help: "go on while the Kubernetes API is unavailable, as long as all in-sync replicas agree",
     default: true,
   }),
   fastFailover: setting.boolean({
