@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
+import { parse } from "yaml";
 
 const skipped = new Set(["node_modules", "dist", ".git"]);
 
@@ -36,6 +37,16 @@ it("links in the documents have existing targets", () => {
       .map(([link]) => `${relative(root, path)}: ${link}`),
   );
   expect(dead).toEqual([]);
+});
+
+it.each(readdirSync(join(root, "systems")))("each alert of %s links to a runbook that names it", (system) => {
+  const { groups } = parse(readFileSync(join(root, "systems", system, "monitoring/alerts.yaml"), "utf8"));
+  for (const { alert, annotations } of groups.flatMap(({ rules }) => rules)) {
+    const [file, anchor] = (annotations.runbook ?? "").split("#");
+    const sections = pages.find(({ path }) => path === join(root, file))?.text.split(/^(?=#+ )/m);
+    const runbook = sections?.find((section) => anchors(section)[0] === anchor);
+    expect.soft(runbook ?? "", `the runbook ${annotations.runbook}`).toContain(alert);
+  }
 });
 
 it("code that a guide quotes from a file matches that file", () => {

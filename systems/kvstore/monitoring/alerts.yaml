@@ -16,7 +16,8 @@ groups:
         labels: { severity: critical, installation: &name "{{ or $labels.installation `kvstore` }}" }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: No member of kvstore, or of one of its shards, is primary; nothing can be written or read."
-          action: "kubectl -n {{ $labels.namespace }} get pods,lease, then kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `kvstore` }}: each member says why it does not stand."
+          action: "kubectl -n {{ $labels.namespace }} get pods,lease, then kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `kvstore` }}: each member says why it does not lead."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorenoprimary
       # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
       - alert: KvstoreNoPrimary
         expr: |
@@ -44,13 +45,15 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Two members count themselves primary for a minute. Only one of them can acknowledge writes, but something is wrong."
           action: "kubectl -n {{ $labels.namespace }} get lease {{ or $labels.installation `kvstore` }}-leader -o yaml (for shard N, append -N) names the right one; delete the other pod."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoretwoprimaries
       - alert: KvstoreWritesBlocked
         expr: max by (namespace, installation, shard) (kvstore_writes_blocked and kvstore_is_primary == 1) > 0
         for: 30s
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The primary refuses writes."
-          action: "kvstore status on the primary gives the reason: too few members in sync (MIN_IN_SYNC)."
+          action: "kvstore status on the primary gives the reason: too few members in sync (MIN_IN_SYNC), or a full or damaged disk."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorewritesblocked
       - alert: KvstoreOneCopy
         expr: |
           max by (namespace, installation, shard) (
@@ -61,13 +64,15 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Writes are on one disk only; losing the primary now loses the last of them."
           action: "kubectl -n {{ $labels.namespace }} get pods: bring the replicas back, or set MIN_IN_SYNC to 2 to refuse writes instead."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreonecopy
       - alert: KvstoreSlotsUnavailable
         expr: max by (namespace, installation) (kvstore_slots_unavailable) > 0
         for: 30s
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: {{ $value }} slots have no shard that serves them; their keys can't be written or read."
-          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names the shard. If its pods were scaled away, scale up again: their claims have the data."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names the shard. If its pods were scaled away, scale up again: their PVCs have the data."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreslotsunavailable
       - alert: KvstoreShardProblem
         expr: max by (namespace, installation) (kvstore_shard_problems) > 0
         for: 10m
@@ -75,13 +80,15 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The settings for shards are wrong, or slots can't move."
           action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }}, or the log of shard 0's primary, says what to do."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreshardproblem
       - alert: KvstoreReplicaBehind
         expr: max by (namespace, installation, replica) (kvstore_replica_lag_seconds) > 30
         for: 10m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Replica {{ $labels.replica }} has not held everything for ten minutes."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Replica {{ $labels.replica }} has lagged behind for ten minutes."
           action: "Look at its disk and its log: kubectl -n {{ $labels.namespace }} logs {{ $labels.replica }}."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorereplicabehind
       - alert: KvstoreFailovers
         expr: |
           sum by (namespace, installation, shard) (increase(kvstore_promotions_total[15m])) > 3
@@ -91,6 +98,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The primary changed more than three times in 15 minutes."
           action: "Look for restarts, slow disks (kvstore_commit_seconds) and a Kubernetes API that answers late."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorefailovers
       - alert: KvstoreSlowCommits
         expr: histogram_quantile(0.99, sum by (namespace, installation, shard, le) (rate(kvstore_commit_seconds_bucket[5m]))) > 0.25
         for: 5m
@@ -98,38 +106,44 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: One write in a hundred takes longer than 250 ms to be acknowledged."
           action: "In sync mode the slowest in-sync disk decides: compare the members' disks and the lag of replicas."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreslowcommits
       - alert: KvstoreDataDamaged
         expr: max by (namespace, installation, instance, pod) (kvstore_data_damaged) > 0
         for: 5m
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The data at {{ or $labels.pod $labels.instance }} is damaged, and has not been repaired for five minutes."
-          action: "coracle verify kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names the file. A large copy takes time. Without an intact primary nothing is repaired: delete no claim, and see 'Damaged data' in the operating guide."
+          action: "coracle verify kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names the file. A large copy takes time. Without an intact primary nothing is repaired: delete no PVC."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoredatadamaged
       - alert: KvstoreDataDiverged
         expr: max by (namespace, installation, shard) (kvstore_data_diverged) > 0
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Members hold different data, and no majority says which is right. Nobody is repaired."
-          action: "coracle verify kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names them. Back up each, switch over to the one that you trust, and delete the others' claims and pods."
+          action: "coracle verify kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names them. Back up each, switch over to the one that you trust, and run coracle replace-disk for the others."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoredatadiverged
       - alert: KvstoreDataRepaired
         expr: max by (namespace, installation, instance, pod) (increase(kvstore_data_repairs_total[1d])) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: {{ or $labels.pod $labels.instance }} has replaced damaged data within the last day. Its disk is suspect."
           action: "The damaged files are in /data/quarantine. Check the node's disk and memory; if it happens again, replace the volume."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoredatarepaired
       - alert: KvstoreDiskFilling
         expr: min by (namespace, installation, instance, pod) (kvstore_disk_free_bytes >= 0) < 268435456
         for: 1m
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Less than 256 MiB is free at {{ or $labels.pod $labels.instance }}; below DISK_RESERVE_MIB writes are refused."
-          action: "Grow the claim, or remove keys: removals pass until half of the reserve is used."
+          action: "Enlarge the PVC, or remove keys: removals pass until half of the reserve is used."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorediskfilling
       - alert: KvstoreClientsTurnedAway
         expr: sum by (namespace, installation) (increase(kvstore_rejected_connections_total[5m])) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Connections over MAX_CLIENTS were refused."
           action: "Raise MAX_CLIENTS, or find the client that opens connections and keeps them."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreclientsturnedaway
       - alert: KvstoreClockWrong
         expr: abs(kvstore_clock_offset_seconds) > 3
         for: 5m
@@ -137,6 +151,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The clock of {{ or $labels.pod $labels.instance }} differs from the other members'. Keys expire by theirs."
           action: "Check the time synchronization of that pod's node."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoreclockwrong
       - alert: KvstoreTimeAhead
         expr: max by (namespace, installation) (kvstore_time_ahead_seconds) > 3
         for: 1m
@@ -144,6 +159,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The store's time is ahead of the clock, so no key expires."
           action: "Check the nodes' clocks. If they are right, send CLOCK RESET to the primary."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoretimeahead
       - alert: KvstoreCertificateExpires
         expr: min by (namespace, installation) (kvstore_tls_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
         for: 10m
@@ -151,6 +167,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The certificate for clients expires within seven days; from then on, they can't connect."
           action: "Renew its Secret; no restart is needed. If cert-manager should: kubectl -n {{ $labels.namespace }} describe certificate."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorecertificateexpires
       - alert: KvstoreTlsFilesRejected
         expr: max by (namespace, installation) (kvstore_tls_files_rejected) > 0
         for: 5m
@@ -158,6 +175,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The files in the Secret for TLS can't be used. Members keep the former ones, but one that restarts may stay down."
           action: "kubectl -n {{ $labels.namespace }} logs -l app={{ or $labels.installation `kvstore` }} --tail=-1 | grep 'TLS for clients' says what is wrong with them."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstoretlsfilesrejected
   - name: kvstore-backups
     rules:
       - alert: KvstoreWaitsForBackup

@@ -14,6 +14,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: No member of whitewater leads; nothing can be written, and only stale reads are answered."
           action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `whitewater` }}: more than half of the voters must be up and reach each other."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaternoleader
       # The same outage, if the pods are gone or have never answered. It waits longer, for an uninstall to show.
       - alert: WhitewaterNoLeader
         expr: |
@@ -40,7 +41,8 @@ groups:
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The leader has not heard a member for ten minutes."
-          action: "whitewater members names it. Its pod, its disk, or the network; a lost disk is replaced by deleting claim and pod."
+          action: "whitewater members names it. Check its pod, its disk and the network. For a lost disk, run coracle replace-disk."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaternomajoritytospare
       - alert: WhitewaterLearnerStuck
         expr: max by (namespace, installation) (whitewater_learners and whitewater_is_leader == 1) > 0
         for: 30m
@@ -48,6 +50,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A member has been a learner for half an hour."
           action: "Expected of ordinals from MAX_VOTERS on; of a lower one, look at its log and its disk."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterlearnerstuck
       - alert: WhitewaterElections
         expr: |
           sum by (namespace, installation) (increase(whitewater_elections_total[15m])) > 5
@@ -57,6 +60,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: More than five elections in 15 minutes."
           action: "Look for slow disks (whitewater_append_seconds), starved pods, or an ELECTION_MS that is too short for the network."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterelections
       - alert: WhitewaterSlowCommits
         expr: histogram_quantile(0.99, sum by (namespace, installation, le) (rate(whitewater_commit_seconds_bucket[5m]))) > 0.25
         for: 5m
@@ -64,31 +68,36 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: One write in a hundred takes longer than 250 ms."
           action: "Compare whitewater_append_seconds of the members: a majority's disks decide."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterslowcommits
       - alert: WhitewaterQuota
         expr: max by (namespace, installation) (whitewater_store_bytes / (whitewater_store_quota_bytes > 0)) > 0.8
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The store has used 80 % of its quota; at 100 % writes are refused."
           action: "Delete keys and compact (etcdctl compact), or raise QUOTA_MIB together with the memory limit."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterquota
       - alert: WhitewaterMemory
         expr: max by (namespace, installation) (whitewater_store_memory_ratio) > 0.8
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The store has used 80 % of the memory that it may have; at 100 % writes are refused."
           action: "Delete keys and compact (etcdctl compact), or raise the memory limit."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewatermemory
       - alert: WhitewaterAlarm
         expr: max by (namespace, installation) (whitewater_alarms) > 0
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: An alarm is active, so writes are refused."
-          action: "etcdctl alarm list; that member's log names the limit. Make room, then etcdctl alarm disarm."
+          action: "etcdctl alarm list; that member's log names the limit. Free space, then etcdctl alarm disarm."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewateralarm
       - alert: WhitewaterDiskFilling
         expr: min by (namespace, installation, instance, pod) (whitewater_disk_free_bytes) < 268435456
         for: 1m
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Less than 256 MiB is free at {{ or $labels.pod $labels.instance }}; below DISK_RESERVE_MIB it takes no writes and gives up leadership."
-          action: "Grow the claim."
+          action: "Enlarge the PVC."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdiskfilling
       - alert: WhitewaterDataDamaged
         expr: max by (namespace, installation, instance, pod) (whitewater_data_damaged) > 0
         for: 2m
@@ -96,18 +105,21 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The data of {{ or $labels.pod $labels.instance }} is corrupt or incomplete, and not repaired yet."
           action: "coracle verify whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names the file. A repair needs a majority of intact voters that are up."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdatadamaged
       - alert: WhitewaterDataDiverged
         expr: max by (namespace, installation) (whitewater_data_diverged) > 0
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Members hold different data, and nothing says which one is right."
           action: "coracle verify whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names them. Save a snapshot of each, then replace the disks of the wrong ones."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdatadiverged
       - alert: WhitewaterDataRepaired
         expr: delta(whitewater_data_repairs_total[1d]) > 0
         labels: { severity: warning, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: {{ or $labels.pod $labels.instance }} has repaired its data; its disk is suspect."
           action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdatarepaired
   - name: whitewater-backups
     rules:
       - alert: WhitewaterWaitsForBackup

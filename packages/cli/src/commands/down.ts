@@ -150,6 +150,6 @@ function outcomeText(
   if (deletesData && stored.length === 0) return `${name} is down. It had no data in namespace ${namespace}.`;
   if (deletesData && kept.length + spared.length > 0) return `${name} is deleted, except for what follows.`;
   if (deletesData) return `${name} and its data are gone.`;
-  if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its claims.`;
-  return `${name} is down; its Secrets, its claims and their data are kept (--delete-data removes them).`;
+  if (stored.length > 0) return `${name} is down. Its persistentVolumeClaimRetentionPolicy deletes its PVCs.`;
+  return `${name} is down; its Secrets, its PVCs and their data are kept (--delete-data removes them).`;
 }

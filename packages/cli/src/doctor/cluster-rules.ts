@@ -70,7 +70,7 @@ export const clusterRules: Readonly<Record<string, Rule<ClusterFacts>>> = {
     return {
       level: "fault",
       what: name ? "no storage class is the default" : "there is no storage class",
-      means: `the claims of ${systems} wait for ever`,
+      means: `the PVCs of ${systems} wait for ever`,
       fix: name
         ? `${kubectl} patch storageclass ${name} -p ${patch}`
         : "install a provisioner, such as https://github.com/rancher/local-path-provisioner",

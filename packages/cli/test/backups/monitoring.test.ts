@@ -8,18 +8,13 @@ import { systemNames } from "../../src/systems.ts";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
-it.each(await systemNames())(
-  "alerts and panels of %s name its agent's series, and existing runbooks",
-  async (system) => {
-    const { metrics } = await createHealth({ defaultMetrics: false });
-    await registerMetrics(metrics, () => ({ system }), { gaps: 0, uploadedBytes: 0, failures: {} }, 1);
-    (await registerFirstLoadMetric(metrics, system))(false);
-    const exported = await metrics.metrics();
-    const files = ["alerts.yaml", "dashboard.json"].map((name) => read(`systems/${system}/monitoring/${name}`));
-    for (const text of files)
-      for (const series of text.replaceAll("\\", "").match(/coracle_backup_\w+\{system="\w+"/g) ?? ["any series"])
-        expect(exported).toContain(series);
-    for (const [, page, anchor] of files[0].matchAll(/runbook: (.+)#(.+)/g))
-      expect(read(page).toLowerCase()).toContain(`# ${anchor.replaceAll("-", " ")}\n`);
-  },
-);
+it.each(await systemNames())("alerts and panels of %s name its agent's series", async (system) => {
+  const { metrics } = await createHealth({ defaultMetrics: false });
+  await registerMetrics(metrics, () => ({ system }), { gaps: 0, uploadedBytes: 0, failures: {} }, 1);
+  (await registerFirstLoadMetric(metrics, system))(false);
+  const exported = await metrics.metrics();
+  const files = ["alerts.yaml", "dashboard.json"].map((name) => read(`systems/${system}/monitoring/${name}`));
+  for (const text of files)
+    for (const series of text.replaceAll("\\", "").match(/coracle_backup_\w+\{system="\w+"/g) ?? ["any series"])
+      expect(exported).toContain(series);
+});

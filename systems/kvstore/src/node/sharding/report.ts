@@ -100,5 +100,5 @@ function missingPod({ set, settings, groups, minReplicas }: ReportInputs, layout
   const command = statefulSetPerShard
     ? `coracle scale kvstore --release ${set} --shards ${settings.shards ?? layout.shards}`
     : `kubectl scale statefulset ${set} --replicas=${minReplicas}`;
-  return `The shards need ${minReplicas} pods, and ${missing} is missing. If it was scaled away, its claim still has the data: ${command}`;
+  return `The shards need ${minReplicas} pods, and ${missing} is missing. If it was scaled away, its PVC still has the data: ${command}`;
 }
