@@ -10,6 +10,8 @@ import { ADDRESS_ADVICE } from "./shared-socket.ts";
 
 const EVENTS_PER_POD = 5;
 const LOG_LINES = 8;
+/** The cause of a crash often stands above a stack trace. */
+const CRASH_LOG_LINES = 40;
 const PODS_SHOWN = 3;
 
 export async function diagnose(deployment: SystemDeployment): Promise<string> {
@@ -25,9 +27,7 @@ export async function diagnose(deployment: SystemDeployment): Promise<string> {
 async function diagnosePod(deployment: SystemDeployment, pod: Pod): Promise<string> {
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const events = await podEvents(deployment, name, namespace);
-  const logs = await Promise.all(
-    startedContainers(pod).map((container) => tail(deployment, name, namespace, container)),
-  );
+  const logs = await Promise.all(runsToShow(pod).map((run) => tail(deployment, name, namespace, run)));
   return [`Pod ${namespace}/${name} (${pod.status?.phase ?? "no phase"})`, ...events, ...logs.flat()].join("\n");
 }
 
@@ -36,16 +36,31 @@ async function podEvents({ kube }: SystemDeployment, name: string, namespace: st
   return items.slice(-EVENTS_PER_POD).map((event) => `  event  ${event.type} ${event.reason}: ${event.message}`);
 }
 
-function startedContainers(pod: Pod): string[] {
-  const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  return statuses.filter(({ state, lastState }) => !state?.waiting || lastState?.terminated).map(({ name }) => name);
+interface Run {
+  readonly container: string;
+  readonly previous: boolean;
+  readonly hasCrashed: boolean;
 }
 
-async function tail({ kube }: SystemDeployment, pod: string, namespace: string, container: string): Promise<string[]> {
+/** A container that has just been restarted has not logged yet why it crashes. The run before it has. */
+export function runsToShow({ status }: Pod): Run[] {
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return statuses.flatMap(({ name: container, state, lastState, ready }) => [
+    ...(lastState?.terminated && !ready && state?.running ? [{ container, previous: true, hasCrashed: true }] : []),
+    ...(state?.waiting && !lastState?.terminated
+      ? []
+      : [{ container, previous: false, hasCrashed: !ready && !state?.running }]),
+  ]);
+}
+
+async function tail({ kube }: SystemDeployment, pod: string, namespace: string, run: Run): Promise<string[]> {
+  const { container, previous, hasCrashed } = run;
+  const label = previous ? `${container} (previous)` : container;
+  const tailLines = hasCrashed ? CRASH_LOG_LINES : LOG_LINES;
   try {
-    const lines = (await readLog(kube, pod, { namespace, container, tailLines: LOG_LINES })).trimEnd().split("\n");
-    return lines.filter(Boolean).map((line) => `  ${container}  ${line}`);
+    const lines = (await readLog(kube, pod, { namespace, container, previous, tailLines })).trimEnd().split("\n");
+    return lines.filter(Boolean).map((line) => `  ${label}  ${line}`);
   } catch (error) {
-    return [`  ${container}  (no log: ${(error as Error).message})`];
+    return [`  ${label}  (no log: ${(error as Error).message})`];
   }
 }
