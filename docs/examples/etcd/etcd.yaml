@@ -1,5 +1,5 @@
-# Three members of etcd. Each has a Service, whose address stays when its pod is replaced. Pods learn these addresses
-# from variables, because on the embedded cluster only root can give cluster DNS to programs that are not Node.js.
+# Three members of etcd. Each has a Service, whose address stays when its pod is replaced. So no member waits
+# for a cached DNS answer to expire.
 apiVersion: v1
 kind: Namespace
 metadata: { name: etcd }
@@ -41,19 +41,20 @@ spec:
     spec:
       containers:
         - name: etcd
-          image: quay.io/coreos/etcd:v3.4.23 # on a real cluster, any image with etcd and a shell
-          command: [sh, -c]
-          args:
-            - |
-              peer() { echo "http://$(printenv "PEER_${1}_SERVICE_HOST"):2380"; }
-              exec etcd --name "$POD_NAME" --data-dir "$DATA_DIR/etcd" \
-                --listen-client-urls "http://$POD_IP:2379" --advertise-client-urls "http://$POD_IP:2379" \
-                --listen-peer-urls "http://$POD_IP:2380" --initial-advertise-peer-urls "$(peer "${POD_NAME##*-}")" \
-                --initial-cluster "etcd-0=$(peer 0),etcd-1=$(peer 1),etcd-2=$(peer 2)"
+          image: quay.io/coreos/etcd:v3.4.23
+          command:
+            - etcd
+            - --name=$(POD_NAME)
+            - --data-dir=/data/etcd
+            - --listen-client-urls=http://0.0.0.0:2379
+            - --listen-peer-urls=http://0.0.0.0:2380
+            - --advertise-client-urls=http://$(POD_IP):2379
+            - --initial-advertise-peer-urls=http://peer-$(INDEX):2380
+            - --initial-cluster=etcd-0=http://peer-0:2380,etcd-1=http://peer-1:2380,etcd-2=http://peer-2:2380
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            - { name: DATA_DIR, value: /data }
+            - { name: INDEX, valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } } }
           ports: [{ containerPort: 2379 }, { containerPort: 2380 }]
           readinessProbe: { httpGet: { path: /health, port: 2379 }, periodSeconds: 1 }
           volumeMounts: [{ name: data, mountPath: /data }]

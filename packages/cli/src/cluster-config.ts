@@ -8,6 +8,7 @@ const settings = [
   "nodes",
   "images",
   "isolation",
+  "podNetwork",
   "restartBackoffMs",
   "nodeGracePeriodMs",
   "evictionTolerationMs",

@@ -1,14 +1,15 @@
 /**
- * Finds replicas that share one socket. On the embedded cluster, a program that is not Node.js and listens on all
- * addresses takes its port for every pod. It then answers the probes of the others, which look ready.
+ * Finds replicas that share one socket. Without a network of its own, a program that is not Node.js and listens on
+ * all addresses takes its port for every pod. It then answers the probes of the others, which look ready.
  */
 import { readFile } from "node:fs/promises";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { listens, listensEverywhere } from "./listeners.ts";
 
 export const ADDRESS_ADVICE =
-  "On the embedded cluster, a program that is not Node.js takes its port for all pods if it listens on 0.0.0.0. " +
-  "Let it listen on its pod's address: a variable from the field status.podIP.";
+  "On the embedded cluster, a program that is not Node.js takes its port for all pods if it listens on 0.0.0.0, " +
+  "unless its pod has a network of its own. Ask for one with `podNetwork: own` in the cluster's config.yaml, " +
+  "or let it listen on its pod's address: a variable from the field status.podIP.";
 
 /** The sockets of this machine, as /proc lists them. Empty without /proc. */
 export async function socketTable(): Promise<string> {

@@ -1,6 +1,7 @@
 /** Assembles the cluster. The parts start in an order in which each can use those before it. */
 
 import { join } from "node:path";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { openTokens } from "./apiserver/auth/tokens.ts";
 import { openModels } from "./apiserver/discovery/models.ts";
 import { kubeconfig } from "./apiserver/kubeconfig.ts";
@@ -10,6 +11,7 @@ import { startControllers } from "./controllers/start.ts";
 import type { Faults } from "./faults/faults.ts";
 import { type FaultInjection, openFaultInjection } from "./faults/injection.ts";
 import { type Nodes, openNodes } from "./faults/nodes.ts";
+import { ineffectiveFaults } from "./faults/preflight.ts";
 import { hostRegistry } from "./host-registry.ts";
 import { createKubelet, type LocalKubelet } from "./kubelet/kubelet.ts";
 import type { KubeletOptions } from "./kubelet/options.ts";
@@ -24,6 +26,7 @@ import type { Clock, Registry } from "./machinery/types.ts";
 import { addressPlan } from "./network/addresses.ts";
 import { startDns } from "./network/dns/server.ts";
 import { startIngress } from "./network/ingress/ingress.ts";
+import { PodNamespaces } from "./network/namespace/pod-namespaces.ts";
 import { startNetworkPolicies } from "./network/policy/network-policies.ts";
 import { isSingleAddress } from "./network/ports/detect.ts";
 import { maintainPortMap } from "./network/ports/maintain.ts";
@@ -152,6 +155,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
     secondPort: HTTPS_PORT,
     podStreams: loadPodStream,
     faults: injection.api,
+    ineffectiveFaults: () => ineffectiveFaults({ registry, processes: kubelet }),
   });
   undo.push(() => api.stop());
   if (api.hasSecondPort) apiForPods.port = HTTPS_PORT;
@@ -218,6 +222,12 @@ function openKubelet(
   const liveDir = join(dir, "live");
   const policies = startNetworkPolicies({ registry, dir: join(liveDir, "policies") });
   undo.push(() => policies.stop());
+  const namespaces = new PodNamespaces();
+  undo.push(() => namespaces.stop());
+  const filesOf = (pod: Pod, podIp: string) => ({
+    policyFile: policies.fileFor(pod, podIp),
+    faultsFile: injection.fileFor(pod),
+  });
   return createKubelet({
     ...rest,
     registry,
@@ -231,15 +241,9 @@ function openKubelet(
     preload: {
       liveDir,
       journalDir: injection.journalDir,
-      environment: (podIp, pod) =>
-        preloadEnvironment({
-          plan,
-          podIp,
-          pod,
-          policyFile: policies.fileFor(pod, podIp),
-          faultsFile: injection.fileFor(pod),
-        }),
+      environment: (podIp, pod) => preloadEnvironment({ plan, podIp, pod, ...filesOf(pod, podIp) }),
     },
+    podNetwork: { mode: options.podNetwork, namespaces, filesOf },
     timing: { backoffBaseMs: options.restartBackoffMs, nodeLeaseMs: Math.min(10_000, options.nodeGracePeriodMs / 4) },
   });
 }

@@ -4,6 +4,7 @@ import { isAbsolute } from "node:path";
 import { defined } from "@coracle/base";
 import { ClusterError } from "./errors.ts";
 import type { Program } from "./kubelet/images/types.ts";
+import { POD_NETWORK_MODES } from "./kubelet/options.ts";
 
 export interface ClusterOptions {
   /**
@@ -15,6 +16,11 @@ export interface ClusterOptions {
   readonly nodes?: number;
   /** How pods are isolated. `auto` (the default) uses namespaces if the kernel allows them. */
   readonly isolation?: "auto" | "namespaces" | "plain";
+  /**
+   * Whether pods get a network of their own, in which any program can listen on 0.0.0.0 and be partitioned. With `auto`
+   * (the default), servers that are not Node.js do, where Linux allows it. With `own`, no pod starts without one.
+   */
+  readonly podNetwork?: "auto" | "own" | "shared";
   /** The folder whose `packages/*` and `systems/*` provide the images named `coracle/<name>`. */
   readonly workspace?: string;
   /** More images. Each reference or repository is mapped to the program on this machine that runs in its place. */
@@ -45,6 +51,7 @@ export type ResolvedOptions = Required<Omit<ClusterOptions, "dir" | "workspace" 
 const defaults = {
   nodes: 1,
   isolation: "auto",
+  podNetwork: "auto",
   images: {},
   loopbackLoadBalancers: true,
   restartBackoffMs: 10_000,
@@ -69,6 +76,8 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     throw new ClusterError("bad-option", `nodes must be a whole number from 1 to 100, not ${resolved.nodes}.`);
   if (!["auto", "namespaces", "plain"].includes(resolved.isolation))
     throw new ClusterError("bad-option", `isolation must be auto, namespaces or plain, not ${resolved.isolation}.`);
+  if (!POD_NETWORK_MODES.includes(resolved.podNetwork))
+    throw new ClusterError("bad-option", `podNetwork must be auto, own or shared, not ${resolved.podNetwork}.`);
   const { net } = resolved;
   if (net !== undefined && (!Number.isInteger(net) || net < 1 || net > 254))
     throw new ClusterError("bad-option", `net must be a whole number from 1 to 254, not ${net}.`);

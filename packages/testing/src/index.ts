@@ -14,7 +14,7 @@ export { type HeldWrites, holdWrites } from "./disk.ts";
 export { compileExample } from "./example.ts";
 export { pathsOpenToOthers } from "./modes.ts";
 export { freePort, freePorts } from "./ports.ts";
-export { GO_CLIENT_ENV, libraries, ownProgram, program, programIn } from "./programs.ts";
+export { allowsPodNetworks, GO_CLIENT_ENV, libraries, ownProgram, program, programIn } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";
 export { hasS3Server, type S3Fault, type S3Server, startS3Server } from "./s3.ts";
 export { isQuickRun, seedCount, testSeed } from "./seeds.ts";

@@ -1,4 +1,5 @@
 /** Finds optional programs and libraries for end-to-end tests, such as kubectl, redis-cli and ethers. */
+import { spawnSync } from "node:child_process";
 import { accessSync, constants, existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, delimiter, dirname, join } from "node:path";
@@ -58,4 +59,14 @@ function isExecutable(path: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** Whether the embedded cluster can give pods a network of their own here. If not, prints a warning. */
+export function allowsPodNetworks(): boolean {
+  const user = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+  const trial = [...user, "--net", "--mount", "sh", "-c", "ip link set lo up && nft add table ip trial"];
+  const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+  const isAllowed = !process.env.CORACLE_SINGLE_ADDRESS && spawnSync("unshare", trial, { env }).status === 0;
+  if (!isAllowed) console.warn("SKIPPED: no network namespaces, ip or nft; the tests that need them do not run.");
+  return isAllowed;
 }

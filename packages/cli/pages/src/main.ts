@@ -5,7 +5,7 @@ import { h } from "./dom.ts";
 import { drill } from "./drill.ts";
 import { feed } from "./feed.ts";
 import { head } from "./head.ts";
-import { pods } from "./pods.ts";
+import { actionsOf, pods } from "./pods.ts";
 import { State } from "./state.ts";
 
 const state = new State();
@@ -33,7 +33,7 @@ const dialog = new FaultDialog((pod, action, seconds) =>
 const parts = [
   head(choose),
   pods({
-    choose: (pod, action) => dialog.open(pod, state.one("actions") ?? [], action),
+    choose: (pod, action) => dialog.open(pod, actionsOf(state, pod), action),
     end: (name) => void connection.call("/api/faults/end", { name }).catch((error: Error) => showNotice(error.message)),
   }),
   drill({

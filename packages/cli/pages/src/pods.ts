@@ -27,12 +27,14 @@ export function pods(calls: CardCalls): Component<State> {
   };
 }
 
+export const actionsOf = (state: State, { refusedActions = [] }: CardValue["pod"]): CardValue["actions"] =>
+  (state.one("actions") ?? []).filter(({ id }) => !refusedActions.includes(id));
+
 function cardsOf(state: State): Cards {
   const faults = state.many("fault");
-  const actions = state.one("actions") ?? [];
   return state.many("pod").map(([key, pod]) => {
     const podFaults = faults.filter(([, { affected }]) => affected.includes(key) || affected.includes(pod.node));
-    return [key, { pod, faults: podFaults, actions }];
+    return [key, { pod, faults: podFaults, actions: actionsOf(state, pod) }];
   });
 }
 

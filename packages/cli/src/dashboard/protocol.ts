@@ -64,6 +64,8 @@ export interface PodRow {
   readonly facts: readonly (readonly [string, string])[];
   /** Whether a fault separates it from other pods. */
   readonly isCut: boolean;
+  /** The ids of the actions that would not affect its programs. */
+  readonly refusedActions?: readonly string[] | undefined;
 }
 
 /** Something that a person can do to a pod. */

@@ -12,6 +12,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { drillChoice } from "./drill-launcher.ts";
 import { DrillRecordWatcher } from "./drill-record-watcher.ts";
 import { eventLine, isAbout, timeOf } from "./events.ts";
+import { FaultSupport } from "./fault-support.ts";
 import type { Group } from "./groups.ts";
 import { backupHealthOf, healthOf } from "./health.ts";
 import { Logs } from "./logs.ts";
@@ -38,6 +39,7 @@ export class View {
   readonly #logs: Logs;
   readonly #poller: PodPoller | undefined;
   readonly #drills: DrillRecordWatcher | undefined;
+  readonly #faultSupport: FaultSupport | undefined;
   #pages = 0;
   #hasPublishedEarlier = false;
   #pods: readonly Pod[] = [];
@@ -64,6 +66,8 @@ export class View {
       );
       this.#drills = new DrillRecordWatcher(recordFile(clusterRef, deployment.system), (rows) => this.#feed.put(rows));
     }
+    if (clusterRef.context === undefined)
+      this.#faultSupport = new FaultSupport(access.kube, () => void this.#publishRows());
     this.#feed.put({ actions: actionsFor(clusterRef) });
     if (system?.drill)
       void drillChoice(system, clusterRef).then(
@@ -83,6 +87,7 @@ export class View {
     if (this.#pages === 1) {
       this.#poller?.start();
       this.#drills?.start();
+      this.#faultSupport?.start();
     }
     this.#feed.join(page);
     page.once("close", () => {
@@ -112,6 +117,7 @@ export class View {
     this.#logs.stop();
     this.#poller?.stop();
     this.#drills?.stop();
+    this.#faultSupport?.stop();
   }
 
   #publishEarlierEvents(): void {
@@ -133,9 +139,10 @@ export class View {
     const hasRoleLabel = system?.role !== undefined && "label" in system.role;
     const roles =
       deployment && hasRoleLabel ? await rolesOf(deployment, this.#pods, this.#clusterRef) : this.#reports.roles;
-    const pods = this.#pods.map((pod) =>
-      podRow(pod, system, { ...this.#reports, roles }, this.#state.partitionPolicies),
-    );
+    const pods = this.#pods.map((pod) => ({
+      ...podRow(pod, system, { ...this.#reports, roles }, this.#state.partitionPolicies),
+      refusedActions: this.#faultSupport?.refusedActions(pod),
+    }));
     const faults = this.#state.faults.map((fault) => faultRow(reportOf(fault))).filter((row) => row !== undefined);
     const { problem } = this.#state;
     const hasReports = hasRoleLabel || this.#reports.roles.size > 0;

@@ -2,7 +2,7 @@
 import { cp, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { DrillReport } from "@coracle/drill";
-import { program, root } from "@coracle/testing";
+import { allowsPodNetworks, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { type Installation, install } from "./installation.ts";
@@ -31,16 +31,19 @@ async function drill(example: string, options: string) {
   };
 }
 
-it.runIf(program("etcd")).concurrent("etcd loses nothing when its leader is killed", async ({ expect }) => {
-  const { folder, code, report } = await drill("etcd", "--fault kill,partition --context coracle");
-  expect(report).toMatchObject({ broken: [], lostWrites: [], faults: [{ fault: "kill" }] });
-  expect(report.skipped).toEqual([{ fault: "partition", reason: expect.stringContaining("Node.js") }]);
-  expect(report.operations.writes).toBeGreaterThan(0);
-  expect(code).toBe(0);
-  const all: Summary[] = JSON.parse(await coracle.ok("coracle status --json"));
-  const roles = all.find(({ system }) => system === folder)?.pods.map(({ role }) => role);
-  expect(roles).toEqual(Array(3).fill(expect.stringMatching(/^(leader|follower)$/)));
-});
+it.runIf(program("etcd") && allowsPodNetworks()).concurrent(
+  "etcd loses nothing when its leader is cut off",
+  async ({ expect }) => {
+    const { folder, code, report } = await drill("etcd", "--fault partition,disk-slow --context coracle");
+    expect(report).toMatchObject({ broken: [], lostWrites: [], faults: [{ fault: "partition" }] });
+    expect(report.skipped).toEqual([{ fault: "disk-slow", reason: expect.stringContaining("Node.js") }]);
+    expect(report.operations.writes).toBeGreaterThan(0);
+    expect(code).toBe(0);
+    const all: Summary[] = JSON.parse(await coracle.ok("coracle status --json"));
+    const roles = all.find(({ system }) => system === folder)?.pods.map(({ role }) => role);
+    expect(roles).toEqual(Array(3).fill(expect.stringMatching(/^(leader|follower)$/)));
+  },
+);
 
 it.runIf(program("redis-server")).concurrent("Redis loses what a deposed master acknowledges", async ({ expect }) => {
   const { code, report, page } = await drill("redis-sentinel", "--fault pause");

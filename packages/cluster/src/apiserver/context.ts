@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream";
 import type { Kubelet, PodRef } from "../kubelet/types.ts";
 import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { ApiRegistry } from "../machinery/api-registry.ts";
+import type { IneffectiveFaults } from "../machinery/fault-spec/api.ts";
 import type { Clock, StoredObject } from "../machinery/types.ts";
 import type { Rbac } from "./auth/rbac.ts";
 import type { Tokens } from "./auth/tokens.ts";
@@ -28,6 +29,7 @@ export interface ApiContext {
   readonly stopping: AbortSignal;
   readonly podStreams: PodStreamHandler | undefined;
   readonly faults: RequestFaults | undefined;
+  readonly ineffectiveFaults?: (() => IneffectiveFaults) | undefined;
   /** Called with errors that are the server's own fault. */
   readonly report: (error: unknown) => void;
 }

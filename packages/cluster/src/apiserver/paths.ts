@@ -1,5 +1,6 @@
 /** Paths that are not resources: discovery, version, health, metrics, OpenAPI. */
 
+import { INEFFECTIVE_FAULTS_PATH } from "../machinery/fault-spec/api.ts";
 import type { ApiCall, ApiContext } from "./context.ts";
 import { KEYS_PATH, serveIssuer, serveKeys } from "./discovery/issuer.ts";
 import { serveOpenApi } from "./discovery/openapi.ts";
@@ -36,6 +37,7 @@ const handlersByPath: Readonly<Record<string, PathHandler>> = {
   "/apis": serveGroups,
   "/.well-known/openid-configuration": serveIssuer,
   [KEYS_PATH]: serveKeys,
+  [INEFFECTIVE_FAULTS_PATH]: (context, { response }) => sendJson(response, 200, context.ineffectiveFaults?.() ?? {}),
 };
 
 export function servePath(context: ApiContext, call: ApiCall): Promise<void> | void {

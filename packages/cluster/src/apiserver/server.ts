@@ -50,6 +50,7 @@ export interface ApiServerOptions {
   readonly podStreams?: PodStreamHandler | undefined;
   /** Called before an authorized request is served, unless it upgrades its connection. */
   readonly faults?: RequestFaults | undefined;
+  readonly ineffectiveFaults?: ApiContext["ineffectiveFaults"];
   /** Receives the server's own errors, which clients see as InternalError. Default: `console.error`. */
   readonly report?: ((error: unknown) => void) | undefined;
 }
@@ -89,6 +90,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
     stopping: stopping.signal,
     podStreams,
     faults: options.faults,
+    ineffectiveFaults: options.ineffectiveFaults,
     report,
   };
   await Promise.all([bootstrapRbac(registry), createServiceRange(registry, plan.services.at(0))]);

@@ -3,7 +3,12 @@
  * for the command line. To run a cluster, import the package itself.
  */
 
-export { FAULT_API_VERSION, type FaultStatus } from "../machinery/fault-spec/api.ts";
+export {
+  FAULT_API_VERSION,
+  type FaultStatus,
+  INEFFECTIVE_FAULTS_PATH,
+  type IneffectiveFaults,
+} from "../machinery/fault-spec/api.ts";
 export type { Parameter, Parameters } from "../machinery/fault-spec/parameter.ts";
 export { commonParameters, type FaultKind, type FaultSpec, faultKinds } from "../machinery/fault-spec/table.ts";
 export type { Fault } from "../machinery/types.ts";

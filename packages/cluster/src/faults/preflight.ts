@@ -4,8 +4,9 @@
  */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { virtualResources } from "../apiserver/resources/virtual.ts";
+import type { IneffectiveFaults } from "../machinery/fault-spec/api.ts";
 import { apiVerbs } from "../machinery/fault-spec/common-parameters.ts";
-import type { FaultSpec } from "../machinery/fault-spec/table.ts";
+import { type FaultSpec, faultKinds } from "../machinery/fault-spec/table.ts";
 import type { Stored } from "../machinery/types.ts";
 import { accountNameOf, type ClientTarget } from "./effects/api.ts";
 import { findFaultRow } from "./kinds.ts";
@@ -33,7 +34,7 @@ interface FaultSettings extends ClientTarget {
 }
 
 type CheckEnvironment = Pick<FaultEnvironment, "registry"> & {
-  readonly processes: Pick<FaultEnvironment["processes"], "programsOf">;
+  readonly processes: Pick<FaultEnvironment["processes"], "programsOf" | "whyNetworkIsShared">;
 };
 type Check = (settings: FaultSettings, environment: CheckEnvironment) => readonly string[];
 
@@ -103,23 +104,42 @@ function whyMissing(pod: Stored<Pod>, noun: string, name: string | undefined, na
   return [`${qualifiedNameOf(pod)} has no ${noun} ${name}; it has ${[...new Set(names)].join(", ") || "none"}.`];
 }
 
-/** Checks both sides of a network fault, since only a Node.js program connects from its pod's address. */
-const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
-  if (!findFaultRow(settings.kind)?.needsNodeJs) return [];
-  const [first, ...others] = [...new Set(targetAndPeersOf(settings).flatMap((side) => podsOf(registry, side)))].flatMap(
-    (pod) => {
-      const programs = processes.programsOf(refOf(pod));
-      // The pod is not running, or its programs are unknown.
-      if (typeof programs === "string") return [];
-      const names = new Set(programs.filter(({ isNodeJs }) => !isNodeJs).map(({ name }) => name));
-      if (names.size > 0) return [`${qualifiedNameOf(pod)} runs ${[...names].join(" and ")}`];
-      return programs.length === 0 ? [`${qualifiedNameOf(pod)} runs none`] : [];
-    },
+/** What the pod runs instead of Node.js, in words. Undefined if nothing, or if that is not known. */
+function otherProgramsOf(pod: Stored<Pod>, processes: CheckEnvironment["processes"]): string | undefined {
+  const programs = processes.programsOf(refOf(pod));
+  if (typeof programs === "string") return undefined;
+  if (programs.length === 0) return "none";
+  return [...new Set(programs.filter(({ isNodeJs }) => !isNodeJs).map(({ name }) => name))].join(" and ") || undefined;
+}
+
+/** Leaves out the pods that every kind affects. */
+export function ineffectiveFaults({ registry, processes }: CheckEnvironment): IneffectiveFaults {
+  const inSharedNetwork = faultKinds.filter((kind) => findFaultRow(kind)?.needsNodeJs);
+  const inOwnNetwork = inSharedNetwork.filter((kind) => !findFaultRow(kind)?.worksInOwnNetwork);
+  return Object.fromEntries(
+    registry
+      .list("pods")
+      .filter((pod) => otherProgramsOf(pod, processes) !== undefined)
+      .map((pod) => [qualifiedNameOf(pod), processes.whyNetworkIsShared(refOf(pod)) ? inSharedNetwork : inOwnNetwork]),
   );
+}
+
+/** Checks both sides of a network fault: in the shared network, only Node.js connects from its pod's address. */
+const checkProgramsAreNodeJs: Check = (settings, { registry, processes }) => {
+  const { needsNodeJs, worksInOwnNetwork } = findFaultRow(settings.kind) ?? {};
+  if (!needsNodeJs) return [];
+  const pods = new Set(targetAndPeersOf(settings).flatMap((side) => podsOf(registry, side)));
+  const [first, ...others] = [...pods].flatMap((pod) => {
+    const whyShared = processes.whyNetworkIsShared(refOf(pod));
+    if (worksInOwnNetwork && whyShared === undefined) return [];
+    const programs = otherProgramsOf(pod, processes);
+    return programs === undefined ? [] : [{ runs: `${qualifiedNameOf(pod)} runs ${programs}`, whyShared }];
+  });
   if (first === undefined) return [];
   const more = others.length > 0 ? ` (and ${others.length} more of the pods run others)` : "";
   return [
-    `${settings.kind} only affects Node.js programs that keep the pod's NODE_OPTIONS, but ${first}${more}.`,
+    `${settings.kind} only affects Node.js programs that keep the pod's NODE_OPTIONS, but ${first.runs}${more}.`,
+    ...(worksInOwnNetwork ? [`It would work if the pod had a network of its own, but ${first.whyShared}.`] : []),
     "kill, pause, node-stop, bit-flip, lost-tail, old-volume and the faults of the API affect every program.",
   ];
 };

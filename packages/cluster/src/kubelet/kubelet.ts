@@ -263,6 +263,11 @@ class PodRunner implements LocalKubelet {
     return lists.every((list) => list !== undefined) ? lists.flat() : "unknown";
   }
 
+  whyNetworkIsShared(pod: PodRef): string | undefined {
+    const worker = this.#find(pod);
+    return worker ? worker.runtime.network.whyShared : "it does not run";
+  }
+
   /** Calls `action` for the running containers of the pod, or only for the named one. Returns whether there was any. */
   #forEachRunning(pod: PodRef, action: (running: RunningContainer) => void, container?: string): boolean {
     const all = [...(this.#find(pod)?.runtime.containers.values() ?? [])];
@@ -298,8 +303,9 @@ class PodRunner implements LocalKubelet {
   }
 
   async dial(pod: PodRef, port: number, signal: AbortSignal): Promise<Duplex> {
-    const { podIP } = this.#worker(pod).runtime;
-    const socket = connect({ host: podIP, port, signal });
+    const { podIP, network } = this.#worker(pod).runtime;
+    await network.namespace?.sync();
+    const socket = connect({ host: podIP, port: (await network.namespace?.forwardedPort(port)) ?? port, signal });
     return await new Promise((resolve, reject) => {
       socket.once("connect", () => resolve(socket));
       socket.once("error", ({ message }) => {

@@ -4,9 +4,13 @@ import type { AddressPlan } from "../machinery/address-plan.ts";
 import type { EventRecorder } from "../machinery/events.ts";
 import type { IssuedToken, TokenRequest } from "../machinery/token-request.ts";
 import type { Clock, Registry } from "../machinery/types.ts";
+import type { PodNamespaces } from "../network/namespace/pod-namespaces.ts";
 import type { ImageTable } from "./images/types.ts";
 
 export type IsolationLevel = "namespaces" | "plain";
+
+export const POD_NETWORK_MODES = ["auto", "own", "shared"] as const;
+export type PodNetworkMode = (typeof POD_NETWORK_MODES)[number];
 
 export interface KubeletOptions {
   readonly registry: Registry;
@@ -30,6 +34,12 @@ export interface KubeletOptions {
     readonly liveDir?: string;
     /** Like `liveDir`, but containers can write to its files. */
     readonly journalDir?: string;
+  };
+  /** If absent, all pods share this machine's network. */
+  readonly podNetwork?: {
+    readonly mode: PodNetworkMode;
+    readonly namespaces: Pick<PodNamespaces, "open">;
+    filesOf(pod: Pod, podIp: string): { readonly policyFile: string; readonly faultsFile: string };
   };
   readonly timing?: Partial<KubeletTiming>;
 }

@@ -74,6 +74,8 @@ export interface ProcessControl {
   mountsOf(pod: PodRef): readonly { readonly hostPath: string; readonly mountPath: string }[];
   /** The programs of all running containers of the pod. `unknown` if this machine does not list processes. */
   programsOf(pod: PodRef): readonly RunningProgram[] | "not-running" | "unknown";
+  /** Why the pod has no network of its own. Undefined if it has one: network faults then reach all its programs. */
+  whyNetworkIsShared(pod: PodRef): string | undefined;
   /** The pod's volumes, once they are set up. */
   volumesOf(pod: PodRef): readonly { readonly name: string; readonly hostPath: string; readonly isReadOnly: boolean }[];
   /**

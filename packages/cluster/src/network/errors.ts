@@ -9,6 +9,8 @@ export type NetworkErrorCode =
   | "CannotListen"
   /** The proxy's worker thread ended unexpectedly. */
   | "WorkerEnded"
+  /** A pod's network namespace could not be set up, or has ended. */
+  | "PodNetworkFailed"
   /** The internals of this Node.js release differ from those that the preload for pods modifies. */
   | "UnsupportedRuntime";
 

@@ -44,6 +44,7 @@ const processes: ProcessControl = {
   freezePod: record("freeze"),
   thawPod: record("thaw"),
   mountsOf: () => [],
+  whyNetworkIsShared: () => "it runs Node.js",
   programsOf: () => [{ name: "node", isNodeJs: true }],
   stopNode: async () => {},
   startNode: async () => {},

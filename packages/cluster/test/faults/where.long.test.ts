@@ -126,7 +126,11 @@ beforeAll(async () => {
     if (place === "one address") vi.stubEnv("CORACLE_SINGLE_ADDRESS", "1");
     clusters.set(
       place,
-      await openCluster({ dnsCacheSeconds: 0, isolation: place === "one address" ? "plain" : place }),
+      await openCluster({
+        dnsCacheSeconds: 0,
+        podNetwork: "shared",
+        isolation: place === "one address" ? "plain" : place,
+      }),
     );
   }
   vi.unstubAllEnvs();

@@ -145,8 +145,8 @@ async function applyIsolation(
 
 /**
  * Throws `impossible` if a policy would not cut these pods off. The embedded cluster accepts policies for any pod, but
- * enforces them only in Node.js programs. It does refuse the fault `network-delay` for other programs, so this injects
- * a delay of 1 ms to find out.
+ * enforces them only for Node.js programs and pods with a network of their own. It does refuse the fault
+ * `network-delay` for the others, so this injects a delay of 1 ms to find out.
  */
 async function checkPolicyCanIsolate(context: PolicyContext, pods: readonly string[], similarPods: readonly Pod[]) {
   if (similarPods.some(({ metadata }) => metadata?.labels?.[POD_NAME_LABEL] === undefined))

@@ -35,7 +35,7 @@ const nodePrograms = [
  */
 const podAddressScripts: Readonly<Record<string, string>> = {
   // The redis image listens on all addresses and turns protected mode off. The last `--bind` option wins.
-  "redis-server": 'set -- "$@" --bind "$CORACLE_POD_IP" --protected-mode no',
+  "redis-server": `set -- "$@" --bind "$CORACLE_POD_IP" \${CORACLE_OWN_NETWORK:+127.0.0.1} --protected-mode no`,
   "redis-cli": 'case " $* " in *" -h "*|*" -u "*|*" -s "*) ;; *) set -- -h "$CORACLE_POD_IP" "$@";; esac',
 };
 
@@ -71,7 +71,10 @@ export function linkBuiltInPrograms(folder: string, hostPath: string): string {
   for (const name of nodePrograms) writeScript(join(folder, name), execImitation(name));
   if (!findProgram("stress", hostPath)) writeScript(join(folder, "stress"), execImitation("stress"));
   const curl = findProgram("curl", hostPath);
-  if (curl) writeScript(join(folder, "curl"), `${REAL_CURL}=${quote(curl)} ${execImitation("curl")}`);
+  if (curl) {
+    const unchanged = `[ "$CORACLE_OWN_NETWORK" ] && exec ${quote(curl)} "$@"`;
+    writeScript(join(folder, "curl"), `${unchanged}\n${REAL_CURL}=${quote(curl)} ${execImitation("curl")}`);
+  }
   for (const [name, translation] of Object.entries(portMapScripts)) {
     const program = findProgram(name, hostPath);
     const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${podAddressScripts[name] ?? ":"}\nfi`;

@@ -65,7 +65,7 @@ export function namespaceIsolation(options: NamespaceOptions): Isolation {
 }
 
 /** Don't use the container's PATH to find these tools: busybox also has an unshare, which lacks some options. */
-const hostTool = (name: string): string => findProgram(name, HOST_PATH) ?? name;
+export const hostTool = (name: string): string => findProgram(name, HOST_PATH) ?? name;
 const HOST_PATH = "/usr/bin:/bin:/usr/sbin:/sbin";
 
 function usersOf({ inUserNamespace, mapsUsers }: NamespaceOptions): Isolation["users"] {

@@ -5,8 +5,9 @@
  * everything that is the same for all containers is in a template folder, which is copied at once, and all mounts are
  * in one fstab for a single run of mount(8).
  */
-import { chmodSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { tryReadDir } from "../host-files.ts";
 import { type Entry, isHidden, resolveInRoot } from "./host-tree.ts";
 import { SHIM_SCRIPT } from "./shim.ts";
 import type { ContainerSpec, Mount } from "./types.ts";
@@ -45,6 +46,18 @@ const freshFolders = [
   "media",
 ];
 const worldWritableFolders = ["tmp", "var/tmp"];
+/**
+ * Packages make folders in /run for sockets and locks, such as /run/postgresql, and so do their images. Containers get
+ * them empty, and open to any user. Root's folders are left out: programs detect systemd and the like by them.
+ */
+const runFolders = (): string[] =>
+  tryReadDir("/run")
+    .map((name) => `run/${name}`)
+    .filter((path) => {
+      const stat = lstatSync(`/${path}`, { throwIfNoEntry: false });
+      return stat?.isDirectory() && stat.uid !== 0;
+    })
+    .concat("run/lock", "run/postgresql");
 const freshLinks = {
   "var/run": "/run",
   "dev/fd": "/proc/self/fd",
@@ -60,8 +73,9 @@ export const SHIM_PATH = "/dev/init";
 export function writeTemplate(folder: string, entries: readonly Entry[]): void {
   rmSync(folder, { recursive: true, force: true });
   const make = (path: string) => mkdirSync(join(folder, path), { recursive: true });
-  for (const path of [...freshFolders, ...worldWritableFolders]) make(`root/${path}`);
-  for (const path of worldWritableFolders) chmodSync(join(folder, "root", path), 0o1777);
+  const openFolders = [...worldWritableFolders, ...runFolders()];
+  for (const path of [...freshFolders, ...openFolders]) make(`root/${path}`);
+  for (const path of openFolders) chmodSync(join(folder, "root", path), 0o1777);
   for (const device of devices) writeFileSync(join(folder, "root/dev", device), "");
   writeFileSync(join(folder, "root", SHIM_PATH), SHIM_SCRIPT);
   for (const [path, target] of Object.entries(freshLinks)) symlinkSync(target, join(folder, "root", path));

@@ -32,6 +32,8 @@ export interface ContainerSpec {
   readonly hostDirs: readonly string[];
   readonly isRootReadOnly: boolean;
   readonly hasTty: boolean;
+  /** Whether it runs in its pod's network namespace. */
+  readonly hasOwnNetwork?: true;
   /** If absent, the container runs as its default user. See `Isolation.users`. */
   readonly user?: ProcessUser;
 }

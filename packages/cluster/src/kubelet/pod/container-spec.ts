@@ -29,6 +29,7 @@ export interface SpecContext {
   readonly podFolder: PodFolder;
   readonly folder: ContainerFolder;
   readonly containerID: string;
+  readonly hasOwnNetwork: boolean;
 }
 
 /** The folder of Node.js, not only its `bin`: some distributions, such as conda-forge, put libraries beside it. */
@@ -57,6 +58,7 @@ export async function containerSpec(container: Container, context: SpecContext):
     ...(container.tty && { TERM: "xterm" }),
     ...program.env,
     ...declared,
+    ...(context.hasOwnNetwork && { CORACLE_OWN_NETWORK: "1" }),
     [CONTAINER_MARK]: context.containerID,
   };
   Object.assign(env, withPreload(env, host.options.preload?.environment(podIP, pod) ?? {}));
@@ -75,6 +77,7 @@ export async function containerSpec(container: Container, context: SpecContext):
     hostDirs: await existingFolders([...(program.hostDirs ?? []), ...runtimeFolders]),
     isRootReadOnly: container.securityContext?.readOnlyRootFilesystem ?? false,
     hasTty: container.tty ?? false,
+    ...(context.hasOwnNetwork && { hasOwnNetwork: true }),
   };
   const user = wantedUser(pod, container, program);
   // The isolation either can't change users, maps them in a user namespace, or switches them as root.

@@ -1,21 +1,22 @@
 /** The files that Kubernetes puts into a pod's /etc. Pure. */
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { AddressPlan } from "../../machinery/address-plan.ts";
+import { HOST } from "../../network/preload/host.ts";
 
 const MAX_HOSTNAME = 63;
 
 export const hostnameOf = ({ spec, metadata }: Pod): string =>
   (spec?.hostname ?? metadata?.name ?? "pod").slice(0, MAX_HOSTNAME).replace(/[.-]+$/, "");
 
-/** Maps `localhost` to the pod's own address, since 127.0.0.1 is shared by all pods on the host. */
-export function hostsFile(pod: Pod, podIP: string, { domain }: AddressPlan): string {
+/** Without a network of its own, `localhost` is the pod's address, since all pods share 127.0.0.1. */
+export function hostsFile(pod: Pod, podIP: string, { domain }: AddressPlan, hasOwnNetwork = false): string {
   const hostname = hostnameOf(pod);
   const { subdomain, hostAliases = [] } = pod.spec ?? {};
   const names = subdomain ? `${hostname}.${subdomain}.${pod.metadata?.namespace}.svc.${domain}\t${hostname}` : hostname;
   const aliases = hostAliases.map(({ ip, hostnames = [] }) => `${ip}\t${hostnames.join("\t")}\n`);
   return [
     "# Kubernetes-managed hosts file.\n",
-    `${podIP}\tlocalhost\n`,
+    hasOwnNetwork ? `127.0.0.1\tlocalhost\n${HOST.address}\t${HOST.name}\n` : `${podIP}\tlocalhost\n`,
     `${podIP}\t${names}\n`,
     ...(aliases.length > 0 ? ["\n# Entries added by HostAliases.\n", ...aliases] : []),
   ].join("");

@@ -1,12 +1,14 @@
 /** Carries out the actions of one pod on its folder, address, volumes and containers. Makes no decisions. */
 
 import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import { chmod, chown, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import type { Container, Pod } from "kubernetes-types/core/v1.js";
 import { inBackground } from "../../machinery/background.ts";
 import { containersOf } from "../containers.ts";
 import { ContainerError } from "../errors.ts";
 import { type KubeletHost, volumeSources } from "../host.ts";
+import { joinContainer, joinSandbox } from "../isolation/network.ts";
 import type { Launch } from "../isolation/types.ts";
 import { ContainerLog } from "../logs/container-log.ts";
 import { runHook } from "../probes/hooks.ts";
@@ -21,6 +23,7 @@ import { mountVolumes } from "../volumes/volumes.ts";
 import { containerSpec } from "./container-spec.ts";
 import { hostnameOf, hostsFile, resolvConf } from "./etc-files.ts";
 import { PodFolder, removeFolder } from "./folders.ts";
+import { PodNetwork } from "./pod-network.ts";
 import type { FoundRun } from "./restore.ts";
 import { type RunRecord, writeRecord } from "./run-record.ts";
 import { RunningContainer } from "./running-container.ts";
@@ -40,6 +43,7 @@ export class StartError extends ContainerError {
 export class PodRuntime {
   readonly folder: PodFolder;
   readonly containers = new Map<string, RunningContainer>();
+  readonly network: PodNetwork;
   /** The logs of the current and the previous run, by container. */
   readonly #logs = new Map<string, ContainerLog[]>();
   readonly #host: KubeletHost;
@@ -47,10 +51,12 @@ export class PodRuntime {
   /** Resolves when processes that an earlier cluster left behind have ended. */
   #leftovers: Promise<unknown> = Promise.resolve();
   #podIP: string | undefined;
+  #hostsText = "";
 
   constructor(host: KubeletHost, pod: Pod) {
     this.#host = host;
     this.folder = new PodFolder(host.podsFolder, pod);
+    this.network = new PodNetwork(host, this.containers);
   }
 
   get podIP(): string {
@@ -70,10 +76,18 @@ export class PodRuntime {
     await writeRecord(this.folder.record, { namespace, name, uid, podIP: this.podIP, startedAt });
     const hostResolv =
       pod.spec?.dnsPolicy === "Default" ? await readFile("/etc/resolv.conf", "utf8").catch(() => "") : "";
-    await writeFile(this.folder.etc("hosts"), hostsFile(pod, this.podIP, options.plan));
+    await this.network.rejoin(pod, this.podIP);
+    this.#writeHosts(pod);
     await writeFile(this.folder.etc("resolv.conf"), resolvConf(pod, options.plan, hostResolv));
     await writeFile(this.folder.etc("hostname"), `${hostnameOf(pod)}\n`);
     return await this.refreshVolumes(pod);
+  }
+
+  /** Only if its text changes, so that what a container has added stays. */
+  #writeHosts(pod: Pod): void {
+    const text = hostsFile(pod, this.podIP, this.#host.options.plan, this.network.namespace !== undefined);
+    if (text !== this.#hostsText) writeFileSync(this.folder.etc("hosts"), text);
+    this.#hostsText = text;
   }
 
   /** Updates the volumes whose content comes from the API. Returns the time at which to do so again. */
@@ -101,7 +115,10 @@ export class PodRuntime {
     const folder = this.folder.container(name);
     await mkdir(folder.path, { recursive: true });
     const id = randomBytes(32).toString("hex");
+    const sandbox = await this.network.prepare(pod, this.podIP);
+    this.#writeHosts(pod);
     const context = {
+      hasOwnNetwork: sandbox !== undefined,
       host: this.#host,
       pod,
       podIP: this.podIP,
@@ -124,7 +141,7 @@ export class PodRuntime {
       await chmod(folder.terminationMessage, 0o666);
       await this.#adoptVolumes(pod, container, spec.user.uid);
     }
-    const result = await spawnContainer(launch, {
+    const result = await spawnContainer(sandbox ? joinSandbox(sandbox.pid, launch) : launch, {
       containerID: id,
       log: folder.log(attempt),
       exitRecord: folder.exitRecord(attempt),
@@ -208,6 +225,7 @@ export class PodRuntime {
     this.containers.set(running.name, running);
     running.ended.then(() => {
       if (this.containers.get(running.name) === running) this.containers.delete(running.name);
+      void this.network.namespace?.sync();
     });
     return running;
   }
@@ -233,8 +251,11 @@ export class PodRuntime {
   async enter(name: string, command: readonly string[]): Promise<Launch | undefined> {
     const running = this.containers.get(name);
     if (running === undefined) return undefined;
-    const launch = await this.#host.isolation.enter(running.spec, running.process.identity.pid, command);
-    return this.containers.get(name) === running ? launch : undefined;
+    const { pid } = running.process.identity;
+    await this.network.namespace?.sync();
+    const launch = await this.#host.isolation.enter(running.spec, pid, command);
+    if (this.containers.get(name) !== running) return undefined;
+    return running.spec.hasOwnNetwork ? joinContainer(pid, launch) : launch;
   }
 
   /** Runs a command in a running container and waits until it ends. */
@@ -270,9 +291,10 @@ export class PodRuntime {
     await removeFolder(this.folder.path);
   }
 
-  /** Closes the pod's logs, but deletes nothing and keeps the address. Its processes must have ended. */
+  /** Closes the pod's logs and network, but deletes nothing and keeps the address. Its processes must have ended. */
   async close(): Promise<void> {
     for (const log of [...this.#logs.values()].flat()) log.close();
+    await this.network.close();
     await this.#leftovers;
   }
 }

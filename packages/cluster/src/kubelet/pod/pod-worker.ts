@@ -5,6 +5,7 @@ import { messageOf } from "@coracle/base";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { inBackground, reportError } from "../../machinery/background.ts";
 import { isStatus } from "../../machinery/errors.ts";
+import { isTerminated } from "../../machinery/pod-spec/phase.ts";
 import type { AdmissionFailure } from "../admission.ts";
 import { containerNamed } from "../containers.ts";
 import { ContainerError } from "../errors.ts";
@@ -83,6 +84,7 @@ export class PodWorker {
     this.#pod = pod;
     this.#state = withNewContainers(this.#state, pod);
     if (isRelabelled) this.#volumesChanged();
+    if (isTerminated(pod)) inBackground(() => this.runtime.network.close());
     const { deletionTimestamp, deletionGracePeriodSeconds = 30 } = pod.metadata ?? {};
     if (deletionTimestamp) this.#markDeleted(deletionGracePeriodSeconds * 1000);
     this.#step();
@@ -293,6 +295,7 @@ export class PodWorker {
     const probedContainerID = this.#state.containers[name]?.containerID;
     this.#apply({ type: "probing", name, kind });
     if (probe === undefined) return;
+    await this.runtime.network.namespace?.sync();
     const { ok, output } = await runProbe(probe, this.runtime.target(container));
     // Ignore the result of a probe that belongs to an earlier run.
     if (this.#state.containers[name]?.containerID !== probedContainerID) return;

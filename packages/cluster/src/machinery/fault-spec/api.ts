@@ -40,3 +40,9 @@ export interface FaultStatus {
   readonly startTime?: string;
   readonly endTime?: string;
 }
+
+/** Where the API server serves `IneffectiveFaults`. */
+export const INEFFECTIVE_FAULTS_PATH = "/coracle/ineffective-faults";
+
+/** The kinds of faults that would not affect a pod's programs, by its `namespace/name`. */
+export type IneffectiveFaults = Readonly<Record<string, readonly string[]>>;

@@ -30,6 +30,8 @@ export interface FaultDescription<P extends Parameters> {
   readonly aim: TargetKind;
   /** Whether the fault only affects pods whose programs run on Node.js. */
   readonly needsNodeJs?: true;
+  /** The exception to `needsNodeJs`: it affects any program in a pod with a network of its own. */
+  readonly worksInOwnNetwork?: true;
   /** A summary of the effect, for help. */
   readonly summary: string;
   /** How the fault is caused, and how it is undone. */
@@ -87,6 +89,7 @@ export const faultDescriptions = {
   partition: row({
     aim: "pods",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: "cut pods off from others or from everybody",
     means: "creates a NetworkPolicy named fault-NAME; adds a label to pods that no label distinguishes",
     undone: "removes the NetworkPolicy and the label",
@@ -106,6 +109,7 @@ export const faultDescriptions = {
   "network-delay": row({
     aim: "pods",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: "delay the data that pods receive",
     means: `${VIA_PRELOAD}. Data of node:http2 is not delayed`,
     undone: FILE_GONE,
@@ -157,6 +161,7 @@ export const faultDescriptions = {
   "dns-delay": row({
     aim: "askers",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: "delay answers to DNS queries",
     means: IN_DNS,
     undone: RULE_GONE,
@@ -165,6 +170,7 @@ export const faultDescriptions = {
   "dns-error": row({
     aim: "askers",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: "refuse DNS queries",
     means: IN_DNS,
     undone: RULE_GONE,
@@ -173,6 +179,7 @@ export const faultDescriptions = {
   "dns-stale": row({
     aim: "askers",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: "give outdated answers to DNS queries, as caches do",
     means: `${IN_DNS}; it answers from a second zone that gets changes late`,
     undone: "removes the rule and its zone",
@@ -186,6 +193,7 @@ export const faultDescriptions = {
   "dns-negative-cache": row({
     aim: "askers",
     needsNodeJs: true,
+    worksInOwnNetwork: true,
     summary: 'keep answering "no such name" after the first such answer',
     means: IN_DNS,
     undone: "removes the rule and what it remembers",

@@ -11,8 +11,8 @@ export interface FollowedFile<T> {
 
 const POLL_MS = 50;
 
-/** Reads the file now and whenever it changes. `absent` is the value while there is no file. */
-export function followFile<T>(file: string, absent: T): FollowedFile<T> {
+/** Reads the file now and whenever it changes, until `signal` aborts. `absent` is the value while there is no file. */
+export function followFile<T>(file: string, absent: T, signal?: AbortSignal): FollowedFile<T> {
   const listeners = new Set<() => void>();
   let text: string | undefined;
   let value = absent;
@@ -24,7 +24,7 @@ export function followFile<T>(file: string, absent: T): FollowedFile<T> {
     for (const listener of listeners) listener();
   };
   // Watch first, so that no change is missed.
-  watchOrPoll(file, reload);
+  watchOrPoll(file, reload, signal);
   reload();
   return {
     current: () => value,
@@ -37,11 +37,14 @@ export function followFile<T>(file: string, absent: T): FollowedFile<T> {
  * Calls `check` whenever the file may have changed, without keeping the process alive. Linux limits how many of a
  * user's processes can watch files, often to 128, and editors use many of them. Beyond that limit, this polls.
  */
-function watchOrPoll(file: string, check: () => void): void {
-  const poll = (): void => void setInterval(check, POLL_MS).unref();
+function watchOrPoll(file: string, check: () => void, signal: AbortSignal | undefined): void {
+  const poll = (): void => {
+    const timer = setInterval(check, POLL_MS).unref();
+    signal?.addEventListener("abort", () => clearInterval(timer));
+  };
   try {
     // Watch the folder, because the file is replaced by renaming.
-    watch(dirname(file), { persistent: false }, (_event, name) => {
+    watch(dirname(file), { persistent: false, signal }, (_event, name) => {
       if (name === null || name === basename(file)) check();
     }).once("error", poll);
   } catch {

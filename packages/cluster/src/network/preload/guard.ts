@@ -18,9 +18,9 @@ export interface PolicyGuard {
 const permitAll: PolicyGuard = { permits: () => true, resets: () => false, isPod: () => false, onChange: () => {} };
 
 /** Follows the policy file. Without a file, everything is allowed. A pod may always connect to itself. */
-export function followPolicy(file: string | undefined, podIp: string): PolicyGuard {
+export function followPolicy(file: string | undefined, podIp: string, signal?: AbortSignal): PolicyGuard {
   if (!file) return permitAll;
-  const table = followFile<PolicyTable>(file, noPolicy);
+  const table = followFile<PolicyTable>(file, noPolicy, signal);
   return {
     permits: (flow) => flow.peer === podIp || permits(table.current(), podIp, flow),
     resets: (flow) => resets(table.current(), podIp, flow),

@@ -15,11 +15,13 @@ import { readSettings } from "./settings.ts";
 const settings = readSettings(process.env);
 if (settings) {
   if (settings.ports) translate(settings.ports);
-  patchDns(settings);
-  const guard = followPolicy(settings.policyFile, settings.podIp);
-  patchTcp(settings.podIp, guard);
-  patchUdp(settings.podIp, guard);
-  installFaults(settings.faultsFile);
+  if (!settings.hasOwnNetwork) {
+    patchDns(settings);
+    const guard = followPolicy(settings.policyFile, settings.podIp);
+    patchTcp(settings.podIp, guard);
+    patchUdp(settings.podIp, guard);
+  }
+  installFaults(settings.faultsFile, settings.hasOwnNetwork);
   // Needed so that `import { lookup } from "node:dns"` also gets the changed function.
   syncBuiltinESMExports();
 }

@@ -14,6 +14,8 @@ export interface Settings {
   readonly hosts: ReadonlyMap<string, string>;
   readonly policyFile: string | undefined;
   readonly faultsFile: string | undefined;
+  /** Whether the pod has a network namespace, whose relay applies policies and delays. */
+  readonly hasOwnNetwork: boolean;
   /** Only set if the cluster's addresses are virtual and mapped to ports of 127.0.0.1. */
   readonly ports: PortMapLocation | undefined;
 }
@@ -30,6 +32,7 @@ export function readSettings(env: Readonly<Record<string, string | undefined>>):
     hosts: readHosts(env.CORACLE_HOSTS),
     policyFile: env.CORACLE_NETWORK_POLICY || undefined,
     faultsFile: env.CORACLE_FAULTS || undefined,
+    hasOwnNetwork: Boolean(env.CORACLE_OWN_NETWORK),
     ports: env.CORACLE_PORTS ? { dir: env.CORACLE_PORTS, net: Number(dns.split(".")[1]) } : undefined,
   };
 }

@@ -11,7 +11,7 @@ import { followPowerLoss } from "./power-loss.ts";
 import { wrapReceiving } from "./receiving.ts";
 
 /** Without a file, nothing is changed. */
-export function installFaults(file: string | undefined): void {
+export function installFaults(file: string | undefined, hasOwnNetwork = false): void {
   if (!file) return;
   const followed = followFile<PodFaults>(file, {});
   const { current } = followed;
@@ -21,5 +21,5 @@ export function installFaults(file: string | undefined): void {
     checkForPowerLoss();
     return current().disk;
   });
-  wrapReceiving(followed);
+  if (!hasOwnNetwork) wrapReceiving(followed);
 }
