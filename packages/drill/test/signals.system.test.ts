@@ -4,6 +4,8 @@ import { type KubeClient, KubeError } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { expect, it } from "vitest";
 import { killProgram, pauseProgram, signalCommand } from "../src/faults/signals.ts";
+import { undoFault } from "../src/faults/undo.ts";
+import type { UndoStep } from "../src/undo-step.ts";
 
 const podOf = (spec: object): Pod => ({ metadata: { name: "a-0" }, spec: { containers: [], ...spec } });
 
@@ -58,4 +60,26 @@ it("a pause does not count as impossible if a liveness probe has restarted the f
   const context = { kube, namespace: "n", exec: async () => ({ code: codes.shift(), output: "" }) };
   const resume = await pauseProgram(context, { pod: podOf({}), container: "a", processId: async () => 7 }, 1);
   await expect(resume()).resolves.toBeUndefined();
+});
+
+it.each([
+  ["same", ["SIGSTOP", "SIGCONT"]],
+  ["next", ["SIGSTOP"]],
+])("a recorded pause is undone only in the pod that was frozen: the %s one gets %j", async (uid, expected) => {
+  const [steps, sent]: [UndoStep[], unknown[]] = [[], []];
+  const context = {
+    kube: { raw: async () => undefined, get: async () => ({ metadata: { uid } }) } as unknown as KubeClient,
+    namespace: "n",
+    async exec(_pod: string, _container: string, command: readonly string[]) {
+      sent.push(/SIG\w+/.exec(command.join())?.[0]);
+      return { code: 0, output: "" };
+    },
+    recordUndo(step: UndoStep) {
+      steps.push(step);
+      return () => {};
+    },
+  };
+  await pauseProgram(context, { pod: { metadata: { uid: "same" } }, container: "a", processId: async () => 7 }, 1);
+  for (const step of steps) await undoFault(context, step);
+  expect(sent).toEqual(expected);
 });
