@@ -45,8 +45,9 @@ export function checkLinearizable<State, In, Out>(
   model: Model<State, In, Out>,
 ): Verdict<In, Out> {
   for (const [key, operations] of operationsByKey(history)) {
-    if (hasLinearization(operations, model)) continue;
-    return { isLinearizable: false, key, operations: shortestBadPrefix(operations, model) };
+    const stuckAt = search(operations, model);
+    if (stuckAt === undefined) continue;
+    return { isLinearizable: false, key, operations: shortestBadPrefix(operations, model, stuckAt) };
   }
   return { isLinearizable: true };
 }
@@ -62,17 +63,24 @@ export function operationsByKey<In, Out>(history: readonly Operation<In, Out>[])
   return groups;
 }
 
-/** Finds the shortest failing prefix by bisection: every prefix of a linearizable history is linearizable. */
-function shortestBadPrefix<State, In, Out>(operations: readonly Operation<In, Out>[], model: Model<State, In, Out>) {
+/**
+ * Finds the shortest failing prefix by bisection: every prefix of a linearizable history is linearizable. It mostly ends
+ * at `stuckAt` or soon after, so the steps from there start small and double.
+ */
+function shortestBadPrefix<State, In, Out>(
+  operations: readonly Operation<In, Out>[],
+  model: Model<State, In, Out>,
+  stuckAt: number,
+) {
   const ends = operations
     .map((operation) => operation.returnedAt)
     .filter(Number.isFinite)
     .sort((a, b) => a - b);
-  let low = 0;
+  let low = ends.indexOf(stuckAt);
   let high = ends.length - 1;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (hasLinearization(prefixOf(operations, ends[middle] as number), model)) low = middle + 1;
+  for (let step = 1; low < high; step *= 2) {
+    const middle = Math.min(low + step - 1, (low + high) >> 1);
+    if (search(prefixOf(operations, ends[middle] as number), model) === undefined) low = middle + 1;
     else high = middle;
   }
   return prefixOf(operations, ends[low] as number);
@@ -100,24 +108,26 @@ interface Event<In, Out> {
 /**
  * Backtracking search. Takes any call before the first remaining return that the model accepts as the next operation,
  * removes it from the list, and starts again at the head. `stack` holds these choices, and `linearized` their bits.
+ * Returns undefined if there is a linearization, and otherwise the time of the first return that no order gets past.
  */
-function hasLinearization<State, In, Out>(
+function search<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
-): boolean {
+): number | undefined {
   const head = eventListOf(operations);
-  const linearized = new Uint32Array(Math.ceil(operations.length / 32));
+  const linearized = new Bitset(operations.length);
   const visited = new Set<string>();
   const stack: { readonly event: Event<In, Out>; readonly state: State }[] = [];
   let { initial: state } = model;
   let returnsLeft = operations.filter((operation) => Number.isFinite(operation.returnedAt)).length;
   let event = head.next;
+  let stuckAt = -Infinity;
   while (returnsLeft > 0) {
     const stepped = event?.isCall ? model.step(state, event.operation.input, event.operation.output) : undefined;
     if (event && stepped && markIfUnvisited(linearized, event.id, model.print(stepped.state), visited)) {
       stack.push({ event, state });
       state = stepped.state;
-      flip(linearized, event.id);
+      linearized.flip(event.id);
       if (event.end) returnsLeft--;
       lift(event);
       event = head.next;
@@ -125,15 +135,16 @@ function hasLinearization<State, In, Out>(
     else {
       // Nothing chosen so far explains this return: undo the last choice.
       const last = stack.pop();
-      if (!last) return false;
+      stuckAt = Math.max(stuckAt, event?.time ?? stuckAt);
+      if (!last) return stuckAt;
       state = last.state;
-      flip(linearized, last.event.id);
+      linearized.flip(last.event.id);
       if (last.event.end) returnsLeft++;
       unlift(last.event);
       event = last.event.next;
     }
   }
-  return true;
+  return undefined;
 }
 
 /** Calls and returns in order of time. At equal times, calls come first, which treats the operations as concurrent. */
@@ -188,29 +199,40 @@ function relink<In, Out>(event: Event<In, Out>): void {
   if (event.next) event.next.previous = event;
 }
 
-/** Toggles the operation's bit in the set. */
-function flip(linearized: Uint32Array, id: number): void {
-  linearized[id >> 5] = (linearized[id >> 5] as number) ^ (1 << (id & 31));
-}
-
 /**
- * A cache key for the bitset of linearized operations. In a long history, most of its words are all ones or all zeros,
- * so only the words in between are written.
+ * The set of linearized operations. In a long history, most of its words are all ones or all zeros. It tracks the range
+ * in between, so that a step of the search costs no more in a long history than in a short one.
  */
-function bitsetKey(linearized: Uint32Array): string {
-  let from = 0;
-  while (linearized[from] === 0xffffffff) from++;
-  let to = linearized.length;
-  while (to > from && linearized[to - 1] === 0) to--;
-  let cacheKey = `${from}`;
-  for (let at = from; at < to; at++) cacheKey += `,${linearized[at]}`;
-  return cacheKey;
+class Bitset {
+  readonly #words: Uint32Array;
+  #from = 0;
+  #to = 0;
+
+  constructor(size: number) {
+    this.#words = new Uint32Array(Math.ceil(size / 32));
+  }
+
+  flip(id: number): void {
+    const at = id >> 5;
+    this.#words[at] = (this.#words[at] as number) ^ (1 << (id & 31));
+    this.#from = Math.min(this.#from, at);
+    this.#to = Math.max(this.#to, at + 1);
+  }
+
+  /** Equal for equal sets, and only for those. */
+  cacheKey(): string {
+    while (this.#words[this.#from] === 0xffffffff) this.#from++;
+    while (this.#to > this.#from && this.#words[this.#to - 1] === 0) this.#to--;
+    let key = `${this.#from}`;
+    for (let at = this.#from; at < this.#to; at++) key += `,${this.#words[at]}`;
+    return key;
+  }
 }
 
-function markIfUnvisited(linearized: Uint32Array, id: number, state: string, visited: Set<string>): boolean {
-  flip(linearized, id);
-  const cacheKey = `${bitsetKey(linearized)}|${state}`;
-  flip(linearized, id);
+function markIfUnvisited(linearized: Bitset, id: number, state: string, visited: Set<string>): boolean {
+  linearized.flip(id);
+  const cacheKey = `${linearized.cacheKey()}|${state}`;
+  linearized.flip(id);
   if (visited.has(cacheKey)) return false;
   visited.add(cacheKey);
   return true;

@@ -6,6 +6,7 @@
  * history into an equivalent one that needs no such search.
  */
 import type { TypedModel } from "../anomalies/classify.ts";
+import { byReturn } from "../anomalies/order.ts";
 import type { DrillPlugin, OperationKind } from "../plugin.ts";
 import { type RegisterInput, type RegisterOutput, registers } from "../register.ts";
 
@@ -60,9 +61,11 @@ export const counter: ServiceModel = {
   operations: { read: counterOperation("get"), write: counterOperation("add") },
   model: counterModel,
   // A failed increment may apply at any time after its call, which `unknown` models. So treat it as returning at once:
-  // the checker then has only one order to try.
+  // the checker then has only one order to try. It is fastest with the operations in the order of their answers.
   simplify: (history) =>
-    history.map((operation) =>
-      operation.returnedAt < Infinity ? operation : { ...operation, returnedAt: operation.calledAt },
-    ),
+    history
+      .map((operation) =>
+        operation.returnedAt < Infinity ? operation : { ...operation, returnedAt: operation.calledAt },
+      )
+      .sort(byReturn),
 };
