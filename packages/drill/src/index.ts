@@ -33,6 +33,7 @@ export {
   amongThemselves,
   behind,
   type DrillOptions,
+  type DrillPlugin,
   faults,
   insisting,
   recovery,
@@ -54,7 +55,6 @@ export { pageOf } from "./page.ts";
 export type {
   Access,
   DrillClient,
-  DrillPlugin,
   HeavyWork,
   Leader,
   LeaderRule,

@@ -15,7 +15,8 @@ export interface RoleLabelOptions {
   /** The label's value while this pod follows; without it the label is removed. */
   readonly followerValue?: string;
   /** @deprecated Use `leaderValue`. */
-  readonly word?: string;
+  // biome-ignore lint/suspicious/noExplicitAny: it was required once, and programs still read it as a string.
+  readonly word?: any;
   /** @deprecated Use `followerValue`. */
   readonly followerWord?: string;
   /** Name of the label; default "role". */

@@ -5,6 +5,7 @@
  */
 import type { ScenarioContext } from "../context.ts";
 import type { Comparison } from "../storage/comparison.ts";
+import type { Unchecked } from "../unchecked.ts";
 
 export interface ScenarioVerdict {
   /** What was done and measured, for people to read. */
@@ -19,6 +20,12 @@ export interface ScenarioVerdict {
   readonly noVerdict?: string;
 }
 
+/**
+ * A `ScenarioContext`. A caller may also pass a `ScenarioSite`, which lacks `log`: at a call `Caller` is unknown, while
+ * inside `run` the compiler takes the second branch.
+ */
+type RunContext<Caller> = unknown extends Caller ? Unchecked : ScenarioContext;
+
 /** `Shared` is what continues during all scenarios of a drill, such as load; see `ScenarioPlugin.begin`. */
 export interface Scenario<Shared = undefined> {
   readonly summary: string;
@@ -26,7 +33,7 @@ export interface Scenario<Shared = undefined> {
    * Must remove its faults, even if it fails. Rejects with `impossible`, before it changes anything, if this cluster
    * can't run it.
    */
-  run(context: ScenarioContext, shared: Shared): Promise<ScenarioVerdict>;
+  run<Caller>(context: RunContext<Caller>, shared: Shared): Promise<ScenarioVerdict>;
 }
 
 export interface ScenarioPlugin<Shared = undefined> {
