@@ -16,7 +16,7 @@ export async function supervisedDrill(call: CommandContext, args: readonly strin
   if (failure) process.stderr.write(`${failure}\n`);
   await undoAbandoned(call);
   if (failure) process.stderr.write("There is no verdict. Any fault under way was undone.\n");
-  else if (exitCode === INTERRUPTED) process.stderr.write("Broken off; the fault under way was undone.\n");
+  else if (exitCode === INTERRUPTED) process.stderr.write("Interrupted; the fault under way was undone.\n");
   process.exitCode = failure ? NO_VERDICT : exitCode;
 }
 
