@@ -57,6 +57,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
     healthy: { cometbft_consensus_latest_block_height: "1+9", mezo_data_repairs_total: "0", mezo_sidecar_failing: "0" },
     faults: {
       MezoHalted: { cometbft_consensus_latest_block_height: "7" },
+      MezoDoubleVote: { cometbft_consensus_double_votes_total: "0 0 1" },
       MezoSidecarAway: { mezo_sidecar_failing: "_" },
     },
   },

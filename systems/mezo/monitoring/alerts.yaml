@@ -44,7 +44,8 @@ groups:
           action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }}, or the validators' logs, name it. Its pod, its disk, or a sign state that was lost: then it watches first."
           runbook: docs/guides/mezo-troubleshooting.md#mezovalidatordoesnotsign
       - alert: MezoDoubleVote
-        expr: max by (namespace, installation) (cometbft_consensus_byzantine_validators) > 0
+        # The median, because a node that catches up counts old evidence again.
+        expr: quantile by (namespace, installation) (0.5, increase(cometbft_consensus_double_votes_total[15m])) > 0
         labels: { severity: critical, installation: *name }
         annotations:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Double signing: a validator has signed two different votes in one round."
