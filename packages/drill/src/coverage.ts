@@ -58,7 +58,7 @@ export function coverageOf(run: FaultsRun): (readonly [string, string])[] {
   const failovers = count > 1 ? `${count} failovers` : `${count || "no"} failover`;
   const untested = untestedClasses(run).join(", ");
   return [
-    ["Shown", `no lost write and no stale read under ${names}, with ${failovers}`],
+    ["Shown", `clients saw no anomaly under ${names}, with ${failovers}`],
     ...(untested ? [["Not tested", untested] as const] : []),
   ];
 }
