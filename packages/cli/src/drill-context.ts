@@ -55,6 +55,7 @@ export async function openDrillContext(
       clusterRef.context === undefined
         ? { host: pod.address, port }
         : (forwards[ports.indexOf(port)]?.reach(pod.name, port) ?? { host: "127.0.0.1", port: 0 }),
+    reachesServices: clusterRef.context === undefined,
     close() {
       end.abort();
       for (const each of forwards) each.stop();

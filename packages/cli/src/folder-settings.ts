@@ -2,13 +2,13 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseJson, readText } from "@coracle/base/text";
-import type { LeaderRule } from "@coracle/drill";
+import type { LeaderRule, ServiceOptions } from "@coracle/drill";
 import { type CliError, usageError } from "./errors.ts";
 import { contentOf } from "./folder-content.ts";
 import type { System } from "./systems.ts";
 
 /** How to find the members of a user's own service, and talk to them. */
-export interface ServiceSettings {
+export interface ServiceSettings extends Pick<ServiceOptions, "consistentReads" | "allowWipe"> {
   readonly leader?: Exclude<LeaderRule, { ask: unknown }>;
   /** The members' StatefulSet or Deployment. Default: the only one, or the only one that declares the port. */
   readonly workload?: string;
@@ -49,6 +49,8 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
   port: ["a number from 1 to 65535", (port) => Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535],
   path: ['a path with {key} in it, such as "/kv/{key}"', (path) => isText(path) && /^\/.*\{key\}/.test(path)],
   password: ['{ "secret": NAME, "key": KEY }', (value) => isObject(value) && isText(value.secret) && isText(value.key)],
+  consistentReads: ['"all", "leader" or "none"', (value) => isText(value) && ["all", "leader", "none"].includes(value)],
+  allowWipe: ["true or false", (value) => typeof value === "boolean"],
   backup: ["the file of a module", isText],
   role: ["an object with label or command", (role) => isObject(role) && (isText(role.label) || isWords(role.command))],
   details: ["an object with columns", (details) => isObject(details) && isObject(details.columns)],
@@ -67,12 +69,13 @@ export async function folderSettings(folder: string): Promise<Partial<System>> {
   const file = join(folder, "package.json");
   const found = existsSync(file) ? await settingsIn(file) : undefined;
   if (found === undefined) return sourceOf(folder, {});
-  const { leader, workload, port, path, password, drill, backup, chart, release, values, ...others } = found;
+  const { leader, workload, port, path, password, consistentReads, allowWipe, ...rest } = found;
+  const { drill, backup, chart, release, values, ...others } = rest;
   return {
     ...(await sourceOf(folder, found)),
     ...((drill ?? leader) && { role: { service: true, leader: "leader", otherwise: "" } }),
     ...others,
-    service: { leader, workload, port, path, password },
+    service: { leader, workload, port, path, password, consistentReads, allowWipe },
     ...(drill && { drill: isProtocol(drill) ? drill : resolve(folder, drill) }),
     ...(backup && { backup: resolve(folder, backup) }),
   };

@@ -33,6 +33,13 @@ export interface DrillContext extends UndoRecorder {
     pod: { readonly name: string; readonly address: string },
     port: number,
   ): { readonly host: string; readonly port: number };
+  /** Whether the cluster IPs of Services can be reached from here. */
+  readonly reachesServices?: boolean;
+  /**
+   * Copies the pods' volumes before the default plan. If it rejects with `impossible`, the plan leaves out the faults
+   * under which a faulty system could destroy all copies of its data.
+   */
+  keepVolumes?(pods: readonly Pod[]): Promise<void>;
   /** Asks the system what only this pod's disks have. Faults that would destroy it are skipped. */
   findLosses?(pod: string): Promise<readonly Loss[]>;
 }

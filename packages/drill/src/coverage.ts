@@ -9,11 +9,11 @@ interface FaultsRun {
 
 /** The classes of failure that a stateful service meets, each with the faults that test it. */
 const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
-  crashes: ["kill", "kill-pod", "outage", "power-loss", "power-loss-one"],
-  "process pauses": ["pause"],
-  "network partitions": ["partition", "minority", "one-way"],
+  crashes: ["kill", "kill-pod", "outage", "reboot", "power-loss", "power-loss-one"],
+  "process pauses": ["pause", "pause-followers", "lagging-follower"],
+  "network partitions": ["partition", "minority", "one-way", "clock-partition"],
   "loss of unsynced writes": ["power-loss", "power-loss-one"],
-  "clock jumps": ["clock-forward", "clock-back"],
+  "clock jumps": ["clock-forward", "clock-back", "clock-partition"],
   "loss of a disk": ["wipe"],
   "disk corruption": ["bit-flip", "lost-tail"],
 };

@@ -4,17 +4,19 @@
  */
 import { Random } from "@coracle/sim";
 import type { DrillContext, WithSite } from "./context.ts";
+import { isFailover } from "./coverage.ts";
 import { DrillError, isDrillError } from "./errors.ts";
-import { FaultRun } from "./fault-run.ts";
+import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
-import { type LoadOptions, readBack, startLoad } from "./load.ts";
+import { type LoadOptions, readBack, readBackAtMembers, startLoad } from "./load.ts";
 import { followMembers } from "./members.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
 import { HistoryRecorder } from "./recorder.ts";
 import { concludeReport, type DowntimeReport, type DrillReport, NOTHING_SHOWN, unreachableMessage } from "./report.ts";
+import { findRoute } from "./routes.ts";
 import { comparisonFacts } from "./storage/comparison.ts";
 import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
@@ -27,6 +29,11 @@ export interface RunDrillOptions {
   readonly plugin: DrillPlugin;
   readonly context: DrillContext;
   readonly faults: readonly FaultName[];
+  /**
+   * How often to follow the default plan, after `faults`. It picks the faults that can take effect, makes the load
+   * lighter, and stops at the first anomaly. Default: not at all.
+   */
+  readonly rounds?: number | undefined;
   readonly seed: number;
   readonly clients: number;
   /** Relative weights of the operations, by name; if empty, the plug-in's defaults. */
@@ -68,15 +75,17 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     throw error;
   });
   members.leader = terms.leader;
+  members.claimsToLead = terms.claimsToLead;
   try {
     const run = new FaultRun(options, recorder, members, terms);
     const load = loadOf(options, members, recorder, prefixOf(startedAt, options.seed));
     await run.begin();
+    members.service = await findRoute(options.context, members, options.plugin.port);
     const running = startLoad(load);
     const endProgress = followProgress(options.progress, recorder, run, terms);
     let earlyEnd: EarlyEnd | undefined;
     try {
-      earlyEnd = await run.injectAll().then(
+      earlyEnd = await run.injectAll(running).then(
         () => undefined,
         (error) => earlyEndOf(error, run.data.takeNotes()),
       );
@@ -86,6 +95,8 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     const slices = recorder.slices();
     if (!earlyEnd) options.report("reading back what was written");
     const unread = earlyEnd ? [] : await readBack(load);
+    // After giving up too: a member that still answers can show what is lost.
+    await readBackAtMembers(load);
     const comparison = await run.data.compare({ hasEndedEarly: earlyEnd !== undefined });
     options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
@@ -106,6 +117,8 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
       unread,
       slices,
       ...comparisonFacts(comparison),
+      note: options.plugin.note?.(members),
+      ...(hasWaitedInVain(run.reports) && { noVerdict: NOBODY_TOOK_OVER }),
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
       ...earlyEnd,
     };
@@ -115,6 +128,12 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     terms.stop();
   }
 }
+
+const NOBODY_TOOK_OVER =
+  "No failover took place: no other member took over while the leader was away. If that takes longer here, use --fault pause, which waits for --timeout.";
+
+const hasWaitedInVain = (reports: readonly FaultReport[]): boolean =>
+  reports.some(({ untried }) => untried?.startsWith(NO_FAILOVER)) && !reports.some(isFailover);
 
 type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
 
@@ -126,14 +145,24 @@ function earlyEndOf(error: unknown, notes: readonly string[]): EarlyEnd {
 }
 
 function loadOf(
-  { plugin, clients, seed, mix, signal }: RunDrillOptions,
+  { plugin, clients, seed, mix, signal, rounds }: RunDrillOptions,
   access: Access,
   recorder: HistoryRecorder<unknown, unknown>,
   prefix: string,
 ): LoadOptions<unknown, unknown, unknown> {
   const defaultWeights = Object.entries(plugin.operations).map(([name, { weight }]) => [name, weight] as const);
   const weights = Object.keys(mix).length > 0 ? mix : Object.fromEntries(defaultWeights);
-  return { plugin, access, recorder, random: new Random(seed), clients, mix: weights, prefix, signal };
+  return {
+    plugin,
+    access,
+    recorder,
+    random: new Random(seed),
+    clients,
+    mix: weights,
+    prefix,
+    signal,
+    isLight: rounds !== undefined,
+  };
 }
 
 export function downtimeOf(reports: readonly FaultReport[]): DowntimeReport[] {

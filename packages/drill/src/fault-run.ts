@@ -6,13 +6,18 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "@coracle/sim";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
+import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
+import type { Load } from "./load.ts";
 import type { Members } from "./members.ts";
+import { defaultPlan, failoverTimeoutMs, isNeedless, type Step, shuffled, whySkipped } from "./plan.ts";
+import { preparePlan } from "./plan-facts.ts";
 import { findUnschedulable, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
+import { copiesOf } from "./storage/copies.ts";
 import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
 import { longestGap, writesContinue } from "./verdict.ts";
@@ -23,6 +28,7 @@ export type FaultRunOptions = Pick<
   | "plugin"
   | "context"
   | "faults"
+  | "rounds"
   | "seed"
   | "timeoutMs"
   | "startTimeoutMs"
@@ -37,7 +43,12 @@ export type FaultRunOptions = Pick<
 const QUIET_MS = 1000;
 /** How long a fault that forces a failover stays in force after the new leader's first write. */
 const HOLD_AFTER_FAILOVER_MS = 500;
+/** In the default plan it outlasts a client's timeout, so that new requests wait at a frozen leader when it wakes up. */
+const PLAN_HOLD_AFTER_FAILOVER_MS = 1500;
+/** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
+const BURST_MS = 200;
 const POLL_MS = 25;
+export const NO_FAILOVER = "a failover";
 /** For conditions that ask the API server, such as the end of a rollout. */
 const API_POLL_MS = 200;
 
@@ -50,6 +61,9 @@ export class FaultRun {
   readonly #terms: TermTracker;
   readonly #reports: FaultReport[] = [];
   readonly #skipped: SkippedFault[] = [];
+  /** Undefined if the user has named the faults. */
+  #plan: readonly Step[] | undefined;
+  #load: Load | undefined;
   /** Number of pods when the system was last settled. */
   #podCount = 0;
   /** Tells the user what happens, under the title of the current fault. */
@@ -72,18 +86,48 @@ export class FaultRun {
     this.data = new DataWatch({ ...options, report: (line) => this.#log(line) });
   }
 
-  /** Injects all faults in a random order that the seed determines. */
-  async injectAll(): Promise<void> {
-    const { faults: names, report } = this.#options;
+  /** Follows the default plan, or injects the named faults in a random order that the seed determines. */
+  async injectAll(load?: Load): Promise<void> {
+    const { faults: names, rounds = 1, report } = this.#options;
+    this.#load = load;
     await this.#sleep(QUIET_MS);
-    for (const [n, name] of shuffled(names, this.#random).entries()) {
-      const title = `${name} ${n + 1}/${names.length}`;
-      report(title);
-      this.#log = (line) => report(`${title}: ${line}`);
-      await this.#runFault(name, this.#log);
-    }
+    for (const [n, name] of shuffled(names, this.#random).entries())
+      await this.#runFault(name, this.#announce(name, n, names.length));
+    for (let round = 0; this.#plan && round < rounds; round++) if (await this.#followPlan(this.#plan)) break;
     this.#log = report;
     await this.#sleep(QUIET_MS);
+  }
+
+  /** Resolves with whether it has stopped at an anomaly. */
+  async #followPlan(plan: readonly Step[]): Promise<boolean> {
+    const startedAt = this.#recorder.now();
+    for (const [n, step] of plan.entries()) {
+      if (this.#load?.hasAnomaly()) {
+        this.#options.report("an anomaly is proven, so the other faults are left out");
+        return true;
+      }
+      const { fault } = step;
+      if (isNeedless(step, this.#reports) || this.#skipped.some((each) => each.fault === fault)) continue;
+      const reason = whySkipped(step, this.#reports, this.#recorder.now() - startedAt);
+      if (reason === undefined) {
+        this.#load?.burst(BURST_MS);
+        await this.#sleep(BURST_MS);
+        await this.#runFault(fault, this.#announce(fault, n, plan.length));
+      } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });
+    }
+    return false;
+  }
+
+  #countOf(name: FaultName): number {
+    return this.#reports.filter(({ fault }) => fault === name).length;
+  }
+
+  #announce(name: FaultName, index: number, count: number): (line: string) => void {
+    const { report } = this.#options;
+    const title = `${name} ${index + 1}/${count}`;
+    report(title);
+    this.#log = (line) => report(`${title}: ${line}`);
+    return this.#log;
   }
 
   /** Waits until the system has settled, before the first fault. */
@@ -95,6 +139,11 @@ export class FaultRun {
       throw new DrillError(error.code, `${reason} No fault was injected.`, { cause: error });
     });
     await this.data.begin();
+    const { rounds, context, plugin } = this.#options;
+    if (rounds === undefined) return;
+    this.#plan = defaultPlan(await preparePlan(context, plugin, this.#members.pods()), this.#random);
+    // The members were frozen while their volumes were copied.
+    await this.#waitUntilSettled();
   }
 
   /** Waits until the system has settled: all members are ready and caught up, and one of them leads. */
@@ -125,6 +174,8 @@ export class FaultRun {
   }
 
   async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
+    // A busy machine may have caused an election since the last fault.
+    await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
     let atMs = this.#recorder.now();
     const input = this.#inputOf(termBefore, report, () => {
@@ -168,18 +219,39 @@ export class FaultRun {
     termBefore: number,
     report: (line: string) => void,
   ): Promise<Injection> {
-    const injection = await faults[name].inject(input);
+    const { endsTerm, minReplicas = 1 } = faults[name];
+    const replicas = 1 + copiesOf(input.pod, input.pods()).length;
+    if (replicas < minReplicas)
+      throw new DrillError("impossible", `it needs ${minReplicas} replicas or more, and the workload has ${replicas}`);
+    let injection = await faults[name].inject({ ...input, repetition: this.#countOf(name) });
+    if (this.#plan) this.#load?.burst(BURST_MS);
     report(injection.how);
-    const since = this.#recorder.now();
+    const afterFailoverMs = this.#plan ? PLAN_HOLD_AFTER_FAILOVER_MS : HOLD_AFTER_FAILOVER_MS;
     try {
-      if (faults[name].endsTerm)
-        await this.#waitForElection(input, termBefore, () => injection.isCut && this.#checkPartition(since));
+      if (endsTerm && !(await this.#awaitFailover(input, injection, termBefore)))
+        injection = { ...injection, findings: () => ({ untried: `${NO_FAILOVER} under ${name}` }) };
       await injection.completed?.();
-      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : HOLD_AFTER_FAILOVER_MS);
+      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : afterFailoverMs);
     } finally {
       await injection.heal?.();
     }
     return injection;
+  }
+
+  /** Resolves with false if the default plan has kept the leader away for long enough, and nobody took over. */
+  async #awaitFailover(input: FaultInput, { isCut, heal }: Injection, termBefore: number): Promise<boolean> {
+    const since = this.#recorder.now();
+    // The embedded cluster refuses a partition that it can't enforce.
+    const isInDoubt = isCut && !(await isEmbeddedCluster(input.context));
+    const check = () => isInDoubt && this.#checkPartition(since);
+    const limitMs = this.#plan && heal && Math.min(input.timeoutMs, failoverTimeoutMs(this.#reports));
+    try {
+      await this.#waitForElection(input, termBefore, check, limitMs);
+      return true;
+    } catch (error) {
+      if (limitMs === undefined || !isDrillError(error, "not-settled")) throw error;
+      return false;
+    }
   }
 
   /** Throws if writes go on although the leader should be cut off. */
@@ -240,7 +312,8 @@ export class FaultRun {
     const until = this.#recorder.now();
     const firstFailure = failureTimes.find((time) => time >= atMs);
     const outageAt = faults[fault].endsTerm ? firstFailure : undefined;
-    const firstWrite = writeTimes.find((time) => time >= (term?.atMs ?? outageAt ?? atMs));
+    // An answer that was already on its way says nothing about the recovery.
+    const firstWrite = this.#recorder.firstWriteSentAfter(term?.atMs ?? outageAt ?? atMs);
     return {
       fault,
       target: injection.target ?? leader.name,
@@ -261,7 +334,12 @@ export class FaultRun {
    * Waits for a write in the next term. A leader that restarts before the election timeout may go on without an
    * election, so a write after its restart counts too.
    */
-  #waitForElection({ pod, leader, plugin }: FaultInput, termBefore: number, check: () => void): Promise<void> {
+  #waitForElection(
+    { pod, leader, plugin }: FaultInput,
+    termBefore: number,
+    check: () => void,
+    timeoutMs?: number,
+  ): Promise<void> {
     let restartedAt: number | undefined;
     return this.#wait(() => {
       check();
@@ -269,11 +347,11 @@ export class FaultRun {
         restartedAt ??= this.#recorder.now();
       const since = this.#terms.after(termBefore)?.atMs ?? restartedAt;
       return since === undefined ? `another member to lead in place of ${leader.name}` : this.#pendingWriteSince(since);
-    });
+    }, timeoutMs);
   }
 
   #pendingWriteSince(since: number): string | undefined {
-    return (this.#recorder.writeTimes.at(-1) ?? 0) > since ? undefined : "a write to be acknowledged";
+    return this.#recorder.firstWriteSentAfter(since) === undefined ? "a write to be acknowledged" : undefined;
   }
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
@@ -291,11 +369,4 @@ export class FaultRun {
   #sleep(forMs: number): Promise<void> {
     return delay(forMs, undefined, this.#options.signal && { signal: this.#options.signal });
   }
-}
-
-function shuffled<T>(list: readonly T[], random: Random): T[] {
-  return list
-    .map((item) => ({ item, at: random.next() }))
-    .sort((a, b) => a.at - b.at)
-    .map(({ item }) => item);
 }

@@ -62,6 +62,7 @@ export type {
   Names,
   OperationKind,
   Outcome,
+  ServiceRoute,
   ShardsPlugin,
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";

@@ -1,13 +1,24 @@
 /** The load generator: concurrent clients that keep sending operations during faults, and record each outcome. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Random } from "@coracle/sim";
+import { checkLinearizable, type Operation, operationsByKey, type Random } from "@coracle/sim";
 import { DrillError } from "./errors.ts";
 import { createNames } from "./names.ts";
-import type { Access, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
+import type { Access, DrillClient, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
+import { isCounter } from "./plugin.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 
 /** Think time between a client's operations. It leaves CPU time to the system, and keeps histories checkable. */
 const THINK_MS = 4;
+/** The mean think time of a light load. It leaves a small machine the CPU time for the system's own timeouts. */
+const LIGHT_THINK_MS = 160;
+/** The same for the reader and the writer that stay with each member. */
+const MEMBER_READ_MS = 60;
+const MEMBER_WRITE_MS = 120;
+/** How many of the last writes count as recent. */
+const RECENT_WRITES = 8;
+/** How many keys are also read back at each member. */
+const SAMPLE_KEYS = 100;
+const READ_BACK_TIMEOUT_MS = 60_000;
 /** Pause after a failure. */
 const RETRY_MS = 25;
 const MAX_READ_BACK_TRIES = 400;
@@ -23,42 +34,130 @@ export interface LoadOptions<State, In, Out> {
   /** Relative weights of the operations, by name. */
   readonly mix: Readonly<Record<string, number>>;
   readonly prefix: string;
+  /** Clients then work at full speed only during a `burst`. */
+  readonly isLight?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface Load {
+  /** Lets a light load run at full speed for that long, so that a fault meets operations in flight. */
+  burst(forMs: number): void;
+  /** Whether the history is not linearizable, however the operations in flight end. Checks only keys with new ones. */
+  hasAnomaly(): boolean;
   /** Stops every client after its current operation. */
   stop(): Promise<void>;
 }
 
+interface Role<In, Out> {
+  readonly id: string;
+  readonly member?: string;
+  connect(): DrillClient<In, Out> | undefined;
+  next(random: Random): { readonly key: string; readonly input: In; readonly isWrite: boolean };
+  thinkMs(random: Random): number;
+}
+
 export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>): Load {
-  const { plugin, recorder, random, clients, prefix } = options;
-  const names = createNames(prefix, random.fork());
-  const pick = operationPicker(plugin.operations, options.mix);
+  const { plugin, recorder, random } = options;
+  const writesInFlight = new Set<Operation<In, Out>>();
+  const writtenKeys: string[] = [];
   let isStopping = false;
-  const run = async (id: string, clientRandom: Random): Promise<void> => {
-    const client = plugin.connect(options.access);
+  let burstEndsAt = 0;
+  let checkedCount = 0;
+  const run = async ({ id, member, connect, next, thinkMs }: Role<In, Out>, clientRandom: Random): Promise<void> => {
+    const client = connect();
     try {
-      while (!isStopping) {
-        const { plan, isWrite } = pick(clientRandom);
-        const { key, input } = plan(names, clientRandom);
-        const calledAt = recorder.now();
+      while (client && !isStopping) {
+        const { key, input, isWrite } = next(clientRandom);
+        const call = { client: id, key, input, calledAt: recorder.now(), returnedAt: Infinity, output: undefined };
+        if (isWrite) writesInFlight.add(call);
         const outcome = await client.perform(key, input);
-        recorder.record({ client: id, key, input, calledAt }, isWrite, outcome);
-        await delay(outcome.kind === "done" ? THINK_MS : RETRY_MS);
+        writesInFlight.delete(call);
+        if (isWrite && outcome.kind === "done") writtenKeys.push(key);
+        if (member === undefined) recorder.record(call, isWrite, outcome);
+        else if (outcome.kind === "done") recorder.record(call, isWrite, { ...outcome, member });
+        // A follower may always turn these clients away, so their failures are no sign of an outage.
+        else if (isWrite && outcome.kind === "unknown") recorder.history.push({ ...call, member });
+        await delay(Math.max(thinkMs(clientRandom), outcome.kind === "done" ? 0 : RETRY_MS));
       }
     } finally {
-      client.close();
+      client?.close();
     }
   };
+  const roles = rolesOf(options, { writesInFlight, writtenKeys, isBursting: () => recorder.now() < burstEndsAt });
   // An unhandled rejection would end the process with a fault still in force, so a plug-in's error waits for `stop`.
-  const running = Promise.allSettled(Array.from({ length: clients }, (_, n) => run(`c${n}`, random.fork())));
+  const running = Promise.allSettled(roles.map((role) => run(role, random.fork())));
   return {
+    burst(forMs) {
+      burstEndsAt = recorder.now() + forMs;
+    },
+    hasAnomaly() {
+      const keys = new Set(recorder.history.slice(checkedCount).map(({ key }) => key));
+      checkedCount = recorder.history.length;
+      const histories = operationsByKey([...recorder.history, ...writesInFlight].filter(({ key }) => keys.has(key)));
+      return [...histories.values()].some(
+        (history) => !checkLinearizable(plugin.simplify?.(history) ?? history, plugin.model).isLinearizable,
+      );
+    },
     stop: async () => {
       isStopping = true;
       for (const result of await running) if (result.status === "rejected") throw result.reason;
     },
   };
+}
+
+interface LoadState {
+  readonly writesInFlight: ReadonlySet<{ readonly key: string }>;
+  /** In the order of the acknowledgements. */
+  readonly writtenKeys: readonly string[];
+  isBursting(): boolean;
+}
+
+/**
+ * Ordinary clients hang in a write at a deposed leader, or leave it at their first failure. So each member also gets a
+ * reader and a writer that stay with it.
+ */
+function rolesOf<State, In, Out>(options: LoadOptions<State, In, Out>, state: LoadState): Role<In, Out>[] {
+  const { plugin, access, mix } = options;
+  const names = createNames(options.prefix, options.random.fork());
+  const planner = (shares: typeof mix, keys: typeof names) => {
+    const pick = operationPicker(plugin.operations, shares);
+    return (random: Random) => {
+      const { plan, isWrite } = pick(random);
+      return { ...plan(keys, random), isWrite };
+    };
+  };
+  const around = (meanMs: number) => (random: Random) => (state.isBursting() ? THINK_MS : 2 * meanMs * random.next());
+  const next = planner(mix, names);
+  const thinkMs = options.isLight ? around(LIGHT_THINK_MS) : () => THINK_MS;
+  const connect = () => plugin.connect(access);
+  const ordinary = Array.from({ length: options.clients }, (_, n) => ({ id: `c${n}`, connect, next, thinkMs }));
+  if (!plugin.connectTo) return ordinary;
+  // Under a new key, no later write hides a loss, and the many failed writes cost the checker nothing.
+  const writes = Object.fromEntries(Object.entries(mix).filter(([name]) => plugin.operations[name]?.isWrite));
+  const write = planner(writes, { ...names, shared: names.fresh });
+  const read = (random: Random) => ({
+    key: keyToRead(state, random) ?? next(random).key,
+    input: plugin.readBack,
+    isWrite: false,
+  });
+  const staying = access.members().flatMap(({ name: member }) => {
+    const common = { member, connect: () => plugin.connectTo?.(access, member) };
+    // A counter has no new keys, and each increment that a follower turns away weakens its check.
+    const mayWrite = () => !isCounter(plugin) || member === access.leader?.();
+    const writeOrRead = (random: Random) => (mayWrite() ? write : read)(random);
+    const writer = { ...common, id: `w:${member}`, next: writeOrRead, thinkMs: around(MEMBER_WRITE_MS) };
+    const reader = { ...common, id: `r:${member}`, next: read, thinkMs: around(MEMBER_READ_MS) };
+    return [reader, writer];
+  });
+  return [...ordinary, ...staying];
+}
+
+/** A write in flight shows dirty reads, a recent one stale reads, and an old one what a restart has lost. */
+function keyToRead({ writesInFlight, writtenKeys }: LoadState, random: Random): string | undefined {
+  const choice = random.pick(["in flight", "in flight", "recent", "recent", "any"]);
+  if (choice === "in flight" && writesInFlight.size > 0) return random.pick([...writesInFlight]).key;
+  if (writtenKeys.length === 0) return undefined;
+  return random.pick(choice === "any" ? writtenKeys : writtenKeys.slice(-RECENT_WRITES));
 }
 
 /** Returns a weighted random picker. Throws `bad-plan` for an unknown operation, and for a mix without writes. */
@@ -115,6 +214,7 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
           calledAt,
           returnedAt: recorder.now(),
           output: outcome.output,
+          member: outcome.member,
         });
       unreadInARow = outcome.kind === "done" ? 0 : unreadInARow + 1;
       if (unreadInARow === MAX_UNREAD_IN_A_ROW) break;
@@ -126,6 +226,24 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
   return [...unread, ...keys];
 }
 
+/** Reads some keys back at each member that answers, to find one whose data differs. */
+export async function readBackAtMembers<State, In, Out>(options: LoadOptions<State, In, Out>): Promise<void> {
+  const { plugin, access, recorder, signal } = options;
+  const all = [...recorder.lastWrites.keys()];
+  const keys = all.filter((_, n) => n % Math.ceil(all.length / SAMPLE_KEYS) === 0);
+  const run = async (member: string): Promise<void> => {
+    const client = plugin.connectTo?.(access, member);
+    for (const key of keys) {
+      const call = { client: READER, member, key, input: plugin.readBack, calledAt: recorder.now() };
+      const outcome = await client?.perform(key, call.input);
+      if (outcome?.kind !== "done" || signal?.aborted) break;
+      recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
+    }
+    client?.close();
+  };
+  await Promise.all(access.members().map(({ name }) => run(name)));
+}
+
 /** Name of the client that reads everything back. */
 export const READER = "reader";
 
@@ -133,9 +251,10 @@ async function retryUntilAnswered<Out>(
   call: () => Promise<Outcome<Out>>,
   signal: AbortSignal | undefined,
 ): Promise<Outcome<Out>> {
+  const deadline = performance.now() + READ_BACK_TIMEOUT_MS;
   for (let triesLeft = MAX_READ_BACK_TRIES; ; triesLeft--) {
     const outcome = await call();
-    if (outcome.kind === "done" || triesLeft === 0 || signal?.aborted) return outcome;
+    if (outcome.kind === "done" || triesLeft === 0 || performance.now() > deadline || signal?.aborted) return outcome;
     await delay(RETRY_MS);
   }
 }

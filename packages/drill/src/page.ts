@@ -24,6 +24,7 @@ export function pageOf(report: DrillReport): string {
   const notes = [
     ...report.skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
+    ...(report.note === undefined ? [] : [report.note]),
     ...report.faults.flatMap((fault) => fault.notes ?? []),
   ];
   return `<!doctype html>

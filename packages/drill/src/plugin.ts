@@ -22,11 +22,25 @@ export interface Member {
   readonly shard?: number | undefined;
 }
 
+/** The Service through which applications reach the system. */
+export interface ServiceRoute {
+  readonly name: string;
+  /** Undefined if it can't be reached from here. */
+  readonly address: Member | undefined;
+  /** Whether it sends clients to all members, and not only to the leader. */
+  readonly selectsAll: boolean;
+  selects(member: string): boolean;
+}
+
 /** Read this again for each new connection, because pods come, go and change their addresses. */
 export interface Access {
   members(): readonly Member[];
   /** The member that leads, as far as the drill knows. */
   leader?(): string | undefined;
+  /** Whether the member leads by the plug-in's rule, asked anew. That may be true of a deposed leader. */
+  claimsToLead?(member: string): Promise<boolean>;
+  /** Known once the load begins. */
+  service?: ServiceRoute | undefined;
   /** Reads a key of a Secret in the system's namespace, as text; undefined if there is none. */
   secret(name: string, key: string): Promise<string | undefined>;
 }
@@ -125,6 +139,10 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * An answer that the system does not promise to be linearizable, such as a replica's, must count as `refused`.
    */
   connectTo?(access: Access, member: string): DrillClient<In, Out>;
+  /** A sentence for the report on what the clients have assumed, or have not checked. */
+  note?(access: Access): string | undefined;
+  /** Adds `wipe` to the default plan on the embedded cluster. Only for a system whose empty members rejoin unaided. */
+  readonly allowWipe?: boolean | undefined;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
   /**
@@ -139,3 +157,6 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   heavy?(access: Access, leader: Member, prefix: string): HeavyWork | Promise<HeavyWork>;
   readonly shards?: ShardsPlugin;
 }
+
+export const isCounter = ({ model }: { readonly model: object }): boolean =>
+  "dataType" in model && model.dataType === "counter";

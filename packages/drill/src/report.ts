@@ -62,6 +62,8 @@ export interface DrillReport {
   readonly slices: readonly TimeSlice[];
   /** The final check of the members' data. Absent for a system that has none, and in older reports. */
   readonly comparison?: Comparison;
+  /** What the clients have assumed about the system, or have not checked. */
+  readonly note?: string | undefined;
   /** Why the drill ended before its last fault, if it did. Keys were not read back then. */
   readonly gaveUp?: string;
   /** Set if the drill was inconclusive, with the reason. */

@@ -17,6 +17,7 @@ export function summaryOf(report: DrillReport): string {
     columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
+    ...(report.note === undefined ? [] : [report.note]),
     ...faults.flatMap(heavyLines),
     ...faults.flatMap(({ notes }) => (notes ? ["", ...notes] : [])),
     "",

@@ -25,6 +25,8 @@ export interface TermTracker {
   leader(): string | undefined;
   /** Whether this member is said to lead, which may be true of several. Undefined if it has not answered. */
   leads(member: string): boolean | undefined;
+  /** Like `leads`, but a member that is said to lead is asked again. */
+  claimsToLead(member: string): Promise<boolean>;
   /** What must happen until exactly one member leads, in words that follow "waiting for"; undefined if one does. */
   pendingReason(): string | undefined;
   /** Number of the newest term seen; rises with every election. */
@@ -45,6 +47,7 @@ class TermLog implements TermTracker {
   holder: string | undefined;
   pendingReason = (): string | undefined => (this.holder === undefined ? "somebody to lead" : undefined);
   leads = (member: string): boolean | undefined => member === this.holder;
+  claimsToLead = async (member: string): Promise<boolean> => member === this.holder;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -223,6 +226,10 @@ async function followClaims(
     return Promise.all(all.filter(({ name }) => !inFlight.has(name)).map(query));
   };
   log.leads = (member) => claims.answerOf(member);
+  log.claimsToLead = async (name) => {
+    const member = claims.answerOf(name) && access.members().find((each) => each.name === name);
+    return member ? Promise.race([isLeader(member), delay(FIRST_ANSWERS_MS, false, { ref: false })]) : false;
+  };
   log.pendingReason = () => {
     if (claims.all.length === 0) return `a member ${description}${failure}`;
     return claims.all.length > 1 ? `only one of ${claims.all.join(", ")} to lead` : undefined;

@@ -33,7 +33,8 @@ async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behavio
     after: (transitions: number) => (transitions === 0 ? term : undefined),
   };
   const system = {
-    write: () => void recorder.writeTimes.push(recorder.now()),
+    write: () =>
+      recorder.record({ client: "c", key: "k", input: 1, calledAt: recorder.now() }, true, { kind: "done", output: 1 }),
     elect: () => {
       term = { holder: "kv-0", transitions: 1, atMs: recorder.now() };
       isRenewed = true;

@@ -34,9 +34,12 @@ describe("a service over HTTP", () => {
     });
     expect(await http.unsettled(access, 1)).toBeUndefined();
     const { perform } = http.connect(access);
-    expect(await perform("a", { op: "get" })).toEqual({ kind: "done", output: null });
+    expect(await perform("a", { op: "get" })).toEqual({ kind: "done", output: null, member: "a-0" });
     await perform("a", { op: "set", value: "1" });
-    expect([await perform("a", { op: "get" }), values.get("/kv/a")]).toEqual([{ kind: "done", output: "1" }, "1"]);
+    expect([await perform("a", { op: "get" }), values.get("/kv/a")]).toEqual([
+      { kind: "done", output: "1", member: "a-0" },
+      "1",
+    ]);
     expect(await perform("bad", { op: "set", value: "1" })).toMatchObject({ kind: "unknown" });
   });
 

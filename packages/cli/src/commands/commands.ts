@@ -8,8 +8,8 @@ const dryRun = { flags: "--dry-run", description: "show what would be deleted an
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
-bit-flip, lost-tail, old-volume, power-loss, power-loss-one`;
-const DEFAULT_FAULTS = `default kill, but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
+bit-flip, lost-tail, old-volume, power-loss, power-loss-one, reboot, pause-followers, lagging-follower, clock-partition`;
+const DEFAULT_FAULTS = `default: partitions, pauses, crashes and more, as far as they can take effect, for at most two minutes; but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
 mojave: kill, delete, partition, outage, power-loss, wipe. A wipe deletes one member's data, and is no default with --context`;
 
 export const commands: readonly CommandDefinition[] = [
@@ -106,7 +106,10 @@ export const commands: readonly CommandDefinition[] = [
         description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
         isList: true,
       },
-      { flags: "--repeat <count>", description: "how often to inject each fault (default 1)" },
+      {
+        flags: "--repeat <count>",
+        description: "how often to inject each fault, or to run the default faults (default 1)",
+      },
       {
         flags: "--shards <counts>",
         description:
@@ -125,12 +128,13 @@ export const commands: readonly CommandDefinition[] = [
       },
       {
         flags: "--hold <seconds>",
-        description: "how long faults of the API, clock and disk last, which don't end by themselves (default 10)",
+        description:
+          "how long faults of the API, clock and disk last, which don't end by themselves (default 10; 2 for a store without --fault)",
       },
       {
         flags: "--timeout <seconds>",
         description:
-          "how long to wait for each recovery (default 330: Kubernetes waits up to 300 before it restarts a container that was killed often)",
+          "how long to wait for each recovery (default 330: Kubernetes waits up to 300 before it restarts a container that was killed often; 75 for a store on the embedded cluster without --fault)",
       },
       {
         flags: "--out <folder>",

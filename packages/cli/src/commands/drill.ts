@@ -30,6 +30,7 @@ import { withJunit } from "../drill-junit.ts";
 import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
+import { VolumeCopy } from "../drill-volumes.ts";
 import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
 import { drillName } from "../fault-names.ts";
 import { findDeployment } from "../find-deployment.ts";
@@ -55,6 +56,7 @@ import type { CommandContext, OptionValues } from "./types.ts";
 const START_TIMEOUT_MS = 30_000;
 /** How long the check of a history may block a process that has a user's module. */
 const CHECK_TIMEOUT_MS = 600_000;
+const DEFAULT_TITLE = "the default faults";
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -74,12 +76,13 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   // This checks the options. It comes first, so that a typo does not overwrite the record of the last drill.
   const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
   using kube = await connect(call);
-  const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : "kill";
+  const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : DEFAULT_TITLE;
   const finding = findDeployment(kube, system, { isDestructive: true });
   // The dashboard also shows why a drill could not begin.
   const found = await finding.catch(() => undefined);
   const file = recordFile(found?.system.installation ? refOf(call, found) : call, found?.system ?? system);
   const record = new DrillRecord(file, String(options.fault ?? usual));
+  const copy = new VolumeCopy(call);
   let drillContext: OpenDrillContext | undefined;
   try {
     const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
@@ -89,6 +92,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     drillContext = {
       ...(await openDrillContext(deployment, call, ports)),
       recordUndo: (step) => recordUndo(call, step),
+      ...(system.folder !== undefined && { keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods) }),
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
     };
     await rememberFolder(home, system);
@@ -109,6 +113,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     await calls.check(hasOnlyMissedAnswers(done.report));
     const { broken } = done.report;
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
+    if (broken.length === 0 && !hasNoVerdict) await copy.discard();
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
     const files = await writeReport(
       done,
@@ -128,6 +133,8 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     throw error;
   } finally {
     drillContext?.close();
+    if (copy.dir)
+      process.stderr.write(`The volumes from before the drill are kept until you delete them: ${copy.dir}\n`);
   }
 }
 
@@ -166,7 +173,7 @@ const shortName = ({ name, folder }: System): string => basename(folder ?? name)
 
 /** Names the namespace, which may differ from the one in the system's manifests. */
 const titleOf = ({ system, drillContext }: DrillRun, faults: readonly string[], seed: number): string =>
-  `Drill ${system.installation ?? shortName(system)} in namespace ${drillContext.namespace}: ${faults.join(", ")} (seed ${seed})`;
+  `Drill ${system.installation ?? shortName(system)} in namespace ${drillContext.namespace}: ${faults.join(", ") || DEFAULT_TITLE} (seed ${seed})`;
 
 interface DrillResult {
   readonly report: DrillReport | ScenarioReport;
@@ -275,10 +282,14 @@ function commonSettings(options: OptionValues) {
 }
 
 function drillSettings(options: OptionValues) {
-  const { repeat, ...common } = commonSettings(options);
-  const names = listOf(options.fault ?? "kill").map(faultNamed);
+  const isDefault = options.fault === undefined;
+  // On the embedded cluster, the default plan avoids the kubelet's back-off, for which the usual timeout allows.
+  const shorter = { hold: options.hold ?? "2", timeout: options.timeout ?? (options.context ? undefined : "75") };
+  const { repeat, ...common } = commonSettings(isDefault ? { ...options, ...shorter } : options);
+  const names = listOf(options.fault ?? "").map(faultNamed);
   return {
     ...common,
+    rounds: isDefault ? repeat : undefined,
     faults: Array.from({ length: repeat }, () => names).flat(),
     clients: numberOption("--clients", options.clients, { min: 1, max: 1000, otherwise: 16 }),
     shardCounts: options.shards === undefined ? undefined : listOf(options.shards).map(shardCount),

@@ -5,6 +5,7 @@ import { objectFaults } from "./objects.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, killPod, pause } from "./process.ts";
 import { reshard } from "./reshard.ts";
+import { sequenceFaults } from "./sequences.ts";
 import { storageFaults } from "./storage.ts";
 import type { Fault } from "./types.ts";
 
@@ -18,6 +19,7 @@ export const faults = {
   ...objectFaults,
   ...injectedFaults,
   ...storageFaults,
+  ...sequenceFaults,
 } satisfies Readonly<Record<string, Fault>>;
 
 export type FaultName = keyof typeof faults;

@@ -76,6 +76,7 @@ const PARTITIONS = {
 
 const faultOf = ({ summary, endsTerm, pods, allowed }: PartitionPlan): Fault => ({
   endsTerm,
+  minReplicas: endsTerm ? 2 : 1,
   summary,
   async inject(input) {
     const isolatedPods = pods(input);

@@ -32,6 +32,7 @@ export const killPod: Fault = {
 
 export const pause: Fault = {
   endsTerm: true,
+  minReplicas: 2,
   summary: "SIGSTOP to the leader's process until another leads, then SIGCONT",
   inject: async (input) => ({
     how: `SIGSTOP in ${input.leader.name}, later SIGCONT`,

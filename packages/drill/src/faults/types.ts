@@ -31,6 +31,8 @@ export interface FaultInput {
   pods(): readonly Pod[];
   /** Who has led each term that began since the fault did. */
   newLeaders(): readonly string[];
+  /** How often this drill has injected the same fault before. */
+  readonly repetition?: number;
   readonly data?: DataWatch;
   /** Returns a random number x, 0 <= x < 1, determined by the drill's seed. */
   random?(): number;
@@ -61,6 +63,8 @@ export interface Injection {
 export interface Fault {
   /** Whether the fault forces a failover, which ends the leader's term. */
   readonly endsTerm: boolean;
+  /** With fewer members that have the leader's data, the fault is skipped. */
+  readonly minReplicas?: number;
   readonly summary: string;
   /** Rejects with `impossible` if the cluster does not allow it; nothing was changed then. */
   inject(input: FaultInput): Promise<Injection>;

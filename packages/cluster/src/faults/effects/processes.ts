@@ -8,13 +8,23 @@ import type { ActiveFault, FaultEnvironment } from "../types.ts";
 
 /** Throws FaultError if none of the pods is running. */
 export function kill(
-  target: PodTarget & { readonly container?: string | undefined },
+  target: PodTarget & { readonly container?: string | undefined; readonly reboot?: boolean | undefined },
   environment: FaultEnvironment,
-): ActiveFault {
+): ActiveFault | Promise<ActiveFault> {
+  if (target.reboot && target.container !== undefined)
+    throw new FaultError("refused", "A reboot kills whole pods. Leave out either container or reboot.");
+  if (target.reboot) return reboot(target, environment);
   const hit = podsOf(environment.registry, target).filter((pod) =>
     environment.processes.killPod(refOf(pod), target.container),
   );
   return { affected: requireAffected(hit.map(qualifiedNameOf), target, environment) };
+}
+
+async function reboot(target: PodTarget, environment: FaultEnvironment): Promise<ActiveFault> {
+  const pods = podsOf(environment.registry, target).filter(({ status }) => status?.phase === "Running");
+  const affected = requireAffected(pods.map(qualifiedNameOf), target, environment);
+  await environment.volumes.exclusively(() => environment.processes.whileStopped(pods.map(refOf), async () => {}));
+  return { affected };
 }
 
 /** Throws FaultError if none of the pods is running. */

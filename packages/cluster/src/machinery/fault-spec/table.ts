@@ -77,7 +77,11 @@ export const faultDescriptions = {
     summary: "kill the processes of pods",
     means: "sends SIGKILL to the containers' processes",
     undone: "ends at once; the kubelet restarts containers as their restart policy says",
-    parameters: { ...podParameters, container: text("only this container") },
+    parameters: {
+      ...podParameters,
+      container: text("only this container"),
+      reboot: boolean("whether the whole pods start again together, without back-off (default false)"),
+    },
   }),
   pause: row({
     aim: "pods",

@@ -1,0 +1,97 @@
+/** Faults of the embedded cluster that hit several members, or one member in two ways. */
+import { setTimeout as delay } from "node:timers/promises";
+import { nameOf } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DrillError, isDrillError } from "../errors.ts";
+import { copiesOf } from "../storage/copies.ts";
+import { injectFault } from "./fault-objects.ts";
+import { partitionFaults } from "./partition.ts";
+import { pause } from "./process.ts";
+import { hasRestarted } from "./signals.ts";
+import type { Fault, FaultInput } from "./types.ts";
+
+/** A lease of one second lasts for a hundred. A clock that stood still would hang programs that wait for its next tick. */
+const SLOW_CLOCK_RATE = 0.01;
+
+const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string, pods: readonly Pod[], settings = {}) =>
+  injectFault(
+    context,
+    kind,
+    { kind, namespace: context.namespace, pods: pods.map(nameOf), ...settings },
+    holdMs + timeoutMs,
+  );
+
+const pauseFollowers: Fault = {
+  endsTerm: false,
+  minReplicas: 2,
+  summary: "all followers frozen, so that the leader's writes stall and are retried (embedded cluster only)",
+  async inject(input) {
+    const followers = copiesOf(input.pod, input.pods());
+    const target = followers.map(nameOf).join(",");
+    const heal = await inject(input, "pause", followers);
+    return { how: `SIGSTOP in ${target}, for ${input.holdMs / 1000} s`, target, lasts: true, heal };
+  },
+};
+
+const laggingFollower: Fault = {
+  endsTerm: true,
+  minReplicas: 3,
+  summary: "a follower misses writes, and comes back just when the leader is frozen (embedded cluster only)",
+  async inject(input) {
+    // Many elections prefer the first or the last name, so repetitions take turns.
+    const follower = copiesOf(input.pod, input.pods()).at((input.repetition ?? 0) % 2 === 0 ? 0 : -1);
+    if (!follower) throw new DrillError("impossible", "there is no follower");
+    // Without the reset, its connections would deliver all that it has missed.
+    const bringBack = await inject(input, "partition", [follower], { reset: true }).catch((error: unknown) => {
+      if (!isDrillError(error, "impossible")) throw error;
+      return inject(input, "pause", [follower]);
+    });
+    try {
+      await (input.pause ?? delay)(input.holdMs);
+      input.markStart?.();
+      const paused = await pause.inject(input);
+      return { ...paused, how: `${nameOf(follower)} away for ${input.holdMs / 1000} s, then ${paused.how}` };
+    } finally {
+      await bringBack();
+    }
+  },
+};
+
+const clockPartition: Fault = {
+  endsTerm: true,
+  minReplicas: 2,
+  summary: "the leader's wall clock almost stops, and it is cut off until another leads (embedded cluster only)",
+  async inject(input) {
+    // A jump would matter only between the last renewal of a lease and its end. A slow clock needs no such luck.
+    const resetClock = await inject(input, "clock-skew", [input.pod], { rate: SLOW_CLOCK_RATE });
+    try {
+      const cut = await partitionFaults.partition.inject(input);
+      const heal = () => resetClock().finally(cut.heal);
+      return { ...cut, how: `${cut.how}, with its wall clock almost stopped`, heal };
+    } catch (error) {
+      await resetClock();
+      throw error;
+    }
+  },
+};
+
+const reboot: Fault = {
+  endsTerm: true,
+  summary: "all members killed at once, and started together from their volumes (embedded cluster only)",
+  async inject({ context, plugin: { container }, pods, waitFor }) {
+    const before = pods();
+    const spec = { kind: "kill", namespace: context.namespace, pods: before.map(nameOf), reboot: true };
+    const deleteFault = await injectFault(context, "reboot", spec, undefined);
+    await deleteFault();
+    const now = (pod: Pod) => pods().find((each) => nameOf(each) === nameOf(pod));
+    await waitFor("the pods to start again", () => before.every((pod) => hasRestarted({ pod, container }, now(pod))));
+    return { how: `${spec.pods.join(", ")} killed at once` };
+  },
+};
+
+export const sequenceFaults = {
+  "pause-followers": pauseFollowers,
+  "lagging-follower": laggingFollower,
+  "clock-partition": clockPartition,
+  reboot,
+};

@@ -1,0 +1,46 @@
+/** Gathers what the default plan depends on, and has the members' volumes copied before any fault. */
+import type { Pod } from "kubernetes-types/core/v1.js";
+import type { DrillContext } from "./context.ts";
+import { isDrillError } from "./errors.ts";
+import { isEmbeddedCluster } from "./faults/fault-objects.ts";
+import type { PlanFacts } from "./plan.ts";
+import { type DrillPlugin, isCounter } from "./plugin.ts";
+import { shardOfPod } from "./shards/report.ts";
+
+/** The kubelet's back-off is 0, 10, 20 and then 40 s. It starts again once a container has run for ten minutes. */
+const MAX_QUICK_RESTARTS = 3;
+const BACKOFF_RESET_MS = 600_000;
+
+export async function preparePlan(
+  context: DrillContext,
+  plugin: DrillPlugin,
+  pods: readonly Pod[],
+): Promise<PlanFacts> {
+  const isEmbedded = await isEmbeddedCluster(context);
+  return {
+    isEmbedded,
+    replicas: pods.filter((pod) => !shardOfPod(pod)).length,
+    dataOutlives: lifetimeOfData(pods),
+    hasLongBackoff: pods.some(hasLongBackoff),
+    isCounter: isCounter(plugin),
+    allowsWipe: plugin.allowWipe === true,
+    whyNoCopy: isEmbedded ? await context.keepVolumes?.(pods).then(() => undefined, reasonIfImpossible) : undefined,
+  };
+}
+
+function reasonIfImpossible(error: unknown): string {
+  if (isDrillError(error, "impossible")) return error.message;
+  throw error;
+}
+
+function lifetimeOfData(pods: readonly Pod[]): PlanFacts["dataOutlives"] {
+  const volumes = pods.flatMap(({ spec }) => spec?.volumes ?? []);
+  if (volumes.some(({ persistentVolumeClaim }) => persistentVolumeClaim)) return "pod";
+  return volumes.some(({ emptyDir, hostPath, ephemeral }) => emptyDir ?? hostPath ?? ephemeral) ? "process" : "nothing";
+}
+
+const hasLongBackoff = ({ status }: Pod): boolean =>
+  (status?.containerStatuses ?? []).some(
+    ({ restartCount, state }) =>
+      restartCount >= MAX_QUICK_RESTARTS && Date.now() - Date.parse(state?.running?.startedAt ?? "") < BACKOFF_RESET_MS,
+  );
