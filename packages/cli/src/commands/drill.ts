@@ -46,7 +46,7 @@ import { isLive, runStep } from "../progress.ts";
 import { needsCluster, withObjects } from "../sources/source.ts";
 import { catchInterrupts } from "../supervision/interrupt.ts";
 import { ModuleCalls } from "../supervision/module-calls.ts";
-import { setLimits } from "../supervision/supervised.ts";
+import { allowBlocking } from "../supervision/supervised.ts";
 import { recordUndo, undoAbandoned } from "../supervision/undo-log.ts";
 import type { System } from "../systems.ts";
 import { systemOf } from "./system-options.ts";
@@ -196,7 +196,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
       context,
       ...settings,
       ...start,
-      onCheck: () => setLimits({ blockedMs: CHECK_TIMEOUT_MS }),
+      onCheck: () => allowBlocking(CHECK_TIMEOUT_MS),
       signal,
     };
     const lineOf = createProgressFormatter();

@@ -39,6 +39,12 @@ export function setLimits(limits: Partial<Limits>): void {
   if (hasModule) tell({ limits });
 }
 
+/** For the command's own synchronous work, until the next turn of the event loop. */
+export function allowBlocking(blockedMs: number): void {
+  setLimits({ blockedMs });
+  setImmediate(() => hasModule && !isEnding && setLimits({ blockedMs: moduleTimeoutMs() }));
+}
+
 /** How long a module may take to load, or block the process. */
 export function moduleTimeoutMs(): number {
   const seconds = process.env.CORACLE_MODULE_TIMEOUT || undefined;
