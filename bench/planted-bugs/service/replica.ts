@@ -2,7 +2,7 @@
 import { type Entry, Log, type Position, type Snapshot } from "./log.ts";
 import { State } from "./state.ts";
 
-const SNAPSHOT_EVERY = 500;
+const SNAPSHOT_EVERY = 300;
 
 /** Has entries that follow `previous`. If the follower's log is no prefix of the leader's, it has the whole log. */
 export interface Append {

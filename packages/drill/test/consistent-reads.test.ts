@@ -39,5 +39,11 @@ it("takes a Service of all members for the applications' only if they have no ot
   );
   const headless = { spec: { ...all.spec, clusterIP: "None" } };
   const choices = [[all], [all, replicas, primary], [all, replicas], [all, managed], [headless]];
-  expect(choices.map((services) => clientService(services, pods, pods[0], 5432))).toEqual([all, primary, undefined, undefined, undefined]);
+  expect(choices.map((services) => clientService(services, pods, pods[0], 5432))).toEqual([
+    all,
+    primary,
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });

@@ -14,7 +14,8 @@ it("touches no volume on a real cluster, and deletes only a pod that has a PVC",
 });
 
 it("risks all members' data only if there is a copy, and wipes only with consent", () => {
-  const risky = (facts: Partial<PlanFacts>) => [...new Set(faultsOf(facts))].filter((name) => /wipe|reboot|power/.test(name));
+  const risky = (facts: Partial<PlanFacts>) =>
+    [...new Set(faultsOf(facts))].filter((name) => /wipe|reboot|power/.test(name));
   expect(risky({})).toEqual(["power-loss", "reboot"]);
   expect(risky({ allowsWipe: true })).toEqual(["power-loss", "reboot", "wipe"]);
   expect(risky({ allowsWipe: true, whyNoCopy: "too large" })).toEqual([]);

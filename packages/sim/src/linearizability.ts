@@ -30,6 +30,11 @@ export interface Model<State, In, Out> {
    */
   step(state: State, input: In, output: Out | undefined): { readonly state: State } | undefined;
   print(state: State): string;
+  /**
+   * For an object whose answers reveal their order, as a counter's do. Of the operations that may come next, the check
+   * then tries only one with the lowest rank. Otherwise it may try every subset of the concurrent ones.
+   */
+  rank?(input: In, output: Out | undefined): number;
 }
 
 export type Verdict<In, Out> =
@@ -115,6 +120,7 @@ function search<State, In, Out>(
   model: Model<State, In, Out>,
 ): number | undefined {
   const head = eventListOf(operations);
+  if (model.rank) return followRanks(head, model);
   const linearized = new Bitset(operations.length);
   const visited = new Set<string>();
   const stack: { readonly event: Event<In, Out>; readonly state: State }[] = [];
@@ -143,6 +149,21 @@ function search<State, In, Out>(
       unlift(last.event);
       event = last.event.next;
     }
+  }
+  return undefined;
+}
+
+/** Like `search`, for a model with `rank`, which leaves no choice. */
+function followRanks<State, In, Out>(head: Event<In, Out>, model: Model<State, In, Out>): number | undefined {
+  const rankOf = ({ operation }: Event<In, Out>) => model.rank?.(operation.input, operation.output) ?? 0;
+  for (let state = model.initial; head.next; ) {
+    let lowest = head.next;
+    let event: Event<In, Out> | undefined = lowest;
+    for (; event?.isCall; event = event.next) if (rankOf(event) < rankOf(lowest)) lowest = event;
+    const stepped = model.step(state, lowest.operation.input, lowest.operation.output);
+    if (stepped) state = stepped.state;
+    else if (lowest.end) return event?.time;
+    lift(lowest);
   }
   return undefined;
 }

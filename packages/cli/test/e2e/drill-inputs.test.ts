@@ -15,6 +15,8 @@ const store = (name: string): string => `apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: "${name}" }
 spec:
+  replicas: 2
+  podManagementPolicy: Parallel
   selector: { matchLabels: { app: notes } }
   template:
     metadata: { labels: { app: notes } }
@@ -30,7 +32,7 @@ import { readdirSync } from "node:fs";
 const isFaulty = () => readdirSync(process.env.CORACLE_HOME + "/drills/undo").length > 0;
 let faultyTicks = 0;
 setInterval(() => { if (isFaulty() && ++faultyTicks === 4) { ${misdeed} } }, 100);
-export const isLeader = async () => true;
+export const isLeader = async ({ name }) => name === "notes-0";
 export const write = ({ url, signal }, key, body) => fetch(url + "/" + key, { method: "PUT", body, signal });
 export const read = ({ url, signal }, key) => fetch(url + "/" + key, { signal }).then((r) => r.ok ? r.text() : null);`;
 

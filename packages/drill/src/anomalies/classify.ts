@@ -2,7 +2,7 @@
 import { type Model, operationsByKey } from "@coracle/sim";
 import type { Diagnosis, Finding, Loss, RecordedOperation } from "./anomaly.ts";
 import { type CounterOperation, diagnoseCounter } from "./counter.ts";
-import { byMember, firstAfter, isAnswered, isFinal, precedes } from "./order.ts";
+import { byMember, firstAfter, highestBefore, isAnswered, isFinal, precedes } from "./order.ts";
 import { diagnoseRegister, type RegisterOperation } from "./register.ts";
 import { findSplitBrain } from "./split-brain.ts";
 
@@ -38,9 +38,23 @@ function registerClassifier(history: readonly RegisterOperation[], refused: read
     const write = firstAfter(writesOf.get(read.member) ?? [], earlier);
     return write !== undefined && precedes(write, read);
   };
+  const sentAt = new Map<unknown, number>(
+    history.flatMap(({ input, calledAt }) => (input.op === "set" ? [[input.value, calledAt]] : [])),
+  );
+  const writtenAt = (read: RecordedOperation | undefined) => sentAt.get(read?.output) ?? -Infinity;
+  const readsOf = byMember(history.filter(({ input }) => input.op === "get"));
+  const newestAt = new Map(
+    [...readsOf].map(([member, reads]) => [member, highestBefore<RecordedOperation>(reads, writtenAt)]),
+  );
+  const hasSeenLaterWrite = (earlier: RecordedOperation, read: RecordedOperation): boolean =>
+    read.member !== undefined && writtenAt(newestAt.get(read.member)?.(read)) > earlier.returnedAt;
   return {
     diagnose: (key, operations) =>
-      diagnoseRegister(operations as RegisterOperation[], { refused: refusedOf.get(key) ?? [], hasWrittenBetween }),
+      diagnoseRegister(operations as RegisterOperation[], {
+        refused: refusedOf.get(key) ?? [],
+        hasWrittenBetween,
+        hasSeenLaterWrite,
+      }),
     acrossKeys(losses) {
       const finals = new Map(history.filter(isFinal).map(({ key, output }) => [key, output]));
       const kept = writes.filter(({ key, input }) => input.op === "set" && input.value === finals.get(key));

@@ -29,6 +29,8 @@ export interface RegisterContext {
   readonly refused: readonly RegisterOperation[];
   /** Whether the member that answered `read` acknowledged a write, to any key, between the two. */
   hasWrittenBetween(earlier: RecordedOperation, read: RecordedOperation): boolean;
+  /** Whether that member had by then returned a value, of any key, that was written after `earlier`. */
+  hasSeenLaterWrite(earlier: RecordedOperation, read: RecordedOperation): boolean;
 }
 
 const writesByValue = (history: readonly RegisterOperation[]): ReadonlyMap<unknown, RegisterOperation> =>
@@ -149,9 +151,11 @@ function checkRead(versions: Versions, context: RegisterContext, read: RegisterO
   if (!write) return [];
   // A replica that merely lags must not make a committed write look undone.
   const isCurrent = isFinal(read) || isSameMember(earlier, read) || context.hasWrittenBetween(earlier, read);
-  if (isAnswered(write) || !isCurrent || versions.mayBeCommitted(earlier))
+  const isGone = !isAnswered(write) && isCurrent && !versions.mayBeCommitted(earlier);
+  // The service may retry an undone write, which then commits after all. A member that has later writes does not lag.
+  if (!isGone && !(read.returnedAt < write.returnedAt && context.hasSeenLaterWrite(earlier, read)))
     return [staleRead(earlier, `returned ${answerText(earlier)}`, read)];
-  const sentence = `${podOf(earlier)} returned ${answerText(earlier)}, whose write was never acknowledged, and ${laterText(earlier, read)} it was undone: ${podOf(read)} returned ${answerText(read)}.`;
+  const sentence = `${podOf(earlier)} returned ${answerText(earlier)}, whose write was ${isAnswered(write) ? "not yet" : "never"} acknowledged, and ${laterText(earlier, read)} it was undone: ${podOf(read)} returned ${answerText(read)}.`;
   return [{ kind: "dirty-read", sentence, operations: [write, earlier, read] }];
 }
 

@@ -53,6 +53,8 @@ const counterModel: TypedModel<CounterState, ServiceInput, RegisterOutput> = {
       ? { state: { value: output, unknown: unknown - appliedUnknown } }
       : undefined;
   },
+  // A failed increment only allows more, so it goes first. A number is read after the increment that made it.
+  rank: ({ op }, output) => (typeof output === "number" ? 2 * output + Number(op === "get") : -Infinity),
   print: ({ value, unknown }) => `${value}+${unknown}`,
 };
 
