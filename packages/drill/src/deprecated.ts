@@ -17,7 +17,7 @@ export type ScenarioSite = PodFaultContext;
 /** @deprecated Use `DrillContext`. */
 export type Site = DrillContext;
 /** @deprecated Use `RunDrillOptions`. */
-export type DrillOptions = WithSite<RunDrillOptions>;
+export type DrillOptions = WithSite<RunDrillOptions> & { readonly plugin: DrillPlugin };
 /** @deprecated Use `RunScenariosOptions`. */
 export type ScenarioOptions = WithSite<RunScenariosOptions>;
 

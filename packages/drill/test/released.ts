@@ -2,11 +2,13 @@
 import {
   type Access,
   crashPod,
+  type DrillOptions,
   type DrillPlugin,
   faults,
   type Member,
   type Scenario,
   type ScenarioContext,
+  type ScenarioPlugin,
   type ScenarioSite,
   type Site,
 } from "@coracle/drill";
@@ -28,6 +30,11 @@ export async function withOwnSite(scenario: Scenario, parts: Omit<ScenarioSite, 
 
 export const processOf = (plugin: DrillPlugin, access: Access, member: Member): Promise<number | undefined> =>
   plugin.processId(access, member);
+
+export const processIn = ({ plugin }: DrillOptions, access: Access, member: Member) => plugin.processId(access, member);
+
+export const beginAndEnd = async (plugin: ScenarioPlugin, site: ScenarioSite) =>
+  plugin.end?.(site, await plugin.begin?.(site));
 
 export async function kill(ground: Site & { access: Access }, plugin: DrillPlugin, leader: Member, pod: Pod) {
   const injection = await faults.kill.inject({ ground, plugin, leader, pod, holdMs: 1, waitFor: async () => {} });

@@ -22,7 +22,7 @@ export interface ScenarioVerdict {
 
 /**
  * A `ScenarioContext`. A caller may also pass a `ScenarioSite`, which lacks `log`: at a call `Caller` is unknown, while
- * inside `run` the compiler takes the second branch.
+ * inside the method the compiler takes the second branch.
  */
 type RunContext<Caller> = unknown extends Caller ? Unchecked : ScenarioContext;
 
@@ -43,9 +43,9 @@ export interface ScenarioPlugin<Shared = undefined> {
   /** Ports of the pods that the scenarios connect to. Default: none. */
   readonly ports?: readonly number[];
   /** Called once, before the first scenario. */
-  begin?(context: ScenarioContext): Promise<Shared>;
+  begin?<Caller>(context: RunContext<Caller>): Promise<Shared>;
   /** Called once after the last scenario, even if one has failed. Checks what only all of them together can show. */
-  end?(context: ScenarioContext, shared: Shared): Promise<ScenarioVerdict>;
+  end?<Caller>(context: RunContext<Caller>, shared: Shared): Promise<ScenarioVerdict>;
 }
 
 export interface ScenarioResult extends ScenarioVerdict {
