@@ -1,13 +1,12 @@
 /** Formats a system's shards for `coracle status`, and keeps `coracle up` from scaling shards away. */
 
 import { laterStatefulSets, readShards, type ShardsReport, statefulSetOfShard } from "@coracle/drill/shards";
-import { resources } from "@coracle/kube";
+import { ifFound, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 import { type DeployedObject, ofKind, type SystemDeployment } from "./deployment.ts";
 import { table } from "./format-table.ts";
 import type { Manifest } from "./manifests.ts";
-import { ignoring } from "./objects.ts";
 
 /** Undefined if there are no shards, and nothing is wrong with the settings for them. */
 export async function shardsOf(
@@ -50,7 +49,6 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   if (!system.shards || !set) return deployment;
   const { lease, configMap, defaultMembersPerShard } = system.shards;
   const options = { namespace: set.namespace };
-  const ifFound = ignoring("not-found");
   const annotations = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
   const planned = ofKind(deployment, "ConfigMap").find(({ object }) => object.metadata.name === configMap)?.object;
   const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);

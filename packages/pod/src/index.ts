@@ -54,7 +54,7 @@ export type { Discovery, DiscoverySource, Peer } from "./discovery/types.ts";
 export { volumeOwners } from "./discovery/volumes.ts";
 export { type KubeLeaseOptions, kubeLease } from "./election/access.ts";
 export { createElection } from "./election/election.ts";
-export { HAND_TO_ANNOTATION, INCARNATION_ANNOTATION } from "./election/lease.ts";
+export { HAND_TO_ANNOTATION, INCARNATION_ANNOTATION, leaseExists } from "./election/lease.ts";
 export { type LeaseObject, memoryLease } from "./election/memory-lease.ts";
 export type { ElectionOptions, LeaseAccess } from "./election/options.ts";
 export { electionTiming, electionTimingFromEnv } from "./election/timing.ts";

@@ -24,6 +24,9 @@ export const recordOf = (lease: Lease | undefined): LeaseRecord => ({
   annotations: lease?.metadata?.annotations ?? {},
 });
 
+/** False until the Lease is first read, before it is created, and after it is deleted. */
+export const leaseExists = (record: Pick<LeaseRecord, "epoch"> | undefined): boolean => (record?.epoch ?? 0) > 0;
+
 export const isHeldBy = ({ holder, annotations }: LeaseRecord, { name, incarnation }: CandidateIdentity): boolean =>
   holder === name && annotations[INCARNATION_ANNOTATION] === incarnation;
 

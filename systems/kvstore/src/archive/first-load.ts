@@ -1,4 +1,5 @@
 /** The backup agent's part in START_FROM_BACKUP. server/first-load.ts explains the steps. */
+import { BackupError } from "@coracle/backup";
 import type { FirstLoad, RecoveryContext } from "@coracle/backup/archive";
 import { connectKube, INSTALLATION_VARIABLE, type KubeClient, nameIn, resources } from "@coracle/kube";
 import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
@@ -14,9 +15,11 @@ export const firstLoadBy = (restore: Restore): FirstLoad => ({
 
   async load(context, folder) {
     const { signal } = context;
-    if ((await readAnnotations(signal))?.[FIRST_LOAD_ANNOTATION] === "awaited") {
+    const state = (await readAnnotations(signal))?.[FIRST_LOAD_ANNOTATION];
+    if (state === "awaited" || state === "interrupted") {
       const { keysBefore } = await restore(context, folder, true);
-      await advance("awaited", keysBefore > 0 ? "skipped" : "loading", signal);
+      if (state === "interrupted" && keysBefore > 0) throw undecided(keysBefore);
+      await advance(state, keysBefore > 0 ? "skipped" : "loading", signal);
       if (keysBefore > 0) return `The store has ${keysBefore} keys, so the backup was not loaded.`;
     }
     await advance("loading", "loading", signal);
@@ -25,6 +28,13 @@ export const firstLoadBy = (restore: Restore): FirstLoad => ({
     return describeRestore(result);
   },
 });
+
+const undecided = (keys: number): BackupError =>
+  new BackupError(
+    "refused",
+    `The Lease was deleted during the load, so the store's ${keys} keys may be only a part of the backup. To replace them: ` +
+      `kubectl annotate --overwrite lease ${leaseName()} ${FIRST_LOAD_ANNOTATION}=loading. To serve them, set it to skipped.`,
+  );
 
 const readAnnotations = (signal: AbortSignal) =>
   withKube(async (kube) => (await kube.get(resources.leases, leaseName(), { signal })).metadata?.annotations);

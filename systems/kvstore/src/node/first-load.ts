@@ -1,29 +1,38 @@
 /** A member's part in START_FROM_BACKUP. server/first-load.ts explains the steps. */
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { pause } from "@coracle/base/async";
+import { replaceFile } from "@coracle/base/files";
 import { type KubeClient, resources } from "@coracle/kube";
 import { type Candidacy, isFirstStart, type ObservedLease } from "@coracle/lease-log";
-import type { Logger, Phase } from "@coracle/pod";
+import { type Logger, leaseExists, type Phase } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { awaitsBackup, FIRST_LOAD_ANNOTATION } from "../server/first-load.ts";
 import type { ServerSettings } from "./settings.ts";
 
 const POLL_MS = 250;
+/** In the data folder while the store waits, so that this outlives the Lease and the process. */
+const MARKER_FILE = "awaits-backup";
 
 export interface FirstLoadOptions {
   readonly kube: Pick<KubeClient, "get">;
   /** With the Lease of the first shard. */
-  readonly settings: Pick<ServerSettings, "startFromBackup" | "leaseName">;
+  readonly settings: Pick<ServerSettings, "startFromBackup" | "leaseName" | "dataDir">;
   readonly ownLeaseName: string;
   readonly logger: Pick<Logger, "debug">;
 }
 
 export class FirstLoadGate {
   readonly #options: FirstLoadOptions;
+  readonly #marker: string;
+  #hasFounded = false;
   /** True until the Lease says otherwise. */
   isAwaited: boolean;
 
   constructor(options: FirstLoadOptions) {
     this.#options = options;
+    this.#marker = join(options.settings.dataDir, MARKER_FILE);
     this.isAwaited = options.settings.startFromBackup === true;
   }
 
@@ -34,14 +43,26 @@ export class FirstLoadGate {
       ...candidacy,
       annotations: { ...candidacy.annotations, [FIRST_LOAD_ANNOTATION]: state },
     });
-    // A Lease that does not exist is observed with the epoch 0.
-    if (this.isAwaited) return !record?.epoch && isFirstStart(candidacy) ? marked("awaited") : candidacy;
-    return awaitsBackup(record?.annotations) ? marked("skipped") : candidacy;
+    if (!this.isAwaited) return awaitsBackup(record?.annotations) ? marked("skipped") : candidacy;
+    if (leaseExists(record)) return candidacy;
+    if (!isFirstStart(candidacy))
+      return this.#hasFounded || existsSync(this.#marker) ? marked("interrupted") : candidacy;
+    this.#hasFounded = true;
+    return marked("awaited");
   }
 
   phase(): Phase {
     const stopping = new AbortController();
-    return { name: "first-load", start: () => void this.#follow(stopping.signal), stop: () => stopping.abort() };
+    const start = async (): Promise<void> => {
+      if (this.isAwaited) void this.#follow(stopping.signal);
+      else await this.#remember(false);
+    };
+    return { name: "first-load", start, stop: () => stopping.abort() };
+  }
+
+  async #remember(isAwaited: boolean): Promise<void> {
+    if (isAwaited !== existsSync(this.#marker)) await (isAwaited ? replaceFile(this.#marker, "") : rm(this.#marker));
+    this.isAwaited = isAwaited;
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
@@ -49,7 +70,7 @@ export class FirstLoadGate {
     while (this.isAwaited && !signal.aborted) {
       try {
         const lease = await kube.get(resources.leases, settings.leaseName, { signal });
-        this.isAwaited = awaitsBackup(lease.metadata?.annotations);
+        await this.#remember(awaitsBackup(lease.metadata?.annotations));
       } catch (error) {
         logger.debug("could not read whether the store waits for a backup", { reason: messageOf(error) });
       }

@@ -8,7 +8,7 @@
  * Only someone who may write to the Lease can: the value `optional`, set by hand, admits members without proof again.
  */
 import type { Candidacy, ObservedLease, ReplicatedLogOptions } from "@coracle/lease-log";
-import type { Election, Logger, Peer, SharedSecret } from "@coracle/pod";
+import { type Election, type Logger, leaseExists, type Peer, type SharedSecret } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { runEvery } from "../shared-timers.ts";
 
@@ -58,7 +58,7 @@ export class PeerAuthRollout {
 
   /** A new kvstore requires proof from the start: adds the annotation to the bid for its first Lease. */
   annotate(record: ObservedLease | undefined, candidacy: Candidacy): Candidacy {
-    if (this.#options.secret.state() !== "known" || hasLease(record) || "abstain" in candidacy) return candidacy;
+    if (this.#options.secret.state() !== "known" || leaseExists(record) || "abstain" in candidacy) return candidacy;
     return { ...candidacy, annotations: { ...candidacy.annotations, [PROOF_ANNOTATION]: "required" } };
   }
 
@@ -116,8 +116,6 @@ const STATUS_MESSAGES = {
   allProven: "All members have proven themselves: from now on nobody else is let in.",
 } as const;
 
-const hasLease = (record: LeaseState): boolean => record !== undefined && record.epoch > 0;
-
 /**
  * Without a Lease there can be no older primary, so proof can be demanded at once. Without a secret this member cannot
  * give proof, so it demands none unless the annotation does.
@@ -125,7 +123,7 @@ const hasLease = (record: LeaseState): boolean => record !== undefined && record
 export function isProofRequired(secret: SecretState, record: LeaseState): boolean {
   const proof = record?.annotations[PROOF_ANNOTATION];
   if (proof !== undefined) return proof !== "optional";
-  return secret !== "absent" && !hasLease(record);
+  return secret !== "absent" && !leaseExists(record);
 }
 
 /** The message that describes the present state; undefined if everything is as it should be. */

@@ -6,7 +6,7 @@
  * from the StatefulSet, since lost pods look like pods that were scaled away.
  */
 import { type Candidacy, inSyncOf, isFirstStart, MIN_IN_SYNC_ANNOTATION } from "@coracle/lease-log";
-import type { Election, LeaseRecord, Logger, Phase } from "@coracle/pod";
+import { type Election, type LeaseRecord, type Logger, leaseExists, type Phase } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { runEvery } from "../shared-timers.ts";
 
@@ -35,9 +35,6 @@ export async function nextMinimum(
   return size > 0 && size < FULL_SIZE ? "1" : current;
 }
 
-/** A deleted Lease is observed with the epoch 0. */
-const exists = (record: LeaseRecord | undefined): record is LeaseRecord => (record?.epoch ?? 0) > 0;
-
 export class SecondCopy {
   readonly #options: SecondCopyOptions;
   /** The annotation as last seen. It outlives a deleted Lease. */
@@ -51,7 +48,7 @@ export class SecondCopy {
 
   /** Adds the annotation to a candidacy that founds the group, or creates its Lease again. */
   annotate(record: LeaseRecord | undefined, candidacy: Candidacy): Candidacy {
-    const carried = exists(record) ? undefined : this.#minimum;
+    const carried = leaseExists(record) ? undefined : this.#minimum;
     const minimum = isFirstStart(candidacy) ? "1" : carried;
     if (minimum === undefined || "abstain" in candidacy) return candidacy;
     return { ...candidacy, annotations: { ...candidacy.annotations, [MIN_IN_SYNC_ANNOTATION]: minimum } };
@@ -60,7 +57,7 @@ export class SecondCopy {
   phase(election: Election): Phase {
     let cancels: readonly (() => void)[] = [];
     const review = (): void => {
-      if (exists(election.observed)) this.#minimum = election.observed.annotations[MIN_IN_SYNC_ANNOTATION];
+      if (leaseExists(election.observed)) this.#minimum = election.observed?.annotations[MIN_IN_SYNC_ANNOTATION];
       this.#reviewing ??= this.#review(election).finally(() => {
         this.#reviewing = undefined;
       });

@@ -7,6 +7,9 @@
  *           -> done        by the agent, once all shards have theirs.
  *           -> skipped     by the agent if there were keys, or by a primary without the setting.
  *
+ * If the Lease is deleted meanwhile, the next primary marks the new one as `interrupted`. That is like `awaited`, except
+ * that keys may be part of the backup or clients' own, so the operator has to decide.
+ *
  * A member serves either the agent or the clients, and never goes back. So an agent that was cut off, and returns
  * late, can't replace what clients have written.
  */
@@ -19,7 +22,7 @@ export const FIRST_LOAD_ANNOTATION = "coracle.dev/start-from-backup";
 export const LOADER_NAME = "coracle-start-from-backup";
 
 export const awaitsBackup = (annotations: Readonly<Record<string, string>> | undefined): boolean =>
-  ["awaited", "loading"].includes(annotations?.[FIRST_LOAD_ANNOTATION] ?? "");
+  ["awaited", "interrupted", "loading"].includes(annotations?.[FIRST_LOAD_ANNOTATION] ?? "");
 
 const LOADING = new ReplyError("LOADING this new store waits for its backup; see the log of the backup agent");
 const TOO_LATE = new ReplyError("ERR this member serves clients already, so it does not start from a backup");
