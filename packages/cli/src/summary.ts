@@ -117,7 +117,9 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     pods,
     addresses,
     tryNext: aligned(
-      usableHints(hints, hasLeader).map((line) => fillPlaceholders(line, { deployment, pods, addresses, clusterRef })),
+      usableHints(hints, hasLeader, pods.length > 1).map((line) =>
+        fillPlaceholders(line, { deployment, pods, addresses, clusterRef }),
+      ),
     ),
     missing: await missingParts(deployment),
     ...(rule && { details: rule }),
@@ -136,9 +138,18 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   };
 }
 
-/** Drops hints with `{leader}` while nobody leads, because `fillPlaceholders` would fall back to the first pod. */
-export const usableHints = (hints: readonly string[], hasLeader: boolean | undefined): readonly string[] =>
-  hints.filter((line) => hasLeader !== false || !line.includes("{leader}"));
+/**
+ * Drops hints with `{leader}` while nobody leads, because `fillPlaceholders` would fall back to the first pod, and those
+ * that delete a pod if no other can take over.
+ */
+export const usableHints = (
+  hints: readonly string[],
+  hasLeader: boolean | undefined,
+  hasSpare = true,
+): readonly string[] =>
+  hints
+    .filter((line) => hasSpare || !line.includes(" delete pod "))
+    .filter((line) => hasLeader !== false || !line.includes("{leader}"));
 
 /** Merges the pods' views of the bridge: the most waiting transfers, the largest shortfall, and all problems. */
 export function worstBridgeHealth(pods: readonly Pick<PodSummary, "details">[]): BridgeHealth | undefined {

@@ -49,3 +49,16 @@ it("a rollup's vault goes with its signers' keys, so that the next one takes no 
     "configmap/shop-dashboard",
   ]);
 });
+
+it("a chart's Secret stays while a neighbour uses it", async () => {
+  const ofChart = { ...labelled("kvstore", "cache"), annotations: { "coracle.dev/chart": "kvstore" } };
+  const volumes = [{ secret: { secretName: "cache-auth" } }];
+  const objects = [
+    ...["cache-auth", "cache-members"].map((name) => object("Secret", name, ofChart)),
+    { ...object("StatefulSet", "queue"), spec: { template: { spec: { volumes } } } },
+  ];
+  expect(await removal("kvstore", "cache", objects, true)).toEqual({
+    deleted: ["secret/cache-members"],
+    spared: ["cache-auth"],
+  });
+});

@@ -41,3 +41,7 @@ it("while no pod leads, the status summary shows the pods' problems, and no hint
   const hints = ["coracle env", "kubectl delete pod {leader}"];
   expect([false, true, undefined].map((hasLeader) => usableHints(hints, hasLeader).length)).toEqual([1, 2, 2]);
 });
+
+it("does not suggest deleting the only pod", () => {
+  expect(usableHints(["coracle env", "{kubectl} delete pod {leader}"], true, false)).toEqual(["coracle env"]);
+});

@@ -9,7 +9,7 @@ import { isCreatedByUp } from "../namespaces/create.ts";
 import { isClaimOf } from "../namespaces/installed.ts";
 import { ignoring } from "../objects.ts";
 import { inApplyOrder } from "../order.ts";
-import { inventoryOf, isClaim, isOccupant, isSame, ownAmong } from "./inventory.ts";
+import { inventoryOf, isClaim, isOccupant, isSame, ownAmong, usedBy } from "./inventory.ts";
 import { listedObjects } from "./listed.ts";
 import { isGenerated, sparedSecrets, unlistedState } from "./unlisted.ts";
 
@@ -71,12 +71,20 @@ async function planWithData(deployment: SystemDeployment, namespace: string): Pr
   const own = ownAmong(deployment, listed, found).filter((item) => !isDestination(item));
   const others = found.filter((item) => !own.includes(item) && isOccupant(deployment, item));
   const state = await unlistedState(deployment, found, others);
-  const existing = found.filter(
-    (item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)),
-  );
-  const toDelete = [...listed, ...existing.filter((item) => !listed.some((each) => isSame(each, item)))];
+  const needed = new Set(others.flatMap(usedBy));
+  const shared = own.filter((item) => item.object.kind === "Secret" && needed.has(itemName(item)));
+  const isUnshared = (item: DeployedObject): boolean => !shared.some((each) => isSame(each, item));
+  const existing = found
+    .filter(isUnshared)
+    .filter((item) => own.includes(item) || (state.includes(itemName(item)) && !isOfNeighbour(system, item.object)));
+  const toDelete = [
+    ...listed.filter(isUnshared),
+    ...existing.filter((item) => !listed.some((each) => isSame(each, item))),
+  ];
   const stored = existing.filter(({ object }) => STORED_KINDS.has(object.kind));
-  const spared = sparedSecrets(deployment, found, existing);
+  const spared = [
+    ...new Set([...shared.map(({ object }) => nameOf(object)), ...sparedSecrets(deployment, found, existing)]),
+  ];
   if (deployment.isLabelled || !(await ownsNamespace(deployment, namespace)))
     return { toDelete, stored, spared, notes: [] };
   if (others.length > 0 || !inventory.isComplete) {
