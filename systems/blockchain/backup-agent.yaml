@@ -60,7 +60,7 @@ spec:
       labels: { app: blockchain-backup-agent }
     spec:
       serviceAccountName: blockchain-backup-agent
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 30
       # By default, a pod stays on a dead node for five minutes.
       tolerations:
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }

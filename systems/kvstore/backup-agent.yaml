@@ -31,7 +31,7 @@ spec:
         app: kvstore-backup-agent
     spec:
       serviceAccountName: kvstore-backup-agent
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 30
       # By default, a pod stays on a dead node for five minutes. Nothing would be archived meanwhile.
       tolerations:
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }

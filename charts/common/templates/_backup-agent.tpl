@@ -83,7 +83,7 @@ spec:
       {{- include "common.podMetadata" (dict "root" $root "app" $agent "annotations" (dict "checksum/settings" (toJson $settings | sha256sum))) | nindent 6 }}
     spec:
       serviceAccountName: {{ $name }}
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 30
       {{- include "common.podSpec" (dict "root" $root "tolerations" (include "common.agentTolerations" . | fromYamlArray)) | nindent 6 }}
       containers:
         - name: agent

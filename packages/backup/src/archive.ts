@@ -32,4 +32,5 @@ export type {
   RebuildTarget,
   RecoveryContext,
   ShardHistory,
+  SourceMember,
 } from "./source.ts";

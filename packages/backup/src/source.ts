@@ -1,5 +1,6 @@
 /** What a system supplies for scheduled backups and point-in-time recovery. */
 import type { Chunks } from "./destination/types.ts";
+import type { MemberState } from "./member.ts";
 
 /** An entry of a log. `epoch` is Raft's term. Together they identify the history up to that entry. */
 export interface Position {
@@ -74,6 +75,20 @@ export interface BackupSource extends AsyncDisposable {
    * files, so that a new shard can be restored from its first moment.
    */
   origin?(shard: number, signal: AbortSignal): Promise<BaseFacts | undefined>;
+  /** With these, an orderly stop of the whole store loses no write. It is called about once a second. */
+  members?(signal: AbortSignal): Promise<readonly SourceMember[]>;
+}
+
+/** A member with a `FinalLogOffer`. The calls must work without DNS, the Kubernetes API or other members. */
+export interface SourceMember {
+  readonly id: string;
+  readonly shard: number;
+  /** Resolves when the state changes, or after about a second. */
+  poll(signal: AbortSignal): Promise<MemberState>;
+  /** Like `readLog`, once it has stopped. `completeAtMs` speaks only of what this member has acknowledged. */
+  readFinalLog(after: Position, signal: AbortSignal): Promise<LogBatch>;
+  /** The last call to a member that was polled. It then no longer waits for the agent. */
+  release(signal: AbortSignal): Promise<void>;
 }
 
 /** A shard's base backup and the archived log after it. Reading throws `missing`, `damaged` or `wrong-key`. */

@@ -38,6 +38,8 @@ export interface CommittedEntries {
   readonly isComplete: boolean;
 }
 
+export type BeforeClose = (read: MemberLog["readCommitted"]) => Promise<void>;
+
 /** What `openReplicatedLog` and `DataGuard.openLog` return. */
 export interface MemberLog extends OpenReplicatedLog {
   /** A random id of the group's data, the same on all members; undefined until this one has joined. */
@@ -47,6 +49,11 @@ export interface MemberLog extends OpenReplicatedLog {
    * they were compacted, or the log ends before `from - 1`. Rejects with `not-primary` unless `canRead()`.
    */
   readCommitted(from: number, maxBytes: number): Promise<CommittedEntries | undefined>;
+  /**
+   * `beforeClose` runs once this member has left its group, unless the log has failed. It can read all that the member has
+   * applied, and so all that it has acknowledged. `isComplete` then says nothing about other members.
+   */
+  stop(beforeClose?: BeforeClose): Promise<void>;
   /** The wall-clock time to put into commands. Cheap. */
   time(): ClusterTime;
   /** For a state machine whose `apply` left entries for later: calls `apply` with them again. */

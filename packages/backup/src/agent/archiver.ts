@@ -2,8 +2,9 @@
 import { createSerialQueue } from "@coracle/base/async";
 import { loadCatalogue } from "../catalogue/load.ts";
 import { BackupError } from "../errors.ts";
-import { MINUTE_MS } from "../units.ts";
+import { formatTime, MINUTE_MS } from "../units.ts";
 import { describeSource, type Sighting } from "./context.ts";
+import { FinalLogs } from "./final-logs.ts";
 import { sleep, within } from "./runtime.ts";
 import type { AgentStatus } from "./status.ts";
 import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
@@ -11,23 +12,32 @@ import { StoreArchiver } from "./store-archiver.ts";
 
 const FLUSH_POLL_MS = 50;
 const LAST_FLUSH_MS = 3000;
+/** Pods that are deleted together get their signals up to this far apart. */
+const STOP_SKEW_MS = 4000;
+const MAX_DRAIN_MS = 20_000;
 
 export class Archiver {
   readonly #context: AgentContext;
   readonly #stopper = createStopper();
   readonly #serially = createSerialQueue();
+  readonly #finalLogs: FinalLogs;
   #tasks: Promise<unknown>;
   #current: StoreArchiver | undefined;
   #nextRefresh: Promise<void> | undefined;
   #refreshedAtMs = 0;
 
   constructor(context: Omit<AgentContext, "signal">) {
-    this.#context = { ...context, signal: this.#stopper.signal };
+    const { signal } = this.#stopper;
+    this.#finalLogs = new FinalLogs({ ...context, signal }, (shard) => this.#current?.tipOf(shard));
+    this.#context = { ...context, signal, source: this.#finalLogs.source };
     const everyMs = context.source.readLog ? context.intervalMs : MINUTE_MS;
     this.#tasks = repeat(this.#context, { everyMs, maxRetryMs: Math.min(everyMs, 10_000) }, async () => {
       // While the store is written, each segment has asked already.
       if (Math.abs(context.runtime.wallMs() - this.#refreshedAtMs) >= 0.9 * everyMs) await this.#refresh();
     });
+    if (!context.source.members) return;
+    const followStops = () => (this.#finalLogs.isPending ? this.#catchUp() : this.#finalLogs.review());
+    this.#tasks = Promise.all([this.#tasks, repeat(this.#context, { everyMs }, followStops)]);
   }
 
   status(): AgentStatus {
@@ -62,6 +72,7 @@ export class Archiver {
     let targetMs: number | undefined;
     const isFlushed = async () => {
       await this.#refresh();
+      await this.#finalLogs.review();
       const store = this.#current;
       if (!(await this.#catchUp()) || store?.commonMs === undefined) return false;
       targetMs ??= Math.max(...store.shards.map(({ range }) => range?.toMs ?? 0));
@@ -75,12 +86,42 @@ export class Archiver {
     throw new BackupError("timeout", `The archive has not caught up. ${reason}`);
   }
 
+  async drain(): Promise<void> {
+    const wait = (signal: AbortSignal) => this.#untilNoneStops(STOP_SKEW_MS, signal);
+    await within(this.#context, MAX_DRAIN_MS, wait).catch(() => undefined);
+  }
+
   async stop(): Promise<void> {
-    // The second round takes every shard past the last write of the others.
-    const flush = () => this.#catchUp().then(() => this.#catchUp());
-    await within(this.#context, LAST_FLUSH_MS, flush).catch(() => undefined);
+    const { logger, tally } = this.#context;
+    const isFlushed = await within(this.#context, LAST_FLUSH_MS, (signal) => this.#flushLast(signal)).catch(
+      () => false,
+    );
+    const restorableAtMs = this.#current?.restorableAtMs;
+    const restorableAt = restorableAtMs === undefined ? null : formatTime(restorableAtMs);
+    if (isFlushed) logger.info("the archive ends", { restorableAt });
+    else
+      logger.warn("the archive ends, and may lack the last writes", { restorableAt, reason: tally.lastError?.message });
     this.#stopper.abort();
-    await Promise.all([this.#tasks, this.#current?.stop()]);
+    await Promise.all([this.#tasks, this.#current?.stop(), this.#finalLogs.released()]);
+  }
+
+  async #flushLast(signal: AbortSignal): Promise<boolean> {
+    await this.#untilNoneStops(0, signal);
+    if (this.#finalLogs.isOver) return (this.#current?.restorableAtMs ?? 0) >= this.#finalLogs.endMs;
+    // The second round takes every shard past the last write of the others.
+    await this.#catchUp();
+    return this.#catchUp();
+  }
+
+  /** Resolves once no member has been stopping for `quietMs`, or all have stopped and their logs are archived. */
+  async #untilNoneStops(quietMs: number, signal: AbortSignal): Promise<void> {
+    const logs = this.#finalLogs;
+    for (let leftMs = quietMs; logs.isStopUnderWay || (logs.hasMembers && leftMs > 0); ) {
+      const { stops } = logs;
+      await sleep({ ...this.#context, signal }, FLUSH_POLL_MS);
+      signal.throwIfAborted();
+      leftMs = logs.stops === stops ? leftMs - FLUSH_POLL_MS : quietMs;
+    }
   }
 
   /** Resolves with whether every shard's log was archived to its end. */

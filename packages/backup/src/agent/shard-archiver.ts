@@ -3,7 +3,7 @@ import { createSerialQueue } from "@coracle/base/async";
 import { continues } from "../catalogue/branches.ts";
 import { newestMoment, sizeOf } from "../catalogue/coverage.ts";
 import type { TimeRange } from "../catalogue/ranges.ts";
-import type { Base, Catalogue } from "../catalogue/types.ts";
+import type { Base, Catalogue, Tip } from "../catalogue/types.ts";
 import { isBackupError } from "../errors.ts";
 import { type Gap, gapKey, nextTimeline, spanId } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
@@ -67,8 +67,12 @@ export class ShardArchiver {
     this.#loops.push(repeat(this.#context, { everyMs: intervalMs, maxRetryMs: 5 * MINUTE_MS }, takeBase));
   }
 
+  get tip(): Tip | undefined {
+    return this.#writer?.branch.tip;
+  }
+
   get writtenMs(): number {
-    return this.#writer?.branch.tip.writtenMs ?? 0;
+    return this.tip?.writtenMs ?? 0;
   }
 
   /** What the present timeline can restore. Undefined until the members have been seen to continue it. */

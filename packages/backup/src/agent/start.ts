@@ -36,6 +36,11 @@ export interface BackupAgent extends AsyncDisposable {
    * Rejects with `timeout` and the last error when the signal aborts, by default after a minute.
    */
   flush(signal?: AbortSignal): Promise<void>;
+  /**
+   * Call this before `stop` if the members may be stopping too. Goes on until all have stopped and their last writes are
+   * archived, or none has stopped for four seconds; for 20 seconds at most.
+   */
+  drain(): Promise<void>;
   /** Archives the rest of the log for up to three seconds, and abandons a base backup that is under way. */
   stop(): Promise<void>;
 }
@@ -85,5 +90,5 @@ export async function startAgent(system: BackupSystem, options: AgentOptions): P
     return stopped;
   };
   const flush = (signal = withTimeout(stopper.signal, MINUTE_MS)) => archiver.flush(signal);
-  return { status, flush, stop, [Symbol.asyncDispose]: stop };
+  return { status, flush, drain: () => archiver.drain(), stop, [Symbol.asyncDispose]: stop };
 }

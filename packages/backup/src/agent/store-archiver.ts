@@ -3,7 +3,7 @@ import { createSerialQueue } from "@coracle/base/async";
 import { newestMoment } from "../catalogue/coverage.ts";
 import { loadCatalogue } from "../catalogue/load.ts";
 import { findExpired } from "../catalogue/retention.ts";
-import type { Catalogue } from "../catalogue/types.ts";
+import type { Catalogue, Tip } from "../catalogue/types.ts";
 import { MINUTE_MS } from "../units.ts";
 import { type Sighting, storeChanged } from "./context.ts";
 import { prune } from "./prune.ts";
@@ -53,6 +53,10 @@ export class StoreArchiver {
     const ranges = this.shards.map(({ range }) => range);
     const toMs = Math.min(...ranges.map((range) => range?.toMs ?? 0));
     return ranges.length > 0 && ranges.every((range) => range && range.fromMs <= toMs) ? toMs : undefined;
+  }
+
+  tipOf(shard: number): Tip | undefined {
+    return this.#shards.get(shard)?.tip;
   }
 
   async update(sighting: Sighting): Promise<void> {

@@ -31,9 +31,10 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     const phases = [
       { name: "health", stop: () => health.stop() },
       { name: "agent", stop: () => agent.stop() },
+      { name: "drain", stop: () => agent.drain() },
       ...firstLoad,
     ];
-    await runPod({ logger, health, phases, drainMs: 0, graceMs: 10_000 });
+    await runPod({ logger, health, phases, drainMs: 0, graceMs: 28_000 });
     return await new Promise<never>(() => undefined);
   } finally {
     await health.stop();

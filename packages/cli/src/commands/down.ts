@@ -55,8 +55,12 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
       : await runStep("Keep what would be lost", (log) => keep(call, deployment, withLog(context, log), plan, losses));
   try {
     await runStep(`Delete ${target}`, async (log) => {
+      // The members go first, so that the agent archives their last writes.
+      const sets = toDelete.filter(({ object }) => object.kind === "StatefulSet");
+      const rest = toDelete.filter((item) => !sets.includes(item));
+      await deleteAll(kube, sets, log);
       names.push(...(await removeAgent(deployment, { keepsSettings: !deletesData })));
-      await deleteAll(kube, toDelete, log);
+      await deleteAll(kube, rest, log);
     });
     await runStep("Wait until its pods have ended", (log) => waitUntilGone(deployment, toDelete, timeoutMs, log));
   } catch (error) {

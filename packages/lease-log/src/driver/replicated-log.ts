@@ -4,7 +4,7 @@ import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { EffectBatch, Input, Meta, StepTime } from "../core/types.ts";
 import { corrupt, LeaseLogError } from "../errors.ts";
-import type { CommittedEntries, MemberLog } from "../guard-types.ts";
+import type { BeforeClose, CommittedEntries, MemberLog } from "../guard-types.ts";
 import { answerCall } from "../integrity/peer-calls.ts";
 import type { Candidacy, ClusterTime, LeaderElection, LogStatus, ObservedLease, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
@@ -145,8 +145,8 @@ export class LogDriver implements MemberLog {
     );
   }
 
-  stop(): Promise<void> {
-    this.#stopped ??= this.#stop();
+  stop(beforeClose?: BeforeClose): Promise<void> {
+    this.#stopped ??= this.#stop(beforeClose);
     return this.#stopped;
   }
 
@@ -155,14 +155,14 @@ export class LogDriver implements MemberLog {
     return this.#stopped;
   }
 
-  async #stop(): Promise<void> {
+  async #stop(beforeClose?: BeforeClose): Promise<void> {
     if (this.#started && !this.#requests.failure) await this.#leave();
-    await this.#close();
+    await this.#close(beforeClose);
     if (this.#requests.failure?.code === "closed" && !this.integrity.watched.failure)
       await this.#compaction.withoutFlushes(() => this.#settings.stateMachine.flush());
   }
 
-  async #close(): Promise<void> {
+  async #close(beforeClose?: BeforeClose): Promise<void> {
     for (const cleanUp of this.#cleanups.splice(0)) cleanUp();
     this.#diskFull.stop();
     this.#storage.stopRetrying();
@@ -172,6 +172,8 @@ export class LogDriver implements MemberLog {
     this.#requests.failure ??= new LeaseLogError("closed", "the log was stopped");
     this.#rejectPending("the log was stopped");
     await this.#snapshots.stop(() => this.#endpoint.stop());
+    if (this.#requests.failure.code === "closed")
+      await beforeClose?.((from, max) => this.readCommitted(from, max, true));
     await this.#storage.close();
   }
 
@@ -209,8 +211,8 @@ export class LogDriver implements MemberLog {
     return this.#requests.canRead();
   }
 
-  readCommitted(from: number, maxBytes: number): Promise<CommittedEntries | undefined> {
-    const end = this.canRead() ? this.#settings.stateMachine.applied().index : undefined;
+  readCommitted(from: number, maxBytes: number, mayRead = this.canRead()): Promise<CommittedEntries | undefined> {
+    const end = mayRead ? this.#settings.stateMachine.applied().index : undefined;
     return readCommitted({ core: this.#core, storage: this.#storage, integrity: this.integrity, end }, from, maxBytes);
   }
 

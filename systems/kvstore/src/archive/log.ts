@@ -13,8 +13,8 @@ export interface LogPage {
   readonly completeAtMs: number | undefined;
 }
 
-async function fetchEntries(client: Client, from: number, maxBytes: number) {
-  const reply = await client.call("ARCHIVE", "LOG", String(from), String(maxBytes));
+async function fetchEntries(client: Client, from: number, maxBytes: number, subcommand: "LOG" | "FINAL" = "LOG") {
+  const reply = await client.call("ARCHIVE", subcommand, String(from), String(maxBytes));
   if (reply === null) return undefined;
   const [previousEpoch, nowMs, isComplete, packed] = reply as [number, number, number, Uint8Array];
   return { previousEpoch, nowMs, isComplete: isComplete === 1, entries: unpackEntries(from, packed) };
@@ -22,7 +22,15 @@ async function fetchEntries(client: Client, from: number, maxBytes: number) {
 
 /** Rejects with `log-gap`. */
 export async function readAfter(client: Client, after: Position, maxBytes = MAX_BATCH_BYTES): Promise<LogPage> {
-  const read = await fetchEntries(client, after.index + 1, maxBytes);
+  return pageAfter(after, await fetchEntries(client, after.index + 1, maxBytes));
+}
+
+/** The same, from a member that has stopped. */
+export async function readFinalAfter(client: Client, after: Position): Promise<LogPage> {
+  return pageAfter(after, await fetchEntries(client, after.index + 1, MAX_BATCH_BYTES, "FINAL"));
+}
+
+function pageAfter(after: Position, read: Awaited<ReturnType<typeof fetchEntries>>): LogPage {
   if (!read) throw new BackupError("log-gap", `The primary's log no longer has entry ${after.index}.`);
   if (read.previousEpoch !== after.epoch) throw forked(after);
   const times = read.entries.map(({ command }) => timeOfEntry(command));

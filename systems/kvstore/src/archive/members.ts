@@ -40,6 +40,11 @@ export class Members implements AsyncDisposable {
     this.#seed = seed;
   }
 
+  /** Those that answered the last survey. */
+  get known(): readonly Member[] {
+    return [...this.#known.values()];
+  }
+
   targetOf({ host, port }: Endpoint, timeoutMs: number): Target {
     const { tls, ...seed } = this.#seed();
     return { ...seed, host, port, timeoutMs, tls: tls && { ...tls, name: tls.name ?? seed.host } };

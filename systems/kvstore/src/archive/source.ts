@@ -1,6 +1,6 @@
 /** A running kvstore, as the backup agent sees it: base backups come from replicas, and the log from primaries. */
 import { isBackupError } from "@coracle/backup";
-import type { BackupSource, BaseFacts, LogBatch, Position } from "@coracle/backup/archive";
+import type { BackupSource, BaseFacts, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
 import { positionIn } from "../cli/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
@@ -9,11 +9,13 @@ import { BASE_FILE, ContentDigest, describeKeys } from "./content.ts";
 import { EventFinder, isWrite } from "./events.ts";
 import { CLOCK_TOLERANCE_MS, checkWrittenBy, readAfter } from "./log.ts";
 import { type Member, Members, type Seed } from "./members.ts";
+import { WatchedMember } from "./watched-member.ts";
 
 type WriteFile = Parameters<BackupSource["takeBase"]>[1];
 
 /** Before its first byte, a member writes all its changes to the data file. */
 const BASE_TIMEOUT_MS = 60_000;
+const WATCH_TIMEOUT_MS = 5000;
 const WAIT_FOR_SHARD_0_MS = 200;
 const WAIT_FOR_OTHER_SHARDS_MS = 2000;
 const ORIGIN: Position = { epoch: 0, index: 0 };
@@ -75,6 +77,15 @@ export class KvSource implements BackupSource {
       this.#cursors.set(shard, { client, events, index: after.index + entries.length });
       return { entries, completeAtMs, events: events.find(entries), hasWrites: entries.some(isWrite) };
     });
+  }
+
+  async members(): Promise<readonly SourceMember[]> {
+    return this.#members.known
+      .filter(({ report }) => report.store === this.#store && !report.mayHaveLostData)
+      .map(
+        ({ endpoint, report: { id, shard } }) =>
+          new WatchedMember(id, shard, () => this.#members.targetOf(endpoint, WATCH_TIMEOUT_MS)),
+      );
   }
 
   async takeBase(shard: number, write: WriteFile, signal: AbortSignal): Promise<BaseFacts> {

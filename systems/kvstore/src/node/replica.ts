@@ -1,5 +1,6 @@
 /** Starts one member of a kvstore: its store, replicated log and Redis server. The caller supplies the election. */
 
+import { FinalLogOffer } from "@coracle/backup/member";
 import { trustedNetworks } from "@coracle/pod";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import { queriesWith } from "../server/commands/commands.ts";
@@ -55,10 +56,12 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     closers.push(await keepDiskChecked(disk, logger));
     await log.start();
     const shards = shardsOf(options, { store, log, disk });
+    const finalLog = new FinalLogOffer<typeof log.readCommitted>();
     const server = await startServer({
       backend: {
         store,
         log,
+        finalLog,
         disk,
         shards,
         // Answer no reads as a replica until all clients that connected to the primary have been disconnected.
@@ -102,7 +105,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         isServingAsPrimary = isPrimary;
       }),
       // A check may be waiting for a replica, which must not delay the handover.
-      async () => void (await Promise.all([monitor?.stop(), log.stop()])),
+      async () => void (await Promise.all([monitor?.stop(), log.stop((read) => finalLog.offer(read))])),
       reapExpired(store, log, logger, () => server.isDataFrozen),
       watchClock(
         {
@@ -114,6 +117,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         logger,
       ),
       () => shards?.stop(),
+      () => finalLog.announceStop(),
     );
     await shards?.start(server);
     const parts = { log, peers: peers ?? NO_PEERS, shards, gate, server, storePasswords: passwords };

@@ -1,5 +1,6 @@
 /** The interface through which the Redis server reaches its member's store, replicated log and disk. */
 
+import type { FinalLogOffer } from "@coracle/backup/member";
 import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
 import type { LogStatus, MemberLog, ReplicatedLog } from "@coracle/lease-log";
 import type { Endpoint } from "../shards/topology.ts";
@@ -17,6 +18,7 @@ export interface Backend {
     "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
   > &
     Partial<Pick<MemberLog, "dataId" | "readCommitted">>;
+  readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;

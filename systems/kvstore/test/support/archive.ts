@@ -11,11 +11,13 @@ import { keysIn } from "../../src/cli/snapshot-keys.ts";
 import { isCollection, valueIn } from "../../src/store/value.ts";
 import type { ShardedStore } from "./shards.ts";
 
-export const systemOf = ({ groups }: Pick<ShardedStore, "groups">, login = {}) =>
-  backupSystemAt(() => {
-    const [member] = groups.flatMap(({ members }) => members);
-    return { host: "127.0.0.1", port: member.replica.server.port, ...login };
+export function systemOf({ groups }: Pick<ShardedStore, "groups">, login = {}) {
+  let port = 0;
+  return backupSystemAt(() => {
+    port = groups.flatMap(({ members }) => members)[0]?.replica.server.port ?? port;
+    return { host: "127.0.0.1", port, ...login };
   });
+}
 
 /** A time after all that was acknowledged so far, and before all that is sent from now on. */
 export async function moment(): Promise<number> {
@@ -36,6 +38,7 @@ export async function startArchive(store: ShardedStore) {
     system,
     options,
     flush: () => agent.flush(),
+    stopAgent: () => agent.stop(),
     status: () => agent.status(),
     takeBase: () => backupNow(system, options),
     stores: async () => (await listBackups("kvstore", options)).stores,

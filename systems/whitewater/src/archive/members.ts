@@ -50,7 +50,7 @@ export class Members implements Disposable {
     const failures: unknown[] = [];
     for await (const endpoint of this.#candidates(signal)) {
       try {
-        const answer = await request(this.#targetOf([endpoint], signal), endpoint);
+        const answer = await request(this.targetOf([endpoint], signal), endpoint);
         this.#lastGood = endpoint;
         return answer;
       } catch (error) {
@@ -63,7 +63,7 @@ export class Members implements Disposable {
   }
 
   async all(signal: AbortSignal): Promise<Target> {
-    return this.#targetOf(await this.#list(signal), signal);
+    return this.targetOf(await this.#list(signal), signal);
   }
 
   [Symbol.dispose](): void {
@@ -77,7 +77,7 @@ export class Members implements Disposable {
   }
 
   /** The files are read each time, so that a new CA or secret needs no restart. */
-  #targetOf(endpoints: readonly string[], signal: AbortSignal): Target {
+  targetOf(endpoints: readonly string[], signal: AbortSignal): Target {
     const { TLS_CA_FILE: caFile, MEMBERS_SECRET_FILE: secretFile } = this.#env;
     const ca = caFile && endpoints.some((each) => !each.startsWith("http://")) ? readCa(caFile) : undefined;
     return { endpoints, timeoutMs: TIMEOUT_MS, ca, secretFile, session: this.#session, signal };

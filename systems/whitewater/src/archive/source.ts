@@ -5,8 +5,9 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { BackupError } from "@coracle/backup";
-import type { BackupSource, BaseFacts, Chunks, LogBatch, Position } from "@coracle/backup/archive";
-import { open, readResponse, requestJson, sendRequest } from "../cli/client.ts";
+import type { BackupSource, BaseFacts, Chunks, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
+import type { MemberState } from "@coracle/backup/member";
+import { open, readResponse, requestJson, sendRequest, type Target } from "../cli/client.ts";
 import { responseError } from "../cli/http-response.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import { LOG_END_HEADER, type LogEnd, logPage } from "../http/log-messages.ts";
@@ -19,6 +20,7 @@ import { digestSnapshot } from "./snapshot-digest.ts";
 /** The only file of a base backup. */
 export const BASE_FILE = "snapshot";
 const DOWNLOAD_IDLE_MS = 30_000;
+const WATCH_TIMEOUT_MS = 5000;
 
 export const storeText = ({ keys, revision }: Pick<LogEnd, "keys" | "revision">): string =>
   `${keysText(keys)} as of revision ${revision}`;
@@ -63,20 +65,32 @@ export class ClusterSource implements BackupSource {
   }
 
   async readLog(_shard: number, after: Position, signal: AbortSignal): Promise<LogBatch> {
-    const path = `/v1/log?cluster=${await this.#cluster(signal)}&term=${after.epoch}&index=${after.index}`;
-    try {
-      return await this.#members.ask(async (target) => {
-        const askedAtMs = Date.now();
-        const { body } = await sendRequest(target, { path });
-        return logBatchOf(after, logPage.decode(body), { askedAtMs, answeredAtMs: Date.now() });
-      }, signal);
-    } catch (cause) {
-      throw systemCode(cause) === "log-gap" ? new BackupError("log-gap", messageOf(cause), { cause }) : cause;
-    }
+    const cluster = await this.#cluster(signal);
+    return this.#members.ask((target) => readPage(target, "/v1/log", cluster, after), signal).catch(throwBackupError);
+  }
+
+  async members(signal: AbortSignal): Promise<readonly SourceMember[]> {
+    return (await this.#members.all(signal)).endpoints.map((endpoint) => this.#memberAt(endpoint));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#members[Symbol.dispose]();
+  }
+
+  #memberAt(endpoint: string): SourceMember {
+    const target = (signal: AbortSignal) => ({
+      ...this.#members.targetOf([endpoint], signal),
+      timeoutMs: WATCH_TIMEOUT_MS,
+    });
+    const path = "/v1/log/watch";
+    return {
+      id: endpoint,
+      shard: 0,
+      poll: async (signal) => (await requestJson<{ state: MemberState }>(target(signal), { path })).state,
+      readFinalLog: async (after, signal) =>
+        readPage(target(signal), "/v1/log/final", await this.#cluster(signal), after).catch(throwBackupError),
+      release: async (signal) => void (await sendRequest(target(signal), { method: "DELETE", path })),
+    };
   }
 
   async #cluster(signal: AbortSignal): Promise<string> {
@@ -96,6 +110,17 @@ export class ClusterSource implements BackupSource {
       return { end: JSON.parse(String(response.headers[LOG_END_HEADER])) as LogEnd, timeMs };
     }, signal);
   }
+}
+
+async function readPage(target: Target, route: string, cluster: string, after: Position): Promise<LogBatch> {
+  const path = `${route}?cluster=${cluster}&term=${after.epoch}&index=${after.index}`;
+  const askedAtMs = Date.now();
+  const { body } = await sendRequest(target, { path });
+  return logBatchOf(after, logPage.decode(body), { askedAtMs, answeredAtMs: Date.now() });
+}
+
+function throwBackupError(cause: unknown): never {
+  throw systemCode(cause) === "log-gap" ? new BackupError("log-gap", messageOf(cause), { cause }) : cause;
 }
 
 function positionIn(expectedId: string, { clusterId, term, index }: LogEnd): Position {

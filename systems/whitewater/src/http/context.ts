@@ -1,4 +1,5 @@
 /** The dependencies of the HTTP routes. */
+import type { FinalLogOffer } from "@coracle/backup/member";
 import type { Damage } from "@coracle/base/integrity";
 import type { HealthServer } from "@coracle/pod";
 import type { CommittedLog, Raft } from "@coracle/raft";
@@ -18,6 +19,7 @@ export interface RunningMember {
   readonly store: Store;
   readonly kv: Kv;
   readonly auth: Auth;
+  readonly finalLog: FinalLogOffer<CommittedLog>;
   /** Has all members keep the entries after `index` for the backup agent. */
   keepLogAfter(index: number): void;
   /** Why the store is incomplete or wrong, if it is. */

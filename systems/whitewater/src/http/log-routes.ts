@@ -34,12 +34,39 @@ function logEndOf({ raft, store }: RunningMember): LogEnd {
 }
 
 export async function getLog(member: RunningMember, { query, signal }: RouteRequest): Promise<RouteResponse> {
-  const { raft, store } = member;
+  const after = positionIn(query);
+  await member.raft.readBarrier(signal);
+  const page = pageAfter(member, after);
+  member.keepLogAfter(after.index);
+  return page;
+}
+
+export const watchLog = async ({ finalLog }: RunningMember): Promise<RouteResponse> =>
+  json({ state: await finalLog.poll() });
+
+/** What this member had applied when it stopped. It needs no barrier, since it speaks for no other member. */
+export function getFinalLog(member: RunningMember, { query }: RouteRequest): RouteResponse {
+  if (member.finalLog.take()) return pageAfter(member, positionIn(query));
+  throw new WhitewaterError("conflict", "This member offers no final log. See /v1/log/watch.");
+}
+
+export function releaseLog({ finalLog }: RunningMember): RouteResponse {
+  finalLog.release();
+  return json({});
+}
+
+function positionIn(query: RouteRequest["query"]) {
   refuseUnknownParameters(query, ["cluster", "term", "index"]);
   const [cluster, term, index] = [query.get("cluster"), wholeNumber(query, "term"), wholeNumber(query, "index")];
   if (cluster === null || term === undefined || index === undefined)
     throw badRequest("?cluster, ?term and ?index name the entry after which to read. See /v1/log/end.");
-  await raft.readBarrier(signal);
+  return { cluster, term, index };
+}
+
+function pageAfter(
+  { raft, store }: RunningMember,
+  { cluster, term, index }: ReturnType<typeof positionIn>,
+): RouteResponse {
   const { clusterId, firstIndex, appliedIndex } = raft.status();
   if (cluster !== clusterId) throw new WhitewaterError("conflict", `This is cluster ${clusterId}, not ${cluster}.`);
   const entries = raft.log.read({ term, index }, PAGE_BYTES);
@@ -47,7 +74,6 @@ export async function getLog(member: RunningMember, { query, signal }: RouteRequ
     const reason = index < firstIndex - 1 ? "is no longer kept" : "is not part of this cluster's history";
     throw new WhitewaterError("log-gap", `Entry ${index} of term ${term} ${reason}.`);
   }
-  member.keepLogAfter(index);
   const lastIndex = index + entries.length;
   const massChanges = store.massChanges.between(index, lastIndex);
   return { status: 200, body: logPage.encode({ entries, massChanges, isComplete: lastIndex >= appliedIndex }) };

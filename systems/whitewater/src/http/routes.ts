@@ -6,7 +6,7 @@ import { badRequest, JSON_BYTES, jsonBody, type RouteRequest } from "./call.ts";
 import { addMember, cluster, listMembers, moveLeader, promoteMember, removeMember } from "./cluster-routes.ts";
 import type { HttpContext, RunningMember } from "./context.ts";
 import { deleteKey, getKey, putKey } from "./kv-routes.ts";
-import { getBase, getLog, getLogEnd } from "./log-routes.ts";
+import { getBase, getFinalLog, getLog, getLogEnd, releaseLog, watchLog } from "./log-routes.ts";
 import { macHeader, macIn, noMacs } from "./message-macs.ts";
 import { PEER_PATH } from "./peer-paths.ts";
 import { failure, json, type RouteResponse } from "./response.ts";
@@ -113,6 +113,9 @@ export const routes: readonly Route[] = [
   { method: "GET", path: "/v1/log", access: "root", takesProof: true, run: withMember(getLog) },
   { method: "GET", path: "/v1/log/end", access: "root", takesProof: true, run: withMember(getLogEnd) },
   { method: "GET", path: "/v1/log/base", access: "root", takesProof: true, isEndless: true, run: withMember(getBase) },
+  { method: "GET", path: "/v1/log/watch", access: "root", takesProof: true, run: withMember(watchLog) },
+  { method: "DELETE", path: "/v1/log/watch", access: "root", takesProof: true, run: withMember(releaseLog) },
+  { method: "GET", path: "/v1/log/final", access: "root", takesProof: true, run: withMember(getFinalLog) },
   { method: "POST", path: "/v1/restore", access: "root", takesProof: true, run: withMember(beginRestore) },
   { method: "PUT", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(addPart) },
   { method: "POST", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(finishRestore) },

@@ -1,6 +1,7 @@
 /** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { FinalLogOffer } from "@coracle/backup/member";
 import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost, logSink, trustedNetworks } from "@coracle/pod";
@@ -168,6 +169,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     kv,
     auth,
     store,
+    finalLog: new FinalLogOffer(),
     keepLogAfter: keepLogOnAllMembers(raft),
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,

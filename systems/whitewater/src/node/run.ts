@@ -356,6 +356,7 @@ class Server {
   async #leave(signal: AbortSignal): Promise<void> {
     const member = this.#member;
     if (!member) return;
+    member.finalLog.announceStop();
     await leaveIfScaledDown(
       member.raft,
       () => this.#ordinals.relativeOrdinalOf(this.#self.name),
@@ -376,6 +377,7 @@ class Server {
         signal,
       );
     await member.stop();
+    await member.finalLog.offer(member.raft.log);
   }
 }
 

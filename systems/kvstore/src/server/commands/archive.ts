@@ -1,7 +1,7 @@
-/** ARCHIVE: what the backup agent (../../archive) asks a member. The member keeps no state for it, and never waits. */
-import type { Entry, Position } from "@coracle/lease-log";
+/** ARCHIVE: what the backup agent (../../archive) asks a member. */
+import type { Entry, MemberLog, Position } from "@coracle/lease-log";
 import { allocate } from "../../buffers.ts";
-import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
+import { NOT_AN_INTEGER, OK, type Reply, ReplyError } from "../../reply.ts";
 import { ownSlots } from "../../shards/record.ts";
 import type { SlotRanges } from "../../shards/slot.ts";
 import type { Endpoint } from "../../shards/topology.ts";
@@ -17,6 +17,7 @@ import { sendSnapshot } from "./server.ts";
 
 /** Clients wait while a batch is checked and copied, which takes about a millisecond at this size. */
 export const MAX_BATCH_BYTES = 1024 * 1024;
+const NO_LOG = new ReplyError("ERR this server keeps no log");
 
 /** The reply to ARCHIVE MEMBER, as JSON. */
 export interface MemberReport {
@@ -76,16 +77,40 @@ function shardsInUse(shards: Shards): readonly number[] {
  * was acknowledged before that time; and the packed entries. Answers null if the log does not reach to `from`.
  */
 async function readLog({ server: { backend } }: Session, args: Args): Promise<Reply> {
-  const [from = 0, maxBytes = 0] = args.slice(1).map((arg) => (arg.length < 16 ? Number(String(arg)) : 0));
-  if (![from, maxBytes].every((value) => Number.isSafeInteger(value) && value > 0)) return NOT_AN_INTEGER;
   const refusal = checkIntact(backend) ?? checkPrimary(backend);
   if (refusal) return refusal;
   if (!canReadNow(backend)) return new ReplyError("TRYAGAIN this member is not sure to be the primary");
-  if (!backend.log.readCommitted) return new ReplyError("ERR this server keeps no log");
+  if (!backend.log.readCommitted) return NO_LOG;
+  return readEntries(backend, backend.log.readCommitted.bind(backend.log), args);
+}
+
+/** ARCHIVE FINAL from max-bytes. Like LOG, for what a member had applied when it stopped. */
+async function readFinalLog({ server: { backend } }: Session, args: Args): Promise<Reply> {
+  const reader = backend.finalLog?.take();
+  if (!reader) return new ReplyError("ERR this member offers no final log; see ARCHIVE WATCH");
+  return checkIntact(backend) ?? readEntries(backend, reader, args);
+}
+
+/** Answers `running`, `stopping` or `stopped`. A watched member that stops waits briefly for ARCHIVE RELEASE. */
+async function watch({ server: { backend }, client }: Session): Promise<Reply> {
+  const startedAt = performance.now();
+  const state = await backend.finalLog?.poll();
+  client.waited(performance.now() - startedAt);
+  return state ?? NO_LOG;
+}
+
+function release({ server: { backend } }: Session): Reply {
+  backend.finalLog?.release();
+  return OK;
+}
+
+async function readEntries(backend: Backend, reader: MemberLog["readCommitted"], args: Args): Promise<Reply> {
+  const [from = 0, maxBytes = 0] = args.slice(1).map((arg) => (arg.length < 16 ? Number(String(arg)) : 0));
+  if (![from, maxBytes].every((value) => Number.isSafeInteger(value) && value > 0)) return NOT_AN_INTEGER;
   // Before the log checks that it leads: after a pause of this process, a later time could be a successor's.
   const nowMs = backend.store.clockMs();
   try {
-    const read = await backend.log.readCommitted(from, Math.min(maxBytes, MAX_BATCH_BYTES));
+    const read = await reader(from, Math.min(maxBytes, MAX_BATCH_BYTES));
     return read ? [read.previous.epoch, nowMs, Number(read.isComplete), packEntries(read.entries)] : null;
   } catch (error) {
     return failureReply(backend, error);
@@ -114,6 +139,9 @@ const { subcommands, run } = container<Session, [], Promise<Reply>>("archive", {
   // Unlike SNAPSHOT's, this copy has all that later entries may refer to: an unfinished restore, and slots in a move.
   BASE: { arity: 2, run: (session) => sendSnapshot(session, "snapshot") },
   LOG: { arity: 4, run: readLog },
+  WATCH: { arity: 2, run: watch },
+  FINAL: { arity: 4, run: readFinalLog },
+  RELEASE: { arity: 2, run: release },
 });
 
 const IN_MULTI = new ReplyError("ERR ARCHIVE is not allowed inside MULTI");
