@@ -167,6 +167,16 @@ describe("the command line", () => {
     });
   });
 
+  it.each(["", "old"])("in a pod that started with the password %j, uses the present one", async (atStart) => {
+    const file = join(dir, "password");
+    await writeFile(file, "new");
+    const { port } = await start("--passwords-file", file);
+    const args = ["put", "k", "v", "--port", String(port)];
+    expect(kvstore(...args).stderr).toContain("NOAUTH");
+    const env = { ...cleanEnv(), KVSTORE_PASSWORD: atStart, KVSTORE_PASSWORDS_FILE: file };
+    expect(spawnSync(process.execPath, [PROGRAM, ...args], { encoding: "utf8", env }).stdout).toBe("OK\n");
+  });
+
   it("backup writes all keys, and retains only as many backups as --keep says", async () => {
     const { port } = await start();
     for (let i = 0; i < 10; i++) await callOnce(target(port), "SET", `k${i}`, "v");

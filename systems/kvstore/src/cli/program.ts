@@ -3,6 +3,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
 import { passwordsIn } from "../password-lines.ts";
+import { passwordsFrom } from "../server/passwords.ts";
 import { VERSION } from "../server/version.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { withProgress } from "./restore-progress.ts";
@@ -15,6 +16,7 @@ interface GlobalOptions extends TlsFlags {
   readonly timeout: number;
 }
 
+const OWN_HOST = "127.0.0.1";
 const USAGE_ERROR = 2;
 const EXAMPLES = `
 Examples:
@@ -40,7 +42,7 @@ function program(): Command {
   const command = new Command("kvstore")
     .description("A replicated key-value store that fails over by itself")
     .version(VERSION.kvstore)
-    .option("--host <host>", "server to connect to", process.env.KVSTORE_HOST ?? "127.0.0.1")
+    .option("--host <host>", "server to connect to", process.env.KVSTORE_HOST ?? OWN_HOST)
     .option("--port <port>", "the server's port", parsePositive, Number(process.env.KVSTORE_PORT ?? 5555))
     .option("--timeout <ms>", "how long to wait for an answer", parsePositive, 10_000)
     .option(
@@ -251,7 +253,15 @@ function addInitRole(command: Command): void {
 function targetOf(command: Command): Target {
   const { host, port, timeout, ...flags } = command.opts<GlobalOptions>();
   const tls = tlsTargetOf(flags, process.env);
-  return { host, port, timeoutMs: timeout, tls, password: passwordsIn(process.env.KVSTORE_PASSWORD)[0] };
+  return { host, port, timeoutMs: timeout, tls, password: passwordFor(host) };
+}
+
+/** In a pod, the variable has the password from the pod's start, and the file has the one that its server wants now. */
+function passwordFor(host: string): string | undefined {
+  const { KVSTORE_PASSWORD: text, KVSTORE_PASSWORDS_FILE: file } = process.env;
+  const given = passwordsIn(text);
+  const prefersFile = file !== undefined && (host === OWN_HOST || given.length === 0);
+  return (prefersFile ? passwordsFrom(file, given)() : given)[0];
 }
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
