@@ -178,7 +178,7 @@ spec:
 apiVersion: v1
 kind: Pod
 metadata:
-  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
   {{- include "common.metadata" (dict "root" .root "name" $app "app" $app "labels" .root.Values.podLabels "annotations" (merge $hook (.root.Values.podAnnotations | default dict))) | nindent 2 }}
 spec:
   activeDeadlineSeconds: 120

@@ -176,7 +176,7 @@ from:
 {{- $root := .root }}
 {{- if $root.HasCluster }}
 {{- $name := print $root.System "-test" }}
-{{- $hook := merge (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded") ($root.Values.podAnnotations | default dict) -}}
+{{- $hook := merge (dict "helm.sh/hook" "test") ($root.Values.podAnnotations | default dict) -}}
 apiVersion: v1
 kind: Pod
 metadata:

@@ -77,11 +77,9 @@ it.runIf(hasPrograms).concurrent.for([
     await inPod("old-0", `${system} put key saved`);
     await eventually(() => inPod("deployment/old-backup-agent", `${system} backups now`));
     await eventually(() => expect(inPod("new-0", `${system} put key early`)).rejects.toThrow("waits for its backup"));
-    if (system === "kvstore") await coracle.ok("kubectl delete -n kvstore lease/new-leader pod/new-0");
 
     await deploy("new", `${from("old")} --wait`);
     await coracle.ok(`helm test new -n ${system}`);
-    await eventually(async () => expect(await coracle.ok(`kubectl get pods -n ${system}`)).not.toContain("new-test"));
     expect(await inPod("new-0", `${system} get key`)).toBe("saved\n");
     await expect(inPod("new-0", `${anonymously} ${system} get key`)).rejects.toThrow(refusal);
 
