@@ -59,6 +59,15 @@ describe.skipIf(!executablePath)("the dashboard page", () => {
     await expect.poll(() => calls).toHaveLength(2);
   });
 
+  it("offers only the faults that affect a pod", async () => {
+    await open(rowsOf(podRow("nats-0", { refusedActions: ["slow-disk", "wrong-clock"] })));
+    await expect
+      .poll(() => page.locator(".card .actions button").allTextContents())
+      .toEqual(["Kill", "Pause", "Cut off"]);
+    await page.getByRole("button", { name: "nats-0", exact: true }).press("Enter");
+    expect(await page.getByRole("dialog").getByRole("radio").count()).toBe(3);
+  });
+
   it("shows HTML in names, reasons and logs as plain text", async () => {
     const html = "<img src=x onerror=alert(1)>";
     const { channel } = await open(rowsOf(podRow("store-0", { ready: false, why: html, role: html })));

@@ -34,7 +34,13 @@ const reasons: Readonly<Record<string, RegExp>> = {
 test("the docs' table of faults lists every kind once, each as refused on a real cluster", () => {
   const listed = rows.flatMap(([kinds = ""]) => [...kinds.matchAll(/`(.*?)`/g)].map(([, kind]) => kind));
   expect(listed.toSorted()).toEqual(faultKinds.toSorted());
-  expect(head).toEqual(["kind", "Node.js pod", "Node.js pod, one address", "other pod", "real cluster"]);
+  expect(head).toEqual([
+    "kind",
+    "Node.js pod",
+    "Node.js pod, one address",
+    "other pod, shared network",
+    "real cluster",
+  ]);
   expect(new Set(rows.map((cells) => cells[4]))).toEqual(new Set(["refused (3)"]));
 });
 

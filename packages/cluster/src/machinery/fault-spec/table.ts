@@ -69,7 +69,7 @@ const VIA_PRELOAD = "the pods' Node.js programs follow a file; pods with other p
 const FILE_GONE = "removes the file";
 const RULE_GONE = "removes the rule";
 const AT_SERVER = "adds a rule to the API server, which applies after authorization";
-const IN_DNS = "adds a rule to the cluster's DNS; only Node.js programs are recognized, by their pod's address";
+const IN_DNS = "adds a rule to the cluster's DNS; it recognizes Node.js programs, and pods with a network of their own";
 
 export const faultDescriptions = {
   kill: row({
@@ -115,7 +115,7 @@ export const faultDescriptions = {
     needsNodeJs: true,
     worksInOwnNetwork: true,
     summary: "delay the data that pods receive",
-    means: `${VIA_PRELOAD}. Data of node:http2 is not delayed`,
+    means: "a file tells the relay of a pod's own network, or else its Node.js programs, which don't delay node:http2",
     undone: FILE_GONE,
     parameters: {
       ...podParameters,
