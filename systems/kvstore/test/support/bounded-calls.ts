@@ -95,7 +95,8 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "the same, and the patterns that one channel is searched for": ["publish"],
   "a page of keys for each log entry": of("clock", "reset rebase"),
   "a stream that waits for its reader": ["snapshot", "archive base"],
-  "the size of a batch of the log, and the number of members": of("archive", "log member"),
+  "the size of a batch of the log, and the number of members": of("archive", "log final member"),
+  "a wait of at most a second": of("archive", "watch release"),
   "the size of all stored code": [
     ...of("script", "load flush"),
     ...of("function", "load delete flush list stats dump restore"),
