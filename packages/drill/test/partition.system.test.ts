@@ -76,3 +76,23 @@ it("a partition changes nothing while the policy of another drill exists, and sa
   expect(change).not.toHaveBeenCalled();
   expect(error).toMatchObject({ code: "impossible", message: expect.stringMatching(/NotIn.*coracle-drill-isolation/) });
 });
+
+it.each([
+  ["list", []],
+  ["create", ["list"]],
+  ["patch", ["list", "create", "delete"]],
+])("a partition is skipped, and leaves nothing behind, without the right to %s policies", async (denied, expected) => {
+  const done: string[] = [];
+  const verb = (name: string) => async () => {
+    if (name === denied) throw new KubeError("forbidden", "no");
+    done.push(name);
+    return { items: [{ metadata: { name: "members" } }] };
+  };
+  const kube = {
+    raw: () => Promise.reject(new KubeError("not-found", "no")),
+    ...Object.fromEntries(["list", "create", "patch", "delete"].map((name) => [name, verb(name)])),
+  } as unknown as KubeClient;
+  const cut = cutOff({ kube, namespace: "n" }, ["a-0"], [podOf("a-0", 1)], {});
+  await expect(cut).rejects.toMatchObject({ code: "impossible" });
+  expect(done).toEqual(expected);
+});

@@ -124,24 +124,40 @@ async function applyIsolation(
 ): Promise<() => Promise<void>> {
   const { kube, namespace } = context;
   await checkPolicyCanIsolate(context, names, similarPods);
-  const all = (await kube.list(policies, { namespace })).items;
+  const all = (await kube.list(policies, { namespace }).catch(impossibleIfForbidden)).items;
   const affected = all.filter(({ spec }) => similarPods.some((pod) => selects(spec?.podSelector ?? {}, pod)));
   const forget = context.recordUndo?.({ kind: "isolation", namespace, name: ISOLATION_POLICY_NAME, pods: names });
-  const heal = () => restore(context, affected).then(forget);
+  const changed: NetworkPolicy[] = [];
+  const heal = () => restore(context, changed).then(forget);
+  let isCreated = false;
   try {
     // Created first and deleted last, so that it exists for as long as any selector is changed.
     await kube.create(policies, isolationOf({ podSelector: selectorOf(names), ...allowed }), { namespace });
-    for (const policy of affected)
+    isCreated = true;
+    for (const policy of affected) {
+      changed.push(policy);
       await setSelector(context, policy, excludingPods(policy.spec?.podSelector ?? {}, names));
+    }
   } catch (error) {
     if (isKubeError(error, "already-exists")) {
       forget?.();
       throw new DrillError("impossible", OTHER_PARTITION, { cause: error });
     }
-    await heal();
-    throw error;
+    // A request that was forbidden has changed nothing, and to undo it would be forbidden too.
+    const isForbidden = isKubeError(error, "forbidden");
+    if (isForbidden) changed.pop();
+    if (isCreated || !isForbidden) await heal();
+    else forget?.();
+    impossibleIfForbidden(error);
   }
   return heal;
+}
+
+function impossibleIfForbidden(error: unknown): never {
+  if (!isKubeError(error, "forbidden")) throw error;
+  throw new DrillError("impossible", `it needs the right to change NetworkPolicies (${error.message})`, {
+    cause: error,
+  });
 }
 
 /**
