@@ -47,7 +47,7 @@ import { needsCluster, withObjects } from "../sources/source.ts";
 import { catchInterrupts } from "../supervision/interrupt.ts";
 import { ModuleCalls } from "../supervision/module-calls.ts";
 import { allowBlocking } from "../supervision/supervised.ts";
-import { recordUndo, undoAbandoned } from "../supervision/undo-log.ts";
+import { undoAbandoned, undoRecorder } from "../supervision/undo-log.ts";
 import type { System } from "../systems.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
@@ -91,7 +91,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const backupContext = await backupContextOf(call, deployment);
     drillContext = {
       ...(await openDrillContext(deployment, call, ports)),
-      recordUndo: (step) => recordUndo(call, step),
+      recordUndo: await undoRecorder(call),
       ...(system.folder !== undefined && { keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods) }),
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
     };

@@ -12,6 +12,8 @@ import type { ClusterRef } from "../hints.ts";
 interface Entry {
   readonly drill: ReturnType<typeof identityOf>;
   readonly context: string | undefined;
+  /** Kubeconfigs of different clusters often name their contexts alike, such as `default`. */
+  readonly server: string | undefined;
   readonly step: UndoStep;
 }
 
@@ -19,10 +21,22 @@ const TITLES = { fault: "the fault", isolation: "the partition", pause: "the pau
 
 const folderOf = ({ home }: ClusterRef): string => join(home.dir, "drills", "undo");
 
+export async function undoRecorder(clusterRef: ClusterRef): Promise<(step: UndoStep) => () => void> {
+  const server = await serverOf(clusterRef);
+  return (step) => recordUndo(clusterRef, server, step);
+}
+
+/** Undefined for the embedded cluster, since each home folder has only one. */
+async function serverOf(clusterRef: ClusterRef): Promise<string | undefined> {
+  if (clusterRef.context === undefined) return undefined;
+  const { officialConfig } = await import("../connect.ts");
+  return (await officialConfig(clusterRef)).getCurrentCluster()?.server;
+}
+
 /** Returns the function that removes the entry. A drill also runs where the home folder is read-only. */
-export function recordUndo(clusterRef: ClusterRef, step: UndoStep): () => void {
+function recordUndo(clusterRef: ClusterRef, server: string | undefined, step: UndoStep): () => void {
   const file = join(folderOf(clusterRef), `${randomUUID()}.json`);
-  const entry: Entry = { drill: identityOf(process.pid), context: clusterRef.context, step };
+  const entry: Entry = { drill: identityOf(process.pid), context: clusterRef.context, server, step };
   try {
     mkdirSync(folderOf(clusterRef), { recursive: true, mode: 0o700 });
     replaceFileSync(file, [Buffer.from(JSON.stringify(entry))], { durable: false });
@@ -46,6 +60,12 @@ export async function undoAbandoned(clusterRef: ClusterRef): Promise<void> {
       .catch(() => undefined);
     if (!entry?.drill || entry.context !== clusterRef.context || isAlive(entry.drill)) continue;
     try {
+      if (entry.server !== (await serverOf(clusterRef))) {
+        process.stderr.write(
+          `On another cluster, ${entry.server}, ${titleOf(entry.step)} may still be in force: ${file}\n`,
+        );
+        continue;
+      }
       await undo(clusterRef, entry.step);
       await rm(file, { force: true });
       process.stderr.write(`Cleaned up after ${titleOf(entry.step)}.\n`);
