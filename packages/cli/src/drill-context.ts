@@ -14,7 +14,7 @@ import {
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
 import { type ClusterRef, quoted, targetFlags } from "./hints.ts";
-import { ignoring, selectedLabels } from "./objects.ts";
+import { ignoring, isPodOf, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
 
@@ -49,6 +49,9 @@ export async function openDrillContext(
     ...installationAccess(deployment),
     statefulSet: name,
     labels: selectedLabels(spec),
+    ...(deployment.system.folder !== undefined && {
+      isMember: (pod) => deployment.items.some(({ object }) => isPodOf(object, pod)),
+    }),
     exec: (pod, container, command) => execInPod(config, { namespace, pod, container, command }, end.signal),
     // Another cluster's addresses mean nothing here, so a port that is not forwarded is closed.
     reach: (pod, port) =>

@@ -1,6 +1,13 @@
 /** Reads Kubernetes objects and their logs. */
 import { text } from "node:stream/consumers";
-import { isKubeError, type KubeClient, type KubeErrorCode, type LogOptions, resource } from "@coracle/kube";
+import {
+  isKubeError,
+  type KubeClient,
+  type KubeErrorCode,
+  type KubeObject,
+  type LogOptions,
+  resource,
+} from "@coracle/kube";
 import type { StatefulSetSpec } from "kubernetes-types/apps/v1.js";
 import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector, LabelSelectorRequirement } from "kubernetes-types/meta/v1.js";
@@ -38,6 +45,16 @@ export function selectedLabels(spec: StatefulSetSpec | undefined): Record<string
   const keys = new Set(spec?.selector.matchExpressions?.map(({ key }) => key));
   const named = Object.entries(spec?.template?.metadata?.labels ?? {}).filter(([key]) => keys.has(key));
   return { ...Object.fromEntries(named), ...spec?.selector.matchLabels };
+}
+
+/** Whether the object is this pod, or its workload. Labels can't tell, since selectors may overlap. */
+export function isPodOf({ kind, metadata }: KubeObject, pod: Pod): boolean {
+  const { name, labels, ownerReferences = [{ kind: "Pod", name }] } = pod.metadata ?? {};
+  const wanted =
+    kind === "Deployment"
+      ? `ReplicaSet/${metadata?.name}-${labels?.["pod-template-hash"]}`
+      : `${kind}/${metadata?.name}`;
+  return ownerReferences.some((owner) => `${owner.kind}/${owner.name}` === wanted);
 }
 
 /** The container that kubectl would also choose. */

@@ -23,6 +23,8 @@ export interface DrillContext extends UndoRecorder {
   readonly statefulSet: string;
   /** Selects the members' pods. */
   readonly labels: Readonly<Record<string, string>>;
+  /** Leaves out the pods of other workloads that have these labels too. Default: there are none. */
+  isMember?(pod: Pod): boolean;
   /**
    * Runs a command in a pod's container. Rejects if it could not be run. The code is 137 if it was killed, which also
    * happens when its container ends.

@@ -19,11 +19,12 @@ export async function followMembers(context: DrillContext, port: number): Promis
     .map(([key, value]) => `${key}=${value}`)
     .join(",");
   const { kube, namespace } = context;
+  const isMember = (pod: Pod): boolean => context.isMember?.(pod) ?? true;
   const stop = await watchCollection(kube, resources.pods, { namespace, labelSelector }, (event) => {
     if (event.type === "replaced") {
       pods.clear();
-      for (const pod of event.objects) pods.set(nameOf(pod), pod);
-    } else if (event.type === "deleted") pods.delete(nameOf(event.object));
+      for (const pod of event.objects.filter(isMember)) pods.set(nameOf(pod), pod);
+    } else if (event.type === "deleted" || !isMember(event.object)) pods.delete(nameOf(event.object));
     else pods.set(nameOf(event.object), event.object);
   });
   const member = (pod: Pod): Member[] => {

@@ -30,6 +30,13 @@ export function clientService(services: readonly Service[], pods: readonly Pod[]
   return ours.find(followsLeader) ?? (areAllForAll ? ours[0] : undefined);
 }
 
+/** Writes through such a Service would end up in another workload. */
+async function leadsElsewhere(context: DrillContext, service: Service): Promise<boolean> {
+  if (!context.isMember) return false;
+  const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
+  return items.some((pod) => selects(service, pod) && !context.isMember?.(pod));
+}
+
 /** Call this when the system has settled. Undefined if there is no such Service, or no right to list Services. */
 export async function findRoute(
   context: DrillContext,
@@ -45,9 +52,10 @@ export async function findRoute(
   const service = leader && clientService(items, pods, leader, port);
   if (!service) return undefined;
   const [name, host, servicePort] = [nameOf(service), service.spec?.clusterIP, portTo(service, leader, port)];
+  const isUsable = context.reachesServices && !(await leadsElsewhere(context, service));
   return {
     name,
-    address: context.reachesServices && host && servicePort ? { name, host, port: servicePort } : undefined,
+    address: isUsable && host && servicePort ? { name, host, port: servicePort } : undefined,
     selectsAll: pods.every((pod) => selects(service, pod)),
     selects: (member) => members.pods().some((pod) => nameOf(pod) === member && selects(service, pod)),
   };

@@ -88,6 +88,14 @@ describe("a drill of a running workload", () => {
     expect(await ok("coracle fault list")).not.toContain("drill-pause");
   });
 
+  it("spares another workload whose pods have the same labels", async () => {
+    const labels = "{ app: notes, track: canary }";
+    await write({ "canary.yaml": store("canary").replaceAll("{ app: notes }", labels) });
+    await ok("coracle up canary.yaml -n shop");
+    const { stderr } = await drill(moduleWith(""), "pause-followers --hold 1");
+    expect(stderr).toContain("SIGSTOP in notes-1, for 1 s");
+  });
+
   it("undoes what an earlier one has left, whose processes were both killed", async () => {
     await drill(moduleWith('for (const pid of [process.ppid, process.pid]) process.kill(pid, "SIGKILL")'));
     expect(await ok("coracle fault list")).toContain("drill-pause");

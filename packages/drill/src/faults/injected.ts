@@ -2,6 +2,7 @@
  * Faults that only the embedded cluster (Coracle's in-process Kubernetes) can inject, as `Fault` objects of
  * `faults.coracle.dev/v1`. Other clusters skip them. Each stays in force for `holdMs` under load, and is then removed.
  */
+import { nameOf } from "@coracle/kube";
 import { injectFault } from "./fault-objects.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
@@ -67,9 +68,10 @@ const injected = (name: string, { on, summary, spec }: EmbeddedFault): Fault => 
   }),
 });
 
-function targetOf({ context, leader }: FaultInput, on: EmbeddedFault["on"]): Readonly<Record<string, unknown>> {
+function targetOf({ context, leader, pods }: FaultInput, on: EmbeddedFault["on"]): Readonly<Record<string, unknown>> {
   const { namespace, labels } = context;
   if (on === "leader") return { namespace, pods: [leader.name] };
+  if (context.isMember) return { namespace, pods: pods().map(nameOf) };
   const selector = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
   return { namespace, selector: selector.join(",") };
 }
