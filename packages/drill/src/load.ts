@@ -60,9 +60,16 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   const { plugin, recorder, random } = options;
   const writesInFlight = new Set<Operation<In, Out>>();
   const writtenKeys: string[] = [];
+  const seenEarly = new Set<Operation<In, Out>>();
   let isStopping = false;
   let burstEndsAt = 0;
   let checkedCount = 0;
+  const noteAnswer = (call: Operation<In, Out>, isWrite: boolean, output: Out): void => {
+    seenEarly.delete(call);
+    if (isWrite) writtenKeys.push(call.key);
+    for (const write of writesInFlight)
+      if (write.key === call.key && Object.values(write.input ?? {}).includes(output)) seenEarly.add(write);
+  };
   const run = async ({ id, member, connect, next, thinkMs }: Role<In, Out>, clientRandom: Random): Promise<void> => {
     const client = connect();
     try {
@@ -72,7 +79,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         if (isWrite) writesInFlight.add(call);
         const outcome = await client.perform(key, input);
         writesInFlight.delete(call);
-        if (isWrite && outcome.kind === "done") writtenKeys.push(key);
+        if (outcome.kind === "done") noteAnswer(call, isWrite, outcome.output);
         if (member === undefined) recorder.record(call, isWrite, outcome);
         else if (outcome.kind === "done") recorder.record(call, isWrite, { ...outcome, member });
         // A follower may always turn these clients away, so their failures are no sign of an outage.
@@ -83,7 +90,12 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
       client?.close();
     }
   };
-  const roles = rolesOf(options, { writesInFlight, writtenKeys, isBursting: () => recorder.now() < burstEndsAt });
+  const roles = rolesOf(options, {
+    writesInFlight,
+    seenEarly,
+    writtenKeys,
+    isBursting: () => recorder.now() < burstEndsAt,
+  });
   // An unhandled rejection would end the process with a fault still in force, so a plug-in's error waits for `stop`.
   const running = Promise.allSettled(roles.map((role) => run(role, random.fork())));
   return {
@@ -107,6 +119,8 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
 
 interface LoadState {
   readonly writesInFlight: ReadonlySet<{ readonly key: string }>;
+  /** The writes whose value was read, and that are not acknowledged. */
+  readonly seenEarly: ReadonlySet<{ readonly key: string }>;
   /** In the order of the acknowledgements. */
   readonly writtenKeys: readonly string[];
   isBursting(): boolean;
@@ -152,9 +166,10 @@ function rolesOf<State, In, Out>(options: LoadOptions<State, In, Out>, state: Lo
   return [...ordinary, ...staying];
 }
 
-/** A write in flight shows dirty reads, a recent one stale reads, and an old one what a restart has lost. */
-function keyToRead({ writesInFlight, writtenKeys }: LoadState, random: Random): string | undefined {
-  const choice = random.pick(["in flight", "in flight", "recent", "recent", "any"]);
+/** An unacknowledged write shows dirty reads, a recent one stale reads, and an old one what a restart has lost. */
+function keyToRead({ writesInFlight, seenEarly, writtenKeys }: LoadState, random: Random): string | undefined {
+  const choice = random.pick(["in flight", "in flight", "recent", "recent", "seen early", "any"]);
+  if (choice === "seen early" && seenEarly.size > 0) return random.pick([...seenEarly].slice(-RECENT_WRITES)).key;
   if (choice === "in flight" && writesInFlight.size > 0) return random.pick([...writesInFlight]).key;
   if (writtenKeys.length === 0) return undefined;
   return random.pick(choice === "any" ? writtenKeys : writtenKeys.slice(-RECENT_WRITES));
