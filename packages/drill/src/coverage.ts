@@ -5,6 +5,7 @@ import type { FaultReport } from "./faults/types.ts";
 interface FaultsRun {
   readonly faults: readonly FaultReport[];
   readonly skipped: readonly { readonly fault: FaultName }[];
+  readonly operations?: { readonly reads: number };
 }
 
 /** The classes of failure that a stateful service meets, each with the faults that test it. */
@@ -45,7 +46,9 @@ export const untriedOf = (run: FaultsRun): string[] => [
 /** Names the faults after which the same member led again, so that their downtime isn't taken for a failover's. */
 export function withoutFailover({ faults }: FaultsRun): string[] {
   const restarts = faults.filter((each) => RESTARTS.includes(each.fault) && !isFailover(each));
-  const advice = faults.some(isFailover) ? "" : " For a failover, use --fault pause, with two replicas or more.";
+  const advice = faults.some((each) => isFailover(each) || each.fault === "pause")
+    ? ""
+    : " For a failover, use --fault pause, with two replicas or more.";
   return [...new Set(restarts.map(({ fault, target }) => `${fault} of ${target}`))].map(
     (restart) => `After ${restart}, no other member took over: that tested a restart.${advice}`,
   );

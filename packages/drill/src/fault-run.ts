@@ -311,9 +311,13 @@ export class FaultRun {
     const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
     const until = this.#recorder.now();
     const firstFailure = failureTimes.find((time) => time >= atMs);
-    const outageAt = faults[fault].endsTerm ? firstFailure : undefined;
-    // An answer that was already on its way says nothing about the recovery.
-    const firstWrite = this.#recorder.firstWriteSentAfter(term?.atMs ?? outageAt ?? atMs);
+    const downtimeMs = longestGap(writeTimes, atMs, until);
+    // A write that slipped in before the fault took effect, or whose answer was on its way, shows no recovery.
+    const endsOutage = (time: number, n: number) => time >= atMs && time - (writeTimes[n - 1] ?? 0) >= downtimeMs;
+    const firstWrite =
+      faults[fault].endsTerm && !term
+        ? writeTimes.find(endsOutage)
+        : this.#recorder.firstWriteSentAfter(term?.atMs ?? atMs);
     return {
       fault,
       target: injection.target ?? leader.name,
@@ -324,7 +328,7 @@ export class FaultRun {
       firstWriteMs: since(firstWrite),
       formerLeader: leader.name,
       newLeader: term?.holder,
-      downtimeMs: longestGap(writeTimes, atMs, until),
+      downtimeMs,
       recoveredMs: until - atMs,
       ...injection.findings?.(),
     };

@@ -44,13 +44,14 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const inMemory = dataOutlives === "nothing" ? "the pods have no volume, so it would erase their data" : undefined;
   const kill: Step[] =
     isEmbedded && facts.hasLongBackoff ? [] : [{ fault: "kill", refusal: replicas === 1 ? inMemory : undefined }];
+  // An emptyDir may be mere scratch space, of a service that relies on its replicas' memory.
+  const noClaim = dataOutlives === "pod" ? undefined : "the pods have no PVC, so it might erase their data";
   // Writes behind a torn record are lost only at the next start, which must come before the log is compacted.
-  const reboot: Step = { fault: "reboot", refusal: inMemory ?? whyNoCopy };
+  const reboot: Step = { fault: "reboot", refusal: noClaim ?? whyNoCopy };
   const outages: Step[] = isEmbedded ? [{ ...reboot, fault: "power-loss" }, reboot] : [];
   if (replicas === 1) return [...kill, ...outages, ...outages];
   if (!isEmbedded) {
-    const refusal = dataOutlives === "pod" ? undefined : "the pod has no PVC, so it would erase its data";
-    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal };
+    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal: noClaim };
     return [{ fault: "partition" }, { fault: "pause" }, deletion, ...kill];
   }
   const lagging: Step[] = replicas > 2 ? [{ fault: "lagging-follower", needsFailover: true }] : [];

@@ -14,7 +14,12 @@ export function summaryOf(report: DrillReport): string {
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
     ...anomalies.flatMap((anomaly) => [evidenceText(report, anomaly), ""]),
-    columns([["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"], ...faults.map(row)]),
+    faults.length === 0
+      ? "No fault was injected."
+      : columns([
+          ["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"],
+          ...faults.map(row),
+        ]),
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
     ...(report.note === undefined ? [] : [report.note]),

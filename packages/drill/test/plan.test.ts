@@ -19,7 +19,7 @@ it("risks all members' data only if there is a copy, and wipes only with consent
   expect(risky({})).toEqual(["power-loss", "reboot"]);
   expect(risky({ allowsWipe: true })).toEqual(["power-loss", "reboot", "wipe"]);
   expect(risky({ allowsWipe: true, whyNoCopy: "too large" })).toEqual([]);
-  expect(risky({ dataOutlives: "nothing" })).toEqual([]);
+  expect(risky({ dataOutlives: "process" })).toEqual([]);
   expect(faultsOf({ replicas: 1, dataOutlives: "nothing" })).toEqual([]);
 });
 

@@ -31,7 +31,7 @@ export class ServiceClients {
     this.#facts = facts;
   }
 
-  connect(access: Access, purpose?: "read-back") {
+  connect(access: Access, purpose?: "read-back"): ReturnType<typeof routedClient> {
     const number = this.#count++;
     const timeoutMs = purpose || number % 2 === 1 ? LONG_TIMEOUT_MS : this.#shortTimeoutMs;
     const leader = () => named(access, access.leader?.());
@@ -39,14 +39,22 @@ export class ServiceClients {
       const isCurrent = async (session: Session) => this.#areAllCurrent(access) || session.isLeader(timeoutMs);
       return this.#client(access, { timeoutMs, choose: leader, isCurrent });
     }
-    const address = number % SERVICE_EVERY === SERVICE_EVERY - 1 && access.service?.address;
-    if (address && (this.#facts.promised === "all" || !this.#facts.canAskRole)) {
-      const isCurrent = async () => this.#areAllCurrent(access);
-      return this.#client(access, { timeoutMs, choose: () => address, isService: true, isCurrent });
-    }
     let turn = number;
     const next = () => access.members()[turn++ % access.members().length];
-    return this.#client(access, { timeoutMs, choose: this.#facts.promised === "all" ? next : leader });
+    const direct = this.#client(access, { timeoutMs, choose: this.#facts.promised === "all" ? next : leader });
+    const address = number % SERVICE_EVERY === SERVICE_EVERY - 1 && this.#serviceAddress(access);
+    if (!address) return direct;
+    const isCurrent = async () => this.#areAllCurrent(access);
+    const routed = this.#client(access, { timeoutMs, choose: () => address, isService: true, isCurrent });
+    return {
+      // Behind a Service, nobody knows whether a replica has answered.
+      perform: (key, input) =>
+        (input.op === "get" && !this.#areAllCurrent(access) ? direct : routed).perform(key, input),
+      close() {
+        direct.close();
+        routed.close();
+      },
+    };
   }
 
   connectTo(access: Access, member: string) {
@@ -86,6 +94,12 @@ export class ServiceClients {
       isCurrent: (session) => this.#isCurrent(access, session, routing.timeoutMs),
       ...routing,
     });
+  }
+
+  /** Undefined if clients would keep failing there, which would hide when a fault is noticed. */
+  #serviceAddress({ service }: Access): Member | undefined {
+    const doAllServe = consistentReadsOf({ ...this.#facts, service }) === "all" && !this.#followersRefuse;
+    return doAllServe || !service?.selectsAll ? service?.address : undefined;
   }
 
   #areAllCurrent({ service }: Access): boolean {

@@ -43,11 +43,14 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
       "bad-plan",
       'Say who leads, under "coracle" in package.json: "leader": { "lease": NAME }, { "label": "KEY=VALUE" } or { "command": [...] }.',
     );
+  const dataType = capabilities.write ? store : counter;
+  const { read: _, ...writes } = dataType.operations;
   return {
     port,
     container,
     leader,
-    ...(capabilities.write ? store : counter),
+    ...dataType,
+    ...(options.consistentReads === "none" && { operations: writes }),
     allowWipe: options.allowWipe,
     connect: (access, purpose) => clients.connect(access, purpose),
     connectTo: (access, member) => clients.connectTo(access, member),
