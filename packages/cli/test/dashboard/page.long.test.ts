@@ -60,12 +60,10 @@ describe.skipIf(!executablePath)("the dashboard page", () => {
   });
 
   it("offers only the faults that affect a pod", async () => {
-    await open(rowsOf(podRow("nats-0", { refusedActions: ["slow-disk", "wrong-clock"] })));
-    await expect
-      .poll(() => page.locator(".card .actions button").allTextContents())
-      .toEqual(["Kill", "Pause", "Cut off"]);
+    await open(rowsOf(podRow("nats-0", { refusedActions: ["pause"] })));
+    await expect.poll(() => page.locator(".card .actions button").allTextContents()).toEqual(["Kill"]);
     await page.getByRole("button", { name: "nats-0", exact: true }).press("Enter");
-    expect(await page.getByRole("dialog").getByRole("radio").count()).toBe(3);
+    expect(await page.getByRole("dialog").getByRole("radio").count()).toBe(1);
   });
 
   it("shows HTML in names, reasons and logs as plain text", async () => {
