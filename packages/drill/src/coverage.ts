@@ -5,7 +5,6 @@ import type { FaultReport } from "./faults/types.ts";
 interface FaultsRun {
   readonly faults: readonly FaultReport[];
   readonly skipped: readonly { readonly fault: FaultName }[];
-  readonly operations?: { readonly reads: number };
 }
 
 /** The classes of failure that a stateful service meets, each with the faults that test it. */

@@ -101,13 +101,25 @@ function findExcess(sent: readonly CounterOperation[], answered: readonly Counte
   const start = answered
     .filter((each) => isIncrement(each) && !precedes(first, each))
     .reduce((lowest, each) => (numberOf(each) < numberOf(lowest) ? each : lowest));
-  const othersSentBy = ({ returnedAt }: CounterOperation) =>
-    partitionPoint(sent, (each) => each.calledAt <= returnedAt) - 1;
+  const unknown = sent.filter((each) => !isAnswered(each));
+  const numbers = sent
+    .filter(isAnswered)
+    .map(numberOf)
+    .sort((a, b) => a - b);
+  const othersSentBy = (operation: CounterOperation): number => {
+    const countOf = (list: readonly CounterOperation[]) =>
+      partitionPoint(list, (each) => each.calledAt <= operation.returnedAt);
+    // An increment that got a higher number does not explain this one's. It may explain a dirty read.
+    const notHigher = isIncrement(operation)
+      ? partitionPoint(numbers, (each) => each <= numberOf(operation))
+      : Infinity;
+    return Math.min(countOf(sent), countOf(unknown) + notHigher) - 1;
+  };
   const excess = answered.find(
     (each) => precedes(start, each) && numberOf(each) > numberOf(start) + othersSentBy(each),
   );
   if (!excess) return [];
-  const sentence = `An increment was applied twice: the counter rose from ${start.output} at ${podOf(start)} to ${excess.output} at ${podOf(excess)}, though the increments that were sent add up to ${othersSentBy(excess)}.`;
+  const sentence = `An increment was applied twice: the counter rose from ${start.output} at ${podOf(start)} to ${excess.output} at ${podOf(excess)}, though the increments that can have come between add up to ${othersSentBy(excess)}.`;
   return [{ kind: "duplicate-write", sentence, operations: [start, excess] }];
 }
 
