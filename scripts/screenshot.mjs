@@ -1,4 +1,4 @@
-// Takes the README's picture: the dashboard while a drill kills kvstore's primary and cuts off the next one.
+// Takes the README's picture: the dashboard after a drill has killed kvstore's primary and cut off the next one.
 //
 // node scripts/screenshot.mjs [FILE]: needs `chromium` on the PATH. It uses a cluster of its own, and deletes it.
 import { execFile } from "node:child_process";
@@ -30,15 +30,11 @@ try {
   const { url } = JSON.parse(await coracle("dashboard --json"));
   const page = await browser.newPage({ viewport: { width: 1280, height: 950 } });
   await page.goto(url.replace("#", "?view=kvstore#"));
-  const drill = coracle("drill kvstore --fault kill,partition --clients 4 --seed 1");
-  // Each fault has four dots on the time axis; the last is the first write after it.
-  const shot = page
-    .locator(".axis .dot")
-    .nth(7)
-    .waitFor({ timeout: 120_000 })
-    .then(() => page.waitForTimeout(1000))
-    .then(() => page.screenshot({ path }));
-  await Promise.all([drill, shot]);
+  await coracle("drill kvstore --fault kill,partition --clients 4 --seed 1");
+  await page.getByText("Every promise held").first().waitFor();
+  // The pods' figures follow with the next refresh.
+  await page.waitForTimeout(3000);
+  await page.screenshot({ path });
   console.log(path);
 } finally {
   await browser.close();
