@@ -113,6 +113,7 @@ export class FaultRun {
         this.#load?.burst(BURST_MS);
         await this.#sleep(BURST_MS);
         await this.#runFault(fault, this.#announce(fault, n, plan.length));
+        await this.#load?.audit();
       } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });
     }
     return false;

@@ -18,6 +18,9 @@ const MEMBER_WRITE_MS = 120;
 const RECENT_WRITES = 8;
 /** How many keys are also read back at each member. */
 const SAMPLE_KEYS = 100;
+/** The limits of an audit between two faults. */
+const AUDIT_KEYS = 50;
+const AUDIT_MS = 1000;
 const READ_BACK_TIMEOUT_MS = 60_000;
 /** Pause after a failure. */
 const RETRY_MS = 25;
@@ -42,6 +45,8 @@ export interface LoadOptions<State, In, Out> {
 export interface Load {
   /** Lets a light load run at full speed for that long, so that a fault meets operations in flight. */
   burst(forMs: number): void;
+  /** Reads a sample of all written keys at the leader. The next failover could hide what this one has lost. */
+  audit(): Promise<void>;
   /** Whether the history is not linearizable, however the operations in flight end. Checks only keys with new ones. */
   hasAnomaly(): boolean;
   /** Stops every client after its current operation. */
@@ -102,6 +107,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
     burst(forMs) {
       burstEndsAt = recorder.now() + forMs;
     },
+    audit: () => auditLeader(options),
     hasAnomaly() {
       const keys = new Set(recorder.history.slice(checkedCount).map(({ key }) => key));
       checkedCount = recorder.history.length;
@@ -241,11 +247,31 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
   return [...unread, ...keys];
 }
 
+const sampleOf = (keys: readonly string[], count: number): string[] =>
+  keys.filter((_, n) => n % Math.ceil(keys.length / count) === 0);
+
+async function auditLeader<State, In, Out>({ plugin, access, recorder }: LoadOptions<State, In, Out>): Promise<void> {
+  const member = access.leader?.();
+  const client = member === undefined ? undefined : plugin.connectTo?.(access, member);
+  if (!client) return;
+  const endsAt = recorder.now() + AUDIT_MS;
+  try {
+    for (const key of sampleOf([...recorder.lastWrites.keys()], AUDIT_KEYS)) {
+      const call = { client: "audit", member, key, input: plugin.readBack, calledAt: recorder.now() };
+      if (call.calledAt > endsAt) return;
+      const outcome = await client.perform(key, call.input);
+      if (outcome.kind === "done")
+        recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
+    }
+  } finally {
+    client.close();
+  }
+}
+
 /** Reads some keys back at each member that answers, to find one whose data differs. */
 export async function readBackAtMembers<State, In, Out>(options: LoadOptions<State, In, Out>): Promise<void> {
   const { plugin, access, recorder, signal } = options;
-  const all = [...recorder.lastWrites.keys()];
-  const keys = all.filter((_, n) => n % Math.ceil(all.length / SAMPLE_KEYS) === 0);
+  const keys = sampleOf([...recorder.lastWrites.keys()], SAMPLE_KEYS);
   const run = async (member: string): Promise<void> => {
     const client = plugin.connectTo?.(access, member);
     for (const key of keys) {
