@@ -42,13 +42,21 @@ export const untriedOf = (run: FaultsRun): string[] => [
   ...untestedClasses(run),
 ];
 
+/** The `target` of these is only the member that led. */
+const HIT_ALL: readonly FaultName[] = ["outage", "reboot", "power-loss", "restart"];
+
+export const targetText = ({ fault, target }: FaultReport): string => (HIT_ALL.includes(fault) ? "all" : target);
+
+export const faultText = (report: FaultReport): string =>
+  `${report.fault} of ${HIT_ALL.includes(report.fault) ? "all members" : report.target}`;
+
 /** Names the faults after which the same member led again, so that their downtime isn't taken for a failover's. */
 export function withoutFailover({ faults }: FaultsRun): string[] {
   const restarts = faults.filter((each) => RESTARTS.includes(each.fault) && !isFailover(each));
   const advice = faults.some((each) => isFailover(each) || each.fault === "pause")
     ? ""
     : " For a failover, use --fault pause, with two replicas or more.";
-  return [...new Set(restarts.map(({ fault, target }) => `${fault} of ${target}`))].map(
+  return [...new Set(restarts.map(faultText))].map(
     (restart) => `After ${restart}, no other member took over: that tested a restart.${advice}`,
   );
 }

@@ -4,7 +4,7 @@
  */
 import { Random } from "@coracle/sim";
 import type { DrillContext, WithSite } from "./context.ts";
-import { isFailover } from "./coverage.ts";
+import { faultText, isFailover } from "./coverage.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
@@ -87,7 +87,7 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     try {
       earlyEnd = await run.injectAll(running).then(
         () => undefined,
-        (error) => earlyEndOf(error, run.data.takeNotes()),
+        (error) => earlyEndOf(error, run),
       );
     } finally {
       await running.stop().finally(endProgress);
@@ -138,7 +138,9 @@ const hasWaitedInVain = (reports: readonly FaultReport[]): boolean =>
 type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
 
 /** Returns why the drill ended early. What was done until then still gets a report. */
-function earlyEndOf(error: unknown, notes: readonly string[]): EarlyEnd {
+function earlyEndOf(error: unknown, run: FaultRun): EarlyEnd {
+  const unfinished = run.reportsWithCurrent().slice(run.reports.length);
+  const notes = [...unfinished.map((fault) => `The last fault was ${faultText(fault)}.`), ...run.data.takeNotes()];
   if (isDrillError(error, "not-settled")) return { gaveUp: [error.message, ...notes].join(" ") };
   if (isDrillError(error, "unreachable")) return { noVerdict: unreachableMessage(error.message) };
   throw error;

@@ -2,6 +2,7 @@
 import { columns } from "@coracle/base/cli";
 import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
 import { answerText, requestText } from "./anomalies/words.ts";
+import { faultText } from "./coverage.ts";
 import type { DrillReport } from "./report.ts";
 
 export const secondsText = (ms: number): string => (Number.isFinite(ms) ? `${(ms / 1000).toFixed(3)} s` : "never");
@@ -10,7 +11,7 @@ export const secondsText = (ms: number): string => (Number.isFinite(ms) ? `${(ms
 export function sinceFaultText({ faults }: Pick<DrillReport, "faults">, atMs: number): string {
   const fault = faults.findLast((each) => each.atMs <= atMs) ?? faults[0];
   const sinceMs = atMs - (fault?.atMs ?? 0);
-  const event = fault ? `${fault.fault} of ${fault.target}` : "the start";
+  const event = fault ? faultText(fault) : "the start";
   return `${(Math.abs(sinceMs) / 1000).toFixed(2)} s ${sinceMs < 0 ? "before" : "after"} ${event}`;
 }
 

@@ -14,7 +14,7 @@ import type { Load } from "./load.ts";
 import type { Members } from "./members.ts";
 import { defaultPlan, failoverTimeoutMs, isNeedless, type Step, shuffled, whySkipped } from "./plan.ts";
 import { preparePlan } from "./plan-facts.ts";
-import { findUnschedulable, missingReadyPods } from "./readiness.ts";
+import { findStuckPod, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
 import { copiesOf } from "./storage/copies.ts";
@@ -91,6 +91,8 @@ export class FaultRun {
     const { faults: names, rounds = 1, report } = this.#options;
     this.#load = load;
     await this.#sleep(QUIET_MS);
+    // Downtime counts from the last write before a fault, and slow clients have made none yet.
+    if (load) await this.#wait(() => this.#pendingWriteSince(0));
     for (const [n, name] of shuffled(names, this.#random).entries())
       await this.#runFault(name, this.#announce(name, n, names.length));
     for (let round = 0; this.#plan && round < rounds; round++) if (await this.#followPlan(this.#plan)) break;
@@ -193,6 +195,8 @@ export class FaultRun {
       report(skippedText("it", error.message));
       return this.#waitUntilSettled();
     }
+    this.#currentReport = () =>
+      this.#reportOf(name, input, { how: "", target: injection.target ?? input.leader.name }, atMs, termBefore);
     const healedAt = this.#recorder.now();
     const reportRecovery = async (): Promise<FaultReport> => {
       await this.#waitUntilSettled();
@@ -361,7 +365,7 @@ export class FaultRun {
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
   #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs, pollMs = POLL_MS): Promise<void> {
-    const findCause = () => findUnschedulable(this.#members.pods());
+    const findCause = () => findStuckPod(this.#members.pods());
     return waitUntilNone(missing, {
       timeoutMs,
       pollMs,

@@ -18,6 +18,8 @@ const MEMBER_WRITE_MS = 120;
 const RECENT_WRITES = 8;
 /** How many keys are also read back at each member. */
 const SAMPLE_KEYS = 100;
+/** A slow member gets through fewer of them. */
+const SAMPLE_TIMEOUT_MS = 15_000;
 /** The limits of an audit between two faults. */
 const AUDIT_KEYS = 50;
 const AUDIT_MS = 1000;
@@ -272,9 +274,11 @@ async function auditLeader<State, In, Out>({ plugin, access, recorder }: LoadOpt
 export async function readBackAtMembers<State, In, Out>(options: LoadOptions<State, In, Out>): Promise<void> {
   const { plugin, access, recorder, signal } = options;
   const keys = sampleOf([...recorder.lastWrites.keys()], SAMPLE_KEYS);
+  const deadline = recorder.now() + SAMPLE_TIMEOUT_MS;
   const run = async (member: string): Promise<void> => {
     const client = plugin.connectTo?.(access, member);
     for (const key of keys) {
+      if (recorder.now() >= deadline) break;
       const call = { client: READER, member, key, input: plugin.readBack, calledAt: recorder.now() };
       const outcome = await client?.perform(key, call.input);
       if (outcome?.kind !== "done" || signal?.aborted) break;

@@ -8,6 +8,7 @@ import type { Random } from "@coracle/sim";
 import { isFailover } from "./coverage.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
+import { RUN_ANYWAY } from "./report.ts";
 
 export interface PlanFacts {
   readonly isEmbedded: boolean;
@@ -76,7 +77,7 @@ export const isNeedless = ({ insteadOf = [] }: Step, done: readonly FaultReport[
 
 /** Why a step is skipped after the faults so far; undefined if it runs. */
 export function whySkipped(step: Step, done: readonly FaultReport[], elapsedMs: number): string | undefined {
-  const advice = `To run it anyway: --fault ${step.fault}`;
+  const advice = `${RUN_ANYWAY} ${step.fault}`;
   if (step.refusal !== undefined) return `${step.refusal}. ${advice}`;
   if (step.needsFailover && !done.some(isFailover)) return "no other member has taken over under simpler faults";
   const longestMs = Math.max(0, ...done.map(({ recoveredMs }) => recoveredMs));

@@ -11,8 +11,21 @@ export function missingReadyPods(pods: readonly Pod[], expectedPods: number): st
   return unready && `${unready.metadata?.name} to be ready`;
 }
 
+/** Names a pod that can't start, and says why. Undefined if there is none. */
+export const findStuckPod = (pods: readonly Pod[]): string | undefined =>
+  findUnschedulable(pods) ?? findCrashLoop(pods);
+
+function findCrashLoop(pods: readonly Pod[]): string | undefined {
+  for (const { metadata, status } of pods) {
+    const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+    const exit = containers.find(({ state }) => state?.waiting?.reason === "CrashLoopBackOff")?.lastState?.terminated;
+    if (exit) return `${metadata?.name} is in CrashLoopBackOff after exit code ${exit.exitCode} (see its logs)`;
+  }
+  return undefined;
+}
+
 /** Names a pod for which the scheduler finds no node, and says why. Undefined if there is none. */
-export function findUnschedulable(pods: readonly Pod[]): string | undefined {
+function findUnschedulable(pods: readonly Pod[]): string | undefined {
   for (const { metadata, status } of pods) {
     const message = status?.conditions?.find(({ reason }) => reason === "Unschedulable")?.message;
     if (!message) continue;

@@ -121,7 +121,11 @@ export const NOTHING_SHOWN = "No fault could take effect here, so nothing was sh
 export const unreachableMessage = (timeoutMessage: string): string =>
   `${timeoutMessage} Kubernetes calls it ready: check the port, and the connection from this machine.`;
 
-export const skippedText = (fault: string, reason: string): string => `${fault} can't take effect here: ${reason}`;
+/** Ends the reason for leaving out a fault that may well take effect. */
+export const RUN_ANYWAY = "To run it anyway: --fault";
+
+export const skippedText = (fault: string, reason: string): string =>
+  `${fault} ${reason.includes(RUN_ANYWAY) ? "was skipped" : "can't take effect here"}: ${reason}`;
 
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {

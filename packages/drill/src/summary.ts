@@ -1,6 +1,6 @@
 /** Formats a drill's report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
-import { coverageOf, isFailover, withoutFailover } from "./coverage.ts";
+import { coverageOf, isFailover, targetText, withoutFailover } from "./coverage.ts";
 import { evidenceText, sinceFaultText } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
@@ -15,7 +15,7 @@ export function summaryOf(report: DrillReport): string {
   return [
     ...anomalies.flatMap((anomaly) => [evidenceText(report, anomaly), ""]),
     faults.length === 0
-      ? "No fault was injected."
+      ? "No fault was completed."
       : columns([
           ["FAULT", "TARGET", "DETECTED", "ELECTED", "FIRST WRITE", "DOWNTIME", "RECOVERED"],
           ...faults.map(row),
@@ -59,7 +59,7 @@ export const faultTimes = (fault: FaultReport): string[] =>
     fault.recoveredMs,
   ].map(formatMs);
 
-const row = (fault: FaultReport): string[] => [fault.fault, fault.target, ...faultTimes(fault)];
+const row = (fault: FaultReport): string[] => [fault.fault, targetText(fault), ...faultTimes(fault)];
 
 function heavyLines({ requests, downtimeMs, peakMemoryBytes = {} }: FaultReport): string[] {
   if (!requests) return [];

@@ -5,6 +5,7 @@
 import type { Anomaly, RecordedOperation } from "./anomalies/anomaly.ts";
 import { isAnswered } from "./anomalies/order.ts";
 import { answerText, podOf, requestText } from "./anomalies/words.ts";
+import { faultText } from "./coverage.ts";
 import { secondsText } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { escapeMarkup } from "./markup.ts";
@@ -26,7 +27,7 @@ export function timeline({ operations, sentence }: Anomaly, allFaults: readonly 
   return `<div class="scroll"><svg class="timeline" viewBox="0 0 ${SIZE.width} ${bottom + SIZE.bottom}" role="img" aria-label="${escapeMarkup(sentence)}">
 <text x="12" y="${bottom + 16}">in order, not to scale</text>
 ${times.map((atMs) => mark(atMs, "--line", bottom + 16, secondsText(atMs))).join("")}
-${faults.map(({ atMs, fault, target }, n) => mark(atMs, "--fault", n % 2 ? 18 : 32, `${fault} of ${target}`)).join("")}
+${faults.map((fault, n) => mark(fault.atMs, "--fault", n % 2 ? 18 : 32, faultText(fault))).join("")}
 ${operations.map((operation, n) => bar(x, operation, n, n === operations.length - 1)).join("\n")}
 </svg></div>`;
 }

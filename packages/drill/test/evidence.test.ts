@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { FaultReport } from "../src/faults/types.ts";
 import { type DrillReport, junitOf, pageOf, summaryOf, verdictOf } from "../src/index.ts";
+import { whySkipped } from "../src/plan.ts";
 import { HistoryRecorder } from "../src/recorder.ts";
 import { concludeReport } from "../src/report.ts";
 import { counter } from "../src/service/models.ts";
@@ -112,4 +113,15 @@ it("an answer that was on its way is not the first write after a fault", () => {
     recorder.record({ client: "c", key: "k", input: "v", calledAt }, true, { kind: "done", output: "OK" });
   }
   expect([100, 9000].map((atMs) => recorder.firstWriteSentAfter(atMs))).toEqual([8020, undefined]);
+});
+
+it("does not name one pod as the target of a fault that hit all", () => {
+  const lostWrites = [{ key: "k", input: 1, acknowledgedAtMs: 520, found: null }];
+  const summary = summaryOf(reportWith({ faults: [{ ...partition, fault: "reboot" }], lostWrites }));
+  expect(summary).toMatch(/reboot +all .*0.02 s after reboot of all members/s);
+});
+
+it("does not call a fault impossible for which there was no time", () => {
+  const skipped = [{ fault: "reboot", reason: whySkipped({ fault: "reboot" }, [], 200_000) as string }] as const;
+  expect(summaryOf(reportWith({ skipped }))).toContain("reboot was skipped: the drill would take more");
 });

@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { FaultRun, type FaultRunOptions } from "../src/fault-run.ts";
+import type { Load } from "../src/load.ts";
 import type { Members } from "../src/members.ts";
 import { HistoryRecorder } from "../src/recorder.ts";
 import type { Term, TermTracker } from "../src/terms.ts";
@@ -16,10 +17,11 @@ interface Behaviour {
   /** Runs once, when the drill asks whether the system has settled after the fault. */
   readonly afterFault?: (system: System) => void;
   readonly timeoutMs?: number;
+  readonly startLoad?: (system: System) => Load;
 }
 
 /** Runs one fault that need not end the leader's term, on a system of one ready pod. */
-async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behaviour) {
+async function reportsOf({ underFault, afterFault, startLoad, timeoutMs = 30_000 }: Behaviour) {
   const recorder = new HistoryRecorder<unknown, unknown>();
   const pod = { metadata: { name: "kv-0" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
   const members = { pods: () => [pod], pod: () => pod, members: () => [{ name: "kv-0" }] };
@@ -55,7 +57,7 @@ async function reportsOf({ underFault, afterFault, timeoutMs = 30_000 }: Behavio
     members as unknown as Members,
     terms as unknown as TermTracker,
   );
-  await run.injectAll();
+  await run.injectAll(startLoad?.(system));
   return run.reports;
 }
 
@@ -82,6 +84,15 @@ describe.concurrent("a fault's report", () => {
     };
     const [report] = await reportsOf({ underFault: (system) => system.letLeaseExpire(), afterFault });
     expect(report?.newLeader).toBe("kv-0");
+  });
+
+  it("begins after the first write of slow clients, whose start is no downtime", async () => {
+    const startLoad = ({ write }: System) => {
+      setTimeout(write, 1300);
+      return {} as Load;
+    };
+    const [report] = await reportsOf({ startLoad, afterFault: ({ write }) => write() });
+    expect(report?.atMs).toBeGreaterThan(1200);
   });
 
   it("is not produced if writes never resume after the fault", async () => {

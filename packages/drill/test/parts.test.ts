@@ -10,7 +10,7 @@ import { operationPicker, readBack, startLoad } from "../src/load.ts";
 import { createNames } from "../src/names.ts";
 import { pageOf } from "../src/page.ts";
 import type { Access, DrillPlugin, Outcome } from "../src/plugin.ts";
-import { missingReadyPods } from "../src/readiness.ts";
+import { findStuckPod, missingReadyPods } from "../src/readiness.ts";
 import { HistoryRecorder } from "../src/recorder.ts";
 import { type DrillReport, violatedGuarantees } from "../src/report.ts";
 import { summaryOf } from "../src/summary.ts";
@@ -316,4 +316,15 @@ it("a client that throws is closed, and its error is kept until the load stops",
   await new Promise((resolve) => setImmediate(resolve));
   await expect(load.stop()).rejects.toThrow("a bug");
   expect(isClosed).toBe(true);
+});
+
+it("names a crash loop as the cause of a wait, but not a crash that is over", () => {
+  const container = { name: "db", image: "", imageID: "", ready: false, restartCount: 3 };
+  const lastState = { terminated: { exitCode: 1 } };
+  const causeIn = (state: object) =>
+    findStuckPod([{ metadata: { name: "db-1" }, status: { containerStatuses: [{ ...container, lastState, state }] } }]);
+  expect(causeIn({ waiting: { reason: "CrashLoopBackOff" } })).toContain(
+    "db-1 is in CrashLoopBackOff after exit code 1",
+  );
+  expect(causeIn({ running: {} })).toBeUndefined();
 });

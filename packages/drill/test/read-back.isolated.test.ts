@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { readBack } from "../src/load.ts";
+import { readBack, readBackAtMembers } from "../src/load.ts";
 
 vi.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
@@ -23,4 +23,18 @@ it("readBack gives up on a system that answers nothing, and reports all keys as 
 
 it("readBack goes on after single keys that can't be read", async () => {
   expect((await readWith((key) => !key.endsWith("7"))).unread).toEqual(["k47", "k37", "k27", "k17", "k7"]);
+});
+
+it.each([
+  [10, 100],
+  [1500, 10],
+])("a member whose reads take %i ms is asked for %i keys", async (readMs, count) => {
+  const history: unknown[] = [];
+  const lastWrites = new Map(Array.from({ length: 100 }, (_, n) => [`k${n}`, {}]));
+  await readBackAtMembers({
+    plugin: { connectTo: () => ({ perform: async () => ({ kind: "done" }), close() {} }) },
+    access: { members: () => [{ name: "db-0" }] },
+    recorder: { history, lastWrites, now: () => history.length * readMs },
+  });
+  expect(history).toHaveLength(count);
 });

@@ -45,6 +45,9 @@ export class ModuleCalls {
       if (!this.#silentSince.has(name)) this.#silentSince.set(name, performance.now());
       try {
         return await call();
+      } catch (error) {
+        // No answer of a service causes this one. A TypeError is also how `fetch` reports a lost connection.
+        throw error instanceof ReferenceError ? failModule(`Its ${name} threw:\n${inspect(error)}`) : error;
       } finally {
         this.#silentSince.delete(name);
       }

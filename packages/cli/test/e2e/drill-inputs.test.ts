@@ -88,6 +88,18 @@ describe("a drill of a running workload", () => {
     expect(await ok("coracle fault list")).not.toContain("drill-pause");
   });
 
+  it("does not blame the service for a misspelled name in the module", async () => {
+    expect(await drill(moduleWith("").replace("body) => fetch", "body) => fecth"))).toMatchObject({
+      code: 3,
+      stderr: expect.stringMatching(/bad.mjs failed.*write threw:\sReferenceError: fecth/),
+    });
+  });
+
+  it("names the fault after which it gave up", async () => {
+    const { stdout } = await drill(moduleWith(""), "pause --timeout 3");
+    expect(stdout).toMatch(/did not recover: .* The last fault was pause of notes-0/);
+  });
+
   it("spares another workload whose pods have the same labels", async () => {
     const labels = "{ app: notes, track: canary }";
     await write({ "canary.yaml": store("canary").replaceAll("{ app: notes }", labels) });
@@ -119,7 +131,7 @@ it("status shows a module's leader, and leaves out a folder whose module exits",
 it.each([
   ["up overlay", "kubectl is not on the PATH"],
   ["up chart", "helm is not on the PATH"],
-  ["status sts/other -n shop", "It has: statefulset/notes"],
+  ["status sts/other -n shop", "statefulset/notes. For another one"],
   ["down sts/notes -n shop", "needs manifests"],
 ])("refuses `coracle %s` with exit code 2", async (words, reason) => {
   const outcome = await sh(

@@ -4,7 +4,7 @@ import { INSTALLATION_LABEL, type KubeObject, resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
 import type { ScenarioContext, WithSite } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
-import { findUnschedulable } from "../readiness.ts";
+import { findStuckPod } from "../readiness.ts";
 import { NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
 import { type Comparison, comparisonFacts, comparisonText } from "../storage/comparison.ts";
 import { type DataChecks, DataWatch } from "../storage/data-watch.ts";
@@ -134,7 +134,7 @@ function contextOf(
     return items.filter((pod) => pod.metadata?.deletionTimestamp === undefined && isOwn(pod));
   };
   // The cause is only a hint, so an API that does not answer must not end the wait.
-  const findCause = () => pods().then(findUnschedulable, () => undefined);
+  const findCause = () => pods().then(findStuckPod, () => undefined);
   return {
     ...context,
     data,
