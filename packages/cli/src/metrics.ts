@@ -7,6 +7,8 @@ export interface MetricsRule {
   readonly metricsPort: number;
   /** The label that names the pod which a value is about. Default: the value is about the pod that reports it. */
   readonly about?: string;
+  /** `status` shows `text` after the name of each pod whose metrics have all the values in `when`. */
+  readonly warnings?: readonly { readonly when: Values; readonly text: string }[];
 }
 
 export type Values = Readonly<Record<string, number>>;
@@ -31,6 +33,20 @@ export async function metricsOf(
   for (const { pod, metric, value } of answers.flat())
     if (pod !== undefined) found.set(pod, { ...found.get(pod), [metric]: value });
   return found;
+}
+
+export async function metricWarningsOf(
+  { metricsPort, warnings = [] }: MetricsRule,
+  pods: readonly Pod[],
+  kube: KubeClient,
+): Promise<string[]> {
+  if (warnings.length === 0) return [];
+  const names = warnings.flatMap(({ when }) => Object.keys(when));
+  return [...(await metricsOf({ metricsPort }, names, pods, kube))].flatMap(([pod, values]) =>
+    warnings
+      .filter(({ when }) => Object.entries(when).every(([name, value]) => values[name] === value))
+      .map(({ text }) => `${pod} ${text}`),
+  );
 }
 
 /** A GET through the API server's proxy. JSON is parsed. */

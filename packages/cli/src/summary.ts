@@ -17,6 +17,7 @@ import { titleOf } from "./installations/labels.ts";
 import { type DataStatus, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
 import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 import { openAddress } from "./listeners.ts";
+import { metricWarningsOf } from "./metrics.ts";
 import { ignoring } from "./objects.ts";
 import { type Release, releaseLine, releasesOf } from "./releases.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
@@ -87,11 +88,12 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
-  const [shards, data, backups, spreadWarnings] = await Promise.all([
+  const [shards, data, backups, spreadWarnings, metricWarnings] = await Promise.all([
     shardsOf(deployment, found),
     dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, found)),
     backupStatusOf(deployment),
     spreadWarningsOf(deployment, found, clusterRef),
+    rule && "metricsPort" in rule ? metricWarningsOf(rule, found, deployment.kube) : [],
   ]);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
@@ -117,7 +119,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     pods,
     addresses,
     tryNext: aligned(
-      usableHints(hints, hasLeader, pods.length > 1).map((line) =>
+      usableHints(hints, hasLeader, canSparePod(pods)).map((line) =>
         fillPlaceholders(line, { deployment, pods, addresses, clusterRef }),
       ),
     ),
@@ -131,12 +133,17 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
       ...listedIn(pods, "warnings"),
+      ...metricWarnings,
       ...spreadWarnings,
       ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
       ...(await unusedClaimWarnings(deployment)),
     ],
   };
 }
+
+/** While any pod is not ready, the loss of another may stop the system. */
+export const canSparePod = (pods: readonly Pick<PodSummary, "ready">[]): boolean =>
+  pods.length > 1 && pods.every(({ ready }) => ready);
 
 /**
  * Drops hints with `{leader}` while nobody leads, because `fillPlaceholders` would fall back to the first pod, and those

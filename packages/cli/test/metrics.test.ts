@@ -1,11 +1,23 @@
 /** Metrics of pods, read through the API server. */
+import { readFileSync } from "node:fs";
+import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { metricsOf } from "../src/metrics.ts";
+import { metricsOf, metricWarningsOf } from "../src/metrics.ts";
 
 const pod = (name, probe) => ({
   metadata: { name, namespace: "shop" },
   spec: { containers: [{ name: "main", ports: [{ name: "http", containerPort: 8090 }], ...probe }] },
   status: { conditions: [{ type: "Ready", status: "True" }] },
+});
+
+it("warns of a primary of kvstore that refuses writes, but not of replicas, which always do", async () => {
+  const { details } = JSON.parse(readFileSync(`${root}/systems/kvstore/package.json`, "utf8")).coracle;
+  const raw = async ({ path }) =>
+    `kvstore_is_primary ${path.includes("replica") ? 0 : 1}\nkvstore_writes_blocked ${path.includes("healthy") ? 0 : 1}`;
+  const pods = ["healthy", "blocked", "replica"].map((name) => pod(name, {}));
+  expect(await metricWarningsOf(details, pods, { raw })).toEqual([
+    "blocked is the primary, and refuses writes. See the runbook KvstoreWritesBlocked.",
+  ]);
 });
 
 it("metrics are fetched over HTTPS if a probe of the same port uses HTTPS", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { summaryText, usableHints, worstBridgeHealth } from "../src/summary.ts";
+import { canSparePod, summaryText, usableHints, worstBridgeHealth } from "../src/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
 const POD = {
@@ -40,6 +40,11 @@ it("while no pod leads, the status summary shows the pods' problems, and no hint
   expect(text).toContain("coracle logs mojave\n  the disk is empty\n\nBridge (may be out of date");
   const hints = ["coracle env", "kubectl delete pod {leader}"];
   expect([false, true, undefined].map((hasLeader) => usableHints(hints, hasLeader).length)).toEqual([1, 2, 2]);
+});
+
+it("can spare a pod only while there are several, and all are ready", () => {
+  const [up, down] = [{ ready: true }, { ready: false }];
+  expect([[up], [up, up], [up, up, down]].map(canSparePod)).toEqual([false, true, false]);
 });
 
 it("does not suggest deleting the only pod", () => {
