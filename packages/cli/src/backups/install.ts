@@ -160,8 +160,10 @@ async function removeFolderVolumes(deployment: SystemDeployment, except?: string
     // They stay until the agent's pod has ended. A new pod could not use them meanwhile.
     await waitFor(
       { log: () => {} },
-      `persistentvolume/${name} to be deleted`,
-      async () => !(await kube.get(volumes, name).catch(ignoring("not-found"))),
+      `the PVC and the PV ${name} to be deleted`,
+      async () =>
+        !(await kube.get(claims, name, { namespace }).catch(ignoring("not-found"))) &&
+        !(await kube.get(volumes, name).catch(ignoring("not-found"))),
     );
   }
 }
