@@ -54,7 +54,8 @@ interface Subject {
   call(path: string): Promise<string>;
 }
 
-const DELAY_MS = 150;
+/** On a busy machine, starting curl takes more than half of this. */
+const DELAY_MS = 350;
 const maps = "/api/v1/namespaces/default/configmaps";
 
 const containerOf = ({ cluster, name }: Subject) =>
