@@ -7,18 +7,22 @@ import { createClient, INSTALLATION_VARIABLE, loadConnection } from "@coracle/ku
 import { BackupError } from "./errors.ts";
 import type { BackupContext, SaveOptions } from "./module.ts";
 import { pipeThrough } from "./pods/in-cluster.ts";
-import type { BackupSource, BackupSystem, RecoveryContext, ShardHistory } from "./source.ts";
+import type { BackupSource, BackupSystem, BaseFacts, RecoveryContext, ShardHistory } from "./source.ts";
 
 export interface FolderBackups extends Pick<BackupSystem, "name" | "hasPrivateKeys"> {
   /** The folder must have no subfolders. */
   save(context: BackupContext, options: SaveOptions): Promise<{ readonly folder: string }>;
   /** The `store` of `BackupSource.describe`. It is asked about once a minute, and after each backup. */
   identify(context: BackupContext): Promise<string>;
-  /** Makes the checks of a restore. */
+  /**
+   * Makes the checks of a restore. A new backup comes with the store's `previous` one: if `identify` can't tell that the
+   * data was lost and has begun anew, this must reject. `epoch` is recorded in the backup's position. Default: 0.
+   */
   check(
     folder: string,
     log: (line: string) => void,
-  ): Promise<{ readonly height: number; readonly digest: string; readonly summary: string }>;
+    previous?: BaseFacts,
+  ): Promise<{ readonly epoch?: number; readonly height: number; readonly digest: string; readonly summary: string }>;
 }
 
 const IDENTIFY_EVERY_MS = 60_000;
@@ -63,16 +67,16 @@ async function connect(backups: FolderBackups, recovery: RecoveryContext): Promi
       if (performance.now() - identifiedAt > IDENTIFY_EVERY_MS) await identify(signal);
       return { store, shards: [0] };
     },
-    takeBase: (_shard, write, signal) =>
+    takeBase: (_shard, write, signal, previous) =>
       inScratch(recovery, async (parent) => {
         const described = store;
         const { folder } = await backups.save(contextWith(signal), { parent, withKeys: true });
         const timeMs = Date.now();
         await identify(signal);
         if (store !== described) throw new BackupError("unavailable", `${backups.name} has another chain by now.`);
-        const { height, digest, summary } = await backups.check(folder, log);
+        const { epoch = 0, height, digest, summary } = await backups.check(folder, log, previous);
         for (const name of (await readdir(folder)).sort()) await write(name, contentOf(join(folder, name)));
-        return { position: { epoch: 0, index: height }, timeMs, digest, summary };
+        return { position: { epoch, index: height }, timeMs, digest, summary };
       }),
     [Symbol.asyncDispose]: async () => kube.close(),
   };

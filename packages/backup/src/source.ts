@@ -52,11 +52,15 @@ export interface BackupSource extends AsyncDisposable {
    * differs after a new installation. `shards` includes those that are down; a system without shards has `[0]`.
    */
   describe(signal: AbortSignal): Promise<{ readonly store: string; readonly shards: readonly number[] }>;
-  /** Calls `write` for each file of a base backup. Rejects unless the copy passes the checks of a restore. */
+  /**
+   * Calls `write` for each file of a base backup. Rejects unless the copy passes the checks of a restore. `previous` is the
+   * shard's newest base backup in this store.
+   */
   takeBase(
     shard: number,
     write: (name: string, content: Chunks) => Promise<void>,
     signal: AbortSignal,
+    previous?: BaseFacts,
   ): Promise<BaseFacts>;
   /**
    * Only for systems with a log. Resolves without waiting for new entries. Rejects with `log-gap` if the entry at `after`

@@ -70,13 +70,15 @@ export async function archivePresent(
   const taken: Base[] = [];
   const reused: Base[] = [];
   for (const shard of shards) {
-    const { timeline, base } = await findTimeline(contextOf(shard), await load());
+    const catalogue = await load();
+    const { timeline, base } = await findTimeline(contextOf(shard), catalogue);
     if (base && isLogEnough && source.readLog) {
       reused.push(base);
       continue;
     }
     scratch.log(`Taking a base backup of ${shards.length > 1 ? `shard ${shard}` : system.name}.`);
-    taken.push(await writeBase(contextOf(shard), timeline));
+    const previous = catalogue.bases.findLast((each) => each.shard === shard)?.facts;
+    taken.push(await writeBase(contextOf(shard), timeline, { previous }));
   }
 
   // The bases are of different moments. Their logs take them to a common one.

@@ -7,7 +7,7 @@ import type { Base, Catalogue, Tip } from "../catalogue/types.ts";
 import { isBackupError } from "../errors.ts";
 import { type Gap, gapKey, nextTimeline, spanId } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
-import type { LogBatch } from "../source.ts";
+import type { BaseFacts, LogBatch } from "../source.ts";
 import { MINUTE_MS } from "../units.ts";
 import { type ShardContext, SOURCE_TIMEOUT_MS } from "./context.ts";
 import { LogWriter } from "./log-writer.ts";
@@ -46,7 +46,7 @@ export class ShardArchiver {
   #bases: readonly Base[];
   #logBytesAtBase = 0;
   #restorableAtMs: number | undefined;
-  #lastBaseAtMs: number | undefined;
+  #lastBase: BaseFacts | undefined;
   /** If so, reading the log from its origin would only meet them again. */
   #hasWrongTimes = false;
   #hasReadLog = false;
@@ -61,7 +61,7 @@ export class ShardArchiver {
     this.#writer = branch && source.readLog && new LogWriter(this.#context, branch);
     this.#bases = catalogue.bases.filter(({ timeline }) => timeline === this.#timeline);
     this.#restorableAtMs = isNew ? undefined : newestMoment(catalogue, shard);
-    this.#lastBaseAtMs = isNew ? undefined : lastBase?.facts.timeMs;
+    this.#lastBase = isNew ? undefined : lastBase?.facts;
     if (source.readLog) this.#loops.push(repeat(this.#context, { everyMs: intervalMs }, () => this.archiveLog()));
     const takeBase = () => tracked(this.#context, "base", () => this.#takeBaseIfDue());
     this.#loops.push(repeat(this.#context, { everyMs: intervalMs, maxRetryMs: 5 * MINUTE_MS }, takeBase));
@@ -102,7 +102,7 @@ export class ShardArchiver {
       timeline: this.#timeline,
       index: (this.#writer?.branch.tip ?? this.#bases.at(-1)?.facts)?.position.index ?? null,
       restorableAtMs: this.#restorableAtMs ?? null,
-      lastBaseAtMs: this.#lastBaseAtMs ?? null,
+      lastBaseAtMs: this.#lastBase?.timeMs ?? null,
       isTakingBase: this.#isTakingBase,
     };
   }
@@ -185,7 +185,7 @@ export class ShardArchiver {
     const { source, shard } = this.#context;
     const origin = await within(this.#context, SOURCE_TIMEOUT_MS, async (signal) => source.origin?.(shard, signal));
     if (origin && !this.#hasWrongTimes) {
-      const base = await writeBase(this.#context, this.#timeline, origin);
+      const base = await writeBase(this.#context, this.#timeline, { origin });
       this.#bases = [base];
       return this.#startAt(base.facts);
     }
@@ -236,12 +236,12 @@ export class ShardArchiver {
     const { shard, source, logger } = this.#context;
     const [writer, logBytes] = [this.#writer, this.#writer?.storedBytes ?? 0];
     this.#isTakingBase = true;
-    const base = await writeBase(this.#context, this.#timeline).finally(() => {
+    const base = await writeBase(this.#context, this.#timeline, { previous: this.#lastBase }).finally(() => {
       this.#isTakingBase = false;
     });
     logger.info("stored a base backup", { shard, summary: base.facts.summary, sizeBytes: sizeOf(base) });
     await this.#serially(async () => {
-      this.#lastBaseAtMs = base.facts.timeMs;
+      this.#lastBase = base.facts;
       if (base.timeline !== this.#timeline) return;
       this.#bases = [...this.#bases, base];
       if (writer === this.#writer) this.#logBytesAtBase = logBytes;
@@ -252,7 +252,7 @@ export class ShardArchiver {
 
   #noteProgress(): void {
     this.#restorableAtMs = this.range?.toMs ?? this.#restorableAtMs;
-    this.#lastBaseAtMs = this.#bases.at(-1)?.facts.timeMs ?? this.#lastBaseAtMs;
+    this.#lastBase = this.#bases.at(-1)?.facts ?? this.#lastBase;
     this.#context.onProgress();
   }
 }

@@ -17,18 +17,24 @@ const STALL_MS = HOUR_MS;
 const RETRIES = 5;
 const RETRY_MS = 1000;
 
+interface BaseOptions {
+  readonly origin?: BaseFacts;
+  /** See `BackupSource.takeBase`. */
+  readonly previous?: BaseFacts | undefined;
+}
+
 /** Takes a base backup, or records an origin. It counts only once its manifest is stored, which comes last. */
-export async function writeBase(context: ShardContext, timeline: string, origin?: BaseFacts): Promise<Base> {
+export async function writeBase(context: ShardContext, timeline: string, options: BaseOptions): Promise<Base> {
   const { destination, root, shard, runtime, signal } = context;
   const name = { shard, timeline, startedAtMs: runtime.wallMs(), id: runtime.newId() };
   const key = manifestKey(root, name);
-  const bytes = encodeRecord(key, await writeFiles(context, baseFolder(root, name), origin));
+  const bytes = encodeRecord(key, await writeFiles(context, baseFolder(root, name), options));
   const manifest = decodeManifest(key, bytes);
   await retried(context, () => destination.put(key, bytes, signal));
   return { ...manifest, ...name };
 }
 
-async function writeFiles(context: ShardContext, folder: string, origin: BaseFacts | undefined): Promise<Manifest> {
+async function writeFiles(context: ShardContext, folder: string, { origin, previous }: BaseOptions): Promise<Manifest> {
   const { source, destination, shard, recipients } = context;
   const keys = new Set<string>();
   const files: BaseFile[] = [];
@@ -39,7 +45,7 @@ async function writeFiles(context: ShardContext, folder: string, origin: BaseFac
       keys.add(folder + name);
       files.push({ name, ...(await upload({ ...context, signal }, folder + name, content, extend)) });
     };
-    return source.takeBase(shard, write, signal);
+    return source.takeBase(shard, write, signal, previous);
   };
   try {
     const facts = origin ?? (await within(context, STALL_MS, take));

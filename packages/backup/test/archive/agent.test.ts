@@ -260,3 +260,23 @@ describe("retention", () => {
     expect(world.objects.has(file)).toBe(false);
   });
 });
+
+test("a source that refuses to follow its previous backup keeps that one, past restarts and retention", async () => {
+  const world = new World();
+  const plain = world.store.source({ hasLog: false });
+  const takeBase: typeof plain.takeBase = async (shard, write, signal, previous) => {
+    if (previous?.digest === "a") throw new BackupError("refused", "Another chain.");
+    return plain.takeBase(shard, write, signal);
+  };
+  const source = { ...plain, takeBase };
+  await world.write("a");
+  for (const values of ["bcdefg", "hijklm"]) {
+    const agent = world.start({ source, schedule: every(2000), retentionMs: 4000 });
+    await world.write(values);
+    expect(agent.status()).toMatchObject({ state: "failing", lastError: { message: "Another chain." } });
+    agent.kill();
+  }
+  const system = { ...world.store.system, connect: async () => source };
+  await expect(backupNow(system, { destination: world.destination })).rejects.toThrow("Another chain.");
+  expect(await world.restore()).toBe("a");
+});

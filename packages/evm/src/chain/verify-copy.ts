@@ -20,6 +20,7 @@ import { rlpItems } from "./import.ts";
 
 /** Takes what has passed the checks. */
 export interface CopyTarget {
+  readonly id?: ((id: BlockId) => void) | undefined;
   block?(block: ExecutedBlock): Promise<void>;
   header?(id: BlockId, encoded: Bytes): void;
   state(root: Hash, block: BlockId): StateRestorer;
@@ -27,10 +28,14 @@ export interface CopyTarget {
 
 /**
  * Makes the checks of a restore, without a disk and in little memory. Reads up to the copy's end, and resolves with its
- * newest block. Rejects as `Chain.restore` does.
+ * newest block. Rejects as `Chain.restore` does. Calls `onBlock` for each block or header, newest first.
  */
-export async function verifyCopy(chunks: AsyncIterable<Bytes>, genesis?: Genesis): Promise<BlockId> {
-  const reader = new CopyReader({ state: snapshotVerifier }, genesis && genesisIdOf(genesis));
+export async function verifyCopy(
+  chunks: AsyncIterable<Bytes>,
+  genesis?: Genesis,
+  onBlock?: (id: BlockId) => void,
+): Promise<BlockId> {
+  const reader = new CopyReader({ state: snapshotVerifier, id: onBlock }, genesis && genesisIdOf(genesis));
   for await (const item of rlpItems(chunks)) if (!(await reader.take(item))) break;
   return reader.finish().newest;
 }
@@ -101,7 +106,9 @@ export class CopyReader {
       );
     if (this.#genesis) requireGenesis(this.#genesis, header, hash);
     this.#expectedHash = header.parentHash;
-    return { number: header.number, hash };
+    const id = { number: header.number, hash };
+    this.#target.id?.(id);
+    return id;
   }
 
   #openStateRestorer(): StateRestorer {

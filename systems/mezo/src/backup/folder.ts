@@ -44,10 +44,14 @@ export function genesisAmong(maps: readonly ConfigMap[]): Genesis {
 }
 
 /** Checks all blocks and the state, and that they descend from the genesis in `maps`. */
-export async function checkChain(folder: string, maps: readonly ConfigMap[]): Promise<NewestBlock> {
+export async function checkChain(
+  folder: string,
+  maps: readonly ConfigMap[],
+  onBlock?: Parameters<typeof verifyCopy>[2],
+): Promise<NewestBlock> {
   const path = join(folder, FILES.chain);
   const genesis = evmGenesis(genesisAmong(maps));
-  const { number, hash } = await verifyCopy(createReadStream(path), genesis).catch((cause: unknown) => {
+  const { number, hash } = await verifyCopy(createReadStream(path), genesis, onBlock).catch((cause: unknown) => {
     throw new MezoError("invalid", `${path} can't be restored: ${messageOf(cause)}`, { cause });
   });
   return { height: Number(number), hash: toHex(hash) };
