@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError, isDrillError } from "../errors.ts";
+import { isCounter } from "../plugin.ts";
 import { copiesOf } from "../storage/copies.ts";
 import { injectFault } from "./fault-objects.ts";
 import { partitionFaults } from "./partition.ts";
@@ -13,6 +14,13 @@ import type { Fault, FaultInput } from "./types.ts";
 /** A lease of one second lasts for a hundred. A clock that stood still would hang programs that wait for its next tick. */
 const SLOW_CLOCK_RATE = 0.01;
 
+/**
+ * Stalls that end before a client gives up or an election begins. They cause retries within the service, but leave no
+ * increment without an answer, which could hide one that was applied twice.
+ */
+const SHORT_STALLS_MS = [100, 200, 400, 600];
+const BETWEEN_STALLS_MS = 500;
+
 const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string, pods: readonly Pod[], settings = {}) =>
   injectFault(
     context,
@@ -21,6 +29,15 @@ const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string, pods: 
     holdMs + timeoutMs,
   );
 
+async function stallBriefly(input: FaultInput, pods: readonly Pod[]): Promise<void> {
+  const wait = input.pause ?? delay;
+  for (const stallMs of SHORT_STALLS_MS) {
+    const heal = await inject(input, "pause", pods);
+    await wait(stallMs).finally(heal);
+    await wait(BETWEEN_STALLS_MS);
+  }
+}
+
 const pauseFollowers: Fault = {
   endsTerm: false,
   minReplicas: 2,
@@ -28,6 +45,7 @@ const pauseFollowers: Fault = {
   async inject(input) {
     const followers = copiesOf(input.pod, input.pods());
     const target = followers.map(nameOf).join(",");
+    if (isCounter(input.plugin)) await stallBriefly(input, followers);
     const heal = await inject(input, "pause", followers);
     return { how: `SIGSTOP in ${target}, for ${input.holdMs / 1000} s`, target, lasts: true, heal };
   },
