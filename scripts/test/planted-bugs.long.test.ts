@@ -14,18 +14,14 @@ beforeAll(() => {
   return () => rmSync(compiled, { recursive: true });
 }, 60_000);
 
-it.runIf(process.platform === "linux").concurrent.for([
+it.runIf(process.platform === "linux").for([
   ["stale-read", "stale-read"],
   ["no-fsync", "lost-write"],
   ["no-replication", "lost-write"],
   ["correct", "pass"],
-] as const)(
-  "the default drill of the service %s ends with %s",
-  { timeout: 400_000 },
-  async ([name, verdict], { expect }) => {
-    expect(await runTrial(compiled, name, 1)).toMatchObject({ verdict });
-  },
-);
+] as const)("the default drill of the service %s ends with %s", { timeout: 400_000 }, async ([name, verdict]) => {
+  expect(await runTrial(compiled, name, 1)).toMatchObject({ verdict });
+});
 
 it("the guide's table shows the recorded trials", () => {
   expect(readFileSync(GUIDE, "utf8")).toContain(`${tableOf(readTrials(RECORD))}\n`);
