@@ -125,9 +125,7 @@ async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: Re
 async function isHealthy(deployment: SystemDeployment): Promise<boolean> {
   const pods = await podsOf(deployment);
   const sets = await Promise.all(
-    ofKind(deployment, "StatefulSet")
-      .filter(({ object }) => (object as StatefulSet).spec?.replicas !== 0)
-      .map((item) => getCurrent<StatefulSet>(deployment, item).catch(ifFound)),
+    ofKind(deployment, "StatefulSet").map((item) => getCurrent<StatefulSet>(deployment, item).catch(ifFound)),
   );
   return pods.length > 0 && pods.every(isPodReady) && sets.every((set) => set?.spec?.replicas !== 0);
 }

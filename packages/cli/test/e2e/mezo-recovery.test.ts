@@ -75,11 +75,15 @@ it.runIf(program("kubectl") && hasS3Server)(
           // As if the new installation had met another Ethereum.
           const input = JSON.stringify({ chainId: 5, bridge: PAYEE, token: PAYEE });
           await coracle.ok("kubectl exec -i mezo-node-3-0 -- tee /mnt/.mezod/data/ethereum.json", { input });
+          // As after an interrupted restore, no validator can give a backup of the present chain.
+          await coracle.ok("kubectl scale statefulset -l app=mezo,type=node --replicas 0");
+          await expect.poll(() => coracle.ok("kubectl get pods -l app=mezo,type=node -o name"), SOON).toBe("");
         }
         if (!command.endsWith("# fails")) return;
         await expect.poll(async () => (await coracle.sh(command)).code, SOON).not.toBe(3);
       },
       async after(command, output) {
+        if (command.endsWith("--yes")) expect(output).toContain("evm.kept-");
         if (!command.endsWith("# fails")) return;
         expect(output).toContain("short of 0.5 BTC");
         await expect(withdraw()).rejects.toThrow("withdrawals are paused");
