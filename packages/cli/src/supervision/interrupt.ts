@@ -8,7 +8,9 @@ export function catchInterrupts(): { readonly signal: AbortSignal } & Disposable
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   // Only a write shows that a pipe is closed, and with `2>&1` the progress is written first.
-  const streams = fstatSync(1).ino === fstatSync(2).ino ? [process.stdout, process.stderr] : [process.stdout];
+  // After a stat of a pipe without `bigint`, Node.js imports without resolving symlinks, and so loads modules twice.
+  const inodeOf = (fd: number) => fstatSync(fd, { bigint: true }).ino;
+  const streams = inodeOf(1) === inodeOf(2) ? [process.stdout, process.stderr] : [process.stdout];
   // Not `once`: the library that restores the terminal's cursor ends the process if it finds no other listener.
   for (const signal of STOP_SIGNALS) process.on(signal, abort);
   for (const stream of streams) stream.on("error", abort);
