@@ -66,6 +66,26 @@ export interface AuditReport {
   readonly differences: readonly Difference[];
   /** What could not be read, such as pruned blocks, as text to follow "Not checked:". `isClean` covers the rest. */
   readonly unchecked?: readonly string[];
+  /** Differences whose loss the operator has paid for. They no longer fail the audit. */
+  readonly covered?: readonly Difference[];
+  /** How to cover the losses. Undefined if no payment is needed. */
+  readonly cover?: Cover;
+  /** Coins at the bridge's addresses that are neither in `held` nor in `owed`, until they are forwarded or refunded. */
+  readonly unswept?: readonly UnsweptCoin[];
+}
+
+export interface UnsweptCoin {
+  readonly id: string;
+  /** Empty if it names no account. */
+  readonly to: string;
+  readonly amount: string;
+}
+
+export interface Cover {
+  /** Deposits for accounts from which nobody can spend, each with the command line that makes it. */
+  readonly payments: readonly { readonly amount: string; readonly account: string; readonly command: string }[];
+  /** The losses that look like theft, as sentences without a full stop. */
+  readonly doubts: readonly string[];
 }
 
 /** The second half of a transfer. A return has no recipient to compare. */
@@ -98,6 +118,14 @@ export function audit(snapshot: ChainsSnapshot): AuditReport {
     shortfall: String(deficit > 0n ? deficit : 0n),
     differences,
   };
+}
+
+/** Moves the differences that were paid for to `covered`. While there is a shortfall, none counts as paid for. */
+export function markCovered(report: AuditReport, isCovered: (difference: Difference) => boolean): AuditReport {
+  const covered = new Set(report.shortfall === "0" ? report.differences.filter(isCovered) : []);
+  if (covered.size === 0) return report;
+  const differences = report.differences.filter((difference) => !covered.has(difference));
+  return { ...report, isClean: differences.length === 0, differences, covered: [...covered] };
 }
 
 function compare(direction: Direction, starts: readonly Entry[], ends: readonly TransferEnd[]) {

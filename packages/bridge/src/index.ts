@@ -13,7 +13,17 @@
  *
  * `@coracle/bridge/simulation` checks both invariants under faults.
  */
-export { type AuditReport, audit, type ChainsSnapshot, type Difference, type Entry, type Payout } from "./audit.ts";
+export {
+  type AuditReport,
+  audit,
+  type ChainsSnapshot,
+  type Cover,
+  type Difference,
+  type Entry,
+  markCovered,
+  type Payout,
+  type UnsweptCoin,
+} from "./audit.ts";
 export { type BridgeHealth, bridgeGauges } from "./health.ts";
-export { auditText, btc, healthLines, transferText } from "./text.ts";
+export { auditText, btc, coverText, healthLines, transferText } from "./text.ts";
 export { type Direction, hasEnded, type Transfer, type TransferState } from "./transfer.ts";

@@ -1,5 +1,5 @@
 /** Formats a bridge's transfers, audit reports and health as text for the terminal. */
-import type { AuditReport } from "./audit.ts";
+import type { AuditReport, Difference } from "./audit.ts";
 import type { BridgeHealth } from "./health.ts";
 import type { Transfer } from "./transfer.ts";
 
@@ -47,6 +47,7 @@ export function auditText(report: AuditReport): string {
       ["withdrawals", String(withdrawals)],
       ["under way", `${waiting}, with ${btc(owed)}`],
       ["held", btc(held)],
+      ["unswept", unsweptText(report)],
       ["circulating", btc(circulating)],
       [
         "unbacked",
@@ -54,12 +55,40 @@ export function auditText(report: AuditReport): string {
       ],
       ["shortfall", shortfall === "0" ? undefined : btc(shortfall)],
     ]),
-    ...differences
-      .slice(0, MAX_DIFFERENCES_SHOWN)
-      .map(({ direction, id, problem }) => printable(`${direction} ${id} ${problem}`)),
+    ...differences.slice(0, MAX_DIFFERENCES_SHOWN).map(differenceText),
     ...(hidden > 0 ? [`and ${hidden} more, which --json lists`] : []),
+    ...(report.covered ?? []).slice(-MAX_DIFFERENCES_SHOWN).map((each) => `Covered: ${differenceText(each)}`),
     ...(report.unchecked ?? []).map((what) => printable(`Not checked: ${what}.`)),
   ].join("\n");
+}
+
+const differenceText = ({ direction, id, problem }: Difference): string => printable(`${direction} ${id} ${problem}`);
+
+function unsweptText({ unswept = [] }: AuditReport): string | undefined {
+  const sum = unswept.reduce((total, { amount }) => total + BigInt(amount), 0n);
+  return unswept[0] && `${unswept.length}, with ${btc(sum)}, such as ${unswept[0].id}`;
+}
+
+/** The audit, and how to cover its losses. If some look like theft, the payments are shown only if `isForced`. */
+export const coverText = (report: AuditReport, isForced: boolean): string =>
+  [auditText(report), "", ...coverLines(report, isForced).map(printable)].join("\n");
+
+function coverLines({ cover, isClean, shortfall }: AuditReport, isForced: boolean): readonly string[] {
+  if (!cover && isClean) return ["There is nothing to cover."];
+  if (!cover && shortfall === "0") return ["No further cover would mend this."];
+  if (!cover) return ["The audit names no payment: a cover is still confirming, or the pods run an earlier version."];
+  if (cover.doubts.length > 0 && !isForced)
+    return [
+      ...cover.doubts.slice(0, MAX_DIFFERENCES_SHOWN).map((doubt) => `${doubt}.`),
+      "Pay nothing yet: if keys were stolen, the thief could take your coins too. Once you know the cause, add --force.",
+    ];
+  return [
+    ...cover.payments.flatMap(({ amount, account, command }) => [
+      `Pay ${btc(amount)} for the account ${account}, from your own wallet:`,
+      `  ${command}`,
+    ]),
+    "You can't get these coins back. Pay once: the audit sees a payment only when it is in a block.",
+  ];
 }
 
 /** Lines about the transfers that have not ended, and one for each thing that is wrong. */

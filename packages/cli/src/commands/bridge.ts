@@ -1,6 +1,6 @@
-/** `coracle audit` and `transfer` inspect a token bridge, by running the system's own command in one of its pods. */
+/** `coracle audit`, `cover` and `transfer` inspect a token bridge, by running the system's own command in a pod. */
 import { PassThrough } from "node:stream";
-import { type AuditReport, auditText, type Transfer, transferText } from "@coracle/bridge";
+import { type AuditReport, auditText, coverText, type Transfer, transferText } from "@coracle/bridge";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError, usageError, WRONG_USAGE } from "../errors.ts";
 import { leaderPod } from "../leader-pod.ts";
@@ -11,13 +11,22 @@ import type { CommandContext } from "./types.ts";
 /** The exit code of an audit that could not be made. 1 means that it has found a difference. */
 const AUDIT_FAILED = 3;
 
-export async function audit(call: CommandContext, [name = ""]: readonly string[]) {
-  const report = await runInBridgePod<AuditReport>(call, name, (rule) => rule.audit).catch((error: Error) => {
+const runAudit = (call: CommandContext, name: string): Promise<AuditReport> =>
+  runInBridgePod<AuditReport>(call, name, (rule) => rule.audit).catch((error: Error) => {
     const isUsage = error instanceof CliError && error.exitCode === WRONG_USAGE;
     throw isUsage ? error : Object.assign(error, { exitCode: AUDIT_FAILED });
   });
+
+export async function audit(call: CommandContext, [name = ""]: readonly string[]) {
+  const report = await runAudit(call, name);
   call.output.result(report, () => auditText(report));
   if (!report.isClean) process.exitCode = 1;
+}
+
+export async function cover(call: CommandContext, [name = ""]: readonly string[]) {
+  const report = await runAudit(call, name);
+  call.output.result(report, () => coverText(report, call.options.force === true));
+  if (!report.isClean || report.cover) process.exitCode = 1;
 }
 
 export async function transfer(call: CommandContext, [name = "", id = ""]: readonly string[]) {

@@ -235,6 +235,14 @@ export const commands: readonly CommandDefinition[] = [
     json: true,
     run: async (...call) => (await import("./bridge.ts")).audit(...call),
   },
+  {
+    usage: "cover <system>",
+    summary: "audit a bridge, and print the payment that covers its shortfall (exit code 1 until it is covered)",
+    options: [context, namespace, release, { flags: "--force", description: "also for a loss that looks like theft" }],
+    examples: ["coracle cover mojave", "coracle cover mezo --context staging --force"],
+    json: true,
+    run: async (...call) => (await import("./bridge.ts")).cover(...call),
+  },
   ...backupCommands,
   {
     usage: "cluster start",
