@@ -3,8 +3,10 @@
  * `systems/blockchain`. It needs neither a wallet nor an index.
  */
 import type { Bytes } from "@coracle/evm";
+import { targetRate } from "../fees/rate.ts";
 import { type BitcoinBlock, type Outpoint, readBlock } from "./block.ts";
 import { BitcoinError } from "./errors.ts";
+import { type Mempool, mempoolOf } from "./mempool.ts";
 import { type BitcoinAddress, rpcOf } from "./rpc.ts";
 
 export interface BlockRef {
@@ -18,7 +20,7 @@ export interface BitcoinTip extends BlockRef {
 }
 
 /** All methods reject with BitcoinError. */
-export interface Bitcoin {
+export interface Bitcoin extends Mempool {
   /**
    * Rejects with `syncing` while the node lacks part of the chain. Its answers would look like a reorganisation, or
    * like a time without deposits.
@@ -32,7 +34,7 @@ export interface Bitcoin {
   isSpent(outpoint: Outpoint): Promise<boolean>;
   /** Resolves with undefined once the node has the transaction, or with its reason for refusing. Safe to repeat. */
   send(transaction: Bytes): Promise<string | undefined>;
-  /** The node's estimate in sat/vB for confirmation within this many blocks, but at least its relay minimum. */
+  /** The fee engine's first bid in sat/vB, for confirmation within this many blocks. */
   feeRate(withinBlocks: number): Promise<number>;
   /** Returns a client for the same node whose calls end when the signal aborts. */
   until(signal: AbortSignal): Bitcoin;
@@ -43,7 +45,6 @@ const OUT_OF_RANGE = -8;
 const ALREADY_IN_CHAIN = -27;
 /** Bitcoin Core's RPC_VERIFY_ERROR and RPC_VERIFY_REJECTED. */
 const REJECTION_CODES = [-25, -26];
-const SATOSHIS_PER_BTC = 1e8;
 /** A node may know the headers of a few blocks that it is still fetching. */
 const MAX_BLOCKS_BEHIND = 6;
 /** The main network has a block every ten minutes, and a block's time is right within two hours. */
@@ -68,7 +69,9 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
   const call = rpcOf(address);
   const request = async <T>(method: string, ...params: unknown[]): Promise<T> =>
     (await call(method, params, signal)) as T;
+  const mempool = mempoolOf(request);
   return {
+    ...mempool,
     async tip() {
       const info = await request<ChainInfo>("getblockchaininfo");
       if (isSyncing(info)) throw syncingError(address.url, info);
@@ -92,15 +95,23 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
       }
       return undefined;
     },
-    async feeRate(withinBlocks) {
-      const { feerate = 0 } = await request<{ feerate?: number }>("estimatesmartfee", withinBlocks);
-      const pool = await request<{ mempoolminfee: number; minrelaytxfee: number }>("getmempoolinfo");
-      // The node's rates are in BTC per 1000 virtual bytes.
-      return (Math.max(feerate, pool.mempoolminfee, pool.minrelaytxfee) * SATOSHIS_PER_BTC) / 1000;
-    },
+    feeRate: async (withinBlocks) => targetRate(await mempool.feeMarket(withinBlocks)),
     until: (until) => connectBitcoin(address, until),
   };
 }
+
+/** The calls of a client, for a wrapper that replaces some of them. */
+export const forwardTo = (bitcoin: Bitcoin): Omit<Bitcoin, "until"> => ({
+  tip: () => bitcoin.tip(),
+  hashAt: (height) => bitcoin.hashAt(height),
+  block: (blockRef) => bitcoin.block(blockRef),
+  isSpent: (outpoint) => bitcoin.isSpent(outpoint),
+  send: (transaction) => bitcoin.send(transaction),
+  test: (transactions) => bitcoin.test(transactions),
+  feeRate: (withinBlocks) => bitcoin.feeRate(withinBlocks),
+  feeMarket: (withinBlocks) => bitcoin.feeMarket(withinBlocks),
+  mempoolSpender: (outpoint) => bitcoin.mempoolSpender(outpoint),
+});
 
 /** The time of the node's newest block, in milliseconds since 1970. Unlike `tip`, it relies on no clock of ours. */
 export async function newestBlockTime(address: BitcoinAddress, signal: AbortSignal): Promise<number | undefined> {

@@ -36,3 +36,28 @@ export class BitcoinError extends MojaveError {
 /** Whether the node has deleted the block that was asked for. */
 export const isPruned = (error: unknown): boolean =>
   error instanceof BitcoinError && error.message.includes("pruned data");
+
+/** Bitcoin Core's reasons for refusing a transaction, by what the sender can do about them. */
+const REFUSALS = [
+  // It pays less than the mempool's minimum.
+  ["low-fee", /fee not met|mempool full/],
+  // Another unconfirmed transaction spends one of its coins, and this one does not replace it.
+  ["conflict", /insufficient fee|txn-mempool-conflict|replacement/],
+  // One of its coins does not exist, or is spent in a block.
+  ["missing-inputs", /missingorspent|missing.inputs/i],
+  // It has too many unconfirmed relatives.
+  ["chain-limit", /too-long-mempool-chain|too-large-cluster/],
+  ["too-large", /tx-size(?!-small)/],
+  ["high-fee", /max-fee-exceeded|max feerate exceeded|Fee exceeds maximum/],
+  ["known", /txn-already|txn-same-nonwitness-data/],
+] as const;
+
+/** `policy` stands for all other reasons: this node takes no such transaction, whatever it pays. */
+export type RefusalKind = (typeof REFUSALS)[number][0] | "policy";
+
+export const refusalKind = (reason: string): RefusalKind =>
+  REFUSALS.find(([, pattern]) => pattern.test(reason))?.[0] ?? "policy";
+
+/** For a reveal that the node refuses by its policy. */
+export const noDataRelayText = (reason: string): string =>
+  `The Bitcoin node does not relay transactions with data (${reason}). Use Bitcoin Core 27 or later: Bitcoin Knots refuses them.`;

@@ -1,5 +1,5 @@
 /** Reports the progress of work that can take hours. */
-import type { Bitcoin } from "../bitcoin/client.ts";
+import { type Bitcoin, forwardTo } from "../bitcoin/client.ts";
 
 type Log = (line: string) => void;
 
@@ -20,6 +20,7 @@ export function withProgress(bitcoin: Bitcoin, log: Log): Bitcoin {
   const report = throttled(log);
   let tipHeight = 0;
   return {
+    ...forwardTo(bitcoin),
     async tip() {
       const tip = await bitcoin.tip();
       tipHeight = tip.height;
@@ -29,10 +30,6 @@ export function withProgress(bitcoin: Bitcoin, log: Log): Bitcoin {
       report(`reading Bitcoin's block ${blockRef.height} of ${Math.max(tipHeight, blockRef.height)}`);
       return bitcoin.block(blockRef);
     },
-    hashAt: (height) => bitcoin.hashAt(height),
-    isSpent: (outpoint) => bitcoin.isSpent(outpoint),
-    send: (transaction) => bitcoin.send(transaction),
-    feeRate: (withinBlocks) => bitcoin.feeRate(withinBlocks),
     until: (signal) => withProgress(bitcoin.until(signal), log),
   };
 }

@@ -3,7 +3,7 @@
  * look like a reorganisation, and its worthless payments like deposits.
  */
 
-import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
+import { type Bitcoin, type BlockRef, forwardTo } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import type { Term } from "../leader/task.ts";
@@ -21,6 +21,7 @@ export function onSameChain(anyChainBitcoin: Bitcoin, term: Pick<Term, "signal" 
   const bitcoin = anyChainBitcoin.until(term.signal);
   let checkedTip: string | undefined;
   return {
+    ...forwardTo(bitcoin),
     async tip() {
       const tip = await bitcoin.tip();
       const name = `${tip.chain} ${tip.hash}`;
@@ -28,11 +29,6 @@ export function onSameChain(anyChainBitcoin: Bitcoin, term: Pick<Term, "signal" 
       checkedTip = name;
       return tip;
     },
-    hashAt: (height) => bitcoin.hashAt(height),
-    block: (blockRef) => bitcoin.block(blockRef),
-    isSpent: (outpoint) => bitcoin.isSpent(outpoint),
-    send: (transaction) => bitcoin.send(transaction),
-    feeRate: (withinBlocks) => bitcoin.feeRate(withinBlocks),
     until: (signal) => onSameChain(bitcoin, { ...term, signal }),
   };
 }

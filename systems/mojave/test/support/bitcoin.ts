@@ -99,6 +99,14 @@ export class FakeBitcoin implements Bitcoin {
     return this.fee;
   }
 
+  async feeMarket() {
+    return { estimate: await this.feeRate(), minRate: this.minFee, incrementalRate: 1, blockRates: [] };
+  }
+
+  /** Like a provider that refuses these two methods. */
+  mempoolSpender: Bitcoin["mempoolSpender"] = async () => undefined;
+  test: Bitcoin["test"] = async () => [];
+
   async send(raw: Bytes): Promise<string | undefined> {
     this.#requireHere();
     const transaction = readTransaction(raw);

@@ -74,6 +74,7 @@ export class Network {
   /** Every transaction that anybody has seen, and might send again. */
   readonly seen = new Map<string, Sent>();
   readonly #blocks = new Map<string, Block>();
+  readonly #sentAt = new Map<Sent, number>();
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -103,6 +104,7 @@ export class Network {
     const replaced = this.pool.filter((other) => !pool.includes(other)).reduce((sum, { fee }) => sum + fee, 0n);
     if (sent.fee < replaced + BigInt(sent.size)) return "insufficient fee";
     this.pool = pool;
+    this.#sentAt.set(sent, this.chain.length);
     return undefined;
   }
 
@@ -159,7 +161,17 @@ export class Network {
         !known().at(-1)?.coins.has(outpointOf(outpoint)) ||
         (!chain() && this.pool.some(({ spends }) => spends.includes(outpointOf(outpoint)))),
       send: async (raw) => this.send(raw),
+      test: async () => [],
       feeRate: async () => this.estimate,
+      feeMarket: async () => ({ estimate: this.estimate, minRate: 1, incrementalRate: 1, blockRates: [] }),
+      mempoolSpender: async (outpoint) => {
+        const sent = this.pool.find(({ spends }) => spends.includes(outpointOf(outpoint)));
+        if (!sent) return undefined;
+        const others = this.#possible(this.pool.filter((other) => other !== sent));
+        const descendantFees = this.pool.reduce((sum, each) => (others.includes(each) ? sum : sum + each.fee), 0n);
+        const missedBlocks = this.chain.length - (this.#sentAt.get(sent) ?? 0);
+        return { raw: sent.bytes, fee: sent.fee, size: sent.size, descendantFees, missedBlocks };
+      },
     };
   }
 

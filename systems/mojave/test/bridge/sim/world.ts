@@ -333,6 +333,9 @@ class World implements BridgeWorld {
     const node: Bitcoin = {
       ...{ tip: call("tip"), hashAt: call("hashAt"), block: call("block") },
       ...{ isSpent: call("isSpent"), send: call("send"), feeRate: call("feeRate") },
+      test: call("test"),
+      feeMarket: call("feeMarket"),
+      mempoolSpender: call("mempoolSpender"),
       until: () => node,
     };
     return node;
