@@ -7,6 +7,7 @@
  * - `invalid-genesis`: correct the genesis file.
  * - `unsupported`: the chain needs a fork or a feature that this version does not have. Update before the chain reaches
  *   it.
+ * - `unknown-rule`: the chain has scheduled a rule that this version lacks, and has reached it. Upgrade.
  * - `unknown-state`: this state is not kept. Ask for a recent block.
  * - `corrupt`: restore this store from a snapshot or another node.
  * - `disk`: the disk refused a write. Everything written before is safe.
@@ -18,6 +19,7 @@ export type EvmErrorCode =
   | "invalid-block"
   | "invalid-genesis"
   | "unsupported"
+  | "unknown-rule"
   | "unknown-state"
   | "corrupt"
   | "disk";

@@ -34,11 +34,11 @@ export {
   withdrawalsRootOf,
 } from "./block/block.ts";
 export { bloomOf, joinBlooms, mayContain } from "./block/bloom.ts";
+export { commonContracts, systemContracts } from "./block/contracts.ts";
 export { nextDifficulty } from "./block/difficulty.ts";
 export { decodeHeader, encodeHeader, type Header, hashHeader } from "./block/header.ts";
 export { executeBlock, type ProcessContext, type ProcessedBlock, processBlock } from "./block/process.ts";
 export { decodeReceipt, encodeReceipt, type Receipt, receiptsRootOf } from "./block/receipt.ts";
-export { systemContracts } from "./block/system.ts";
 export { validateHeader } from "./block/validate.ts";
 export { areEqual, compare, concat, EMPTY } from "./bytes/bytes.ts";
 export { fromHex, toHex, toQuantity } from "./bytes/hex.ts";
@@ -75,7 +75,6 @@ export {
   tellingLag,
 } from "./deprecated.ts";
 export { type DevelopmentAccount, mnemonicAccounts, randomAccounts } from "./dev/accounts.ts";
-export { commonContracts } from "./dev/contracts.ts";
 export { type DevelopmentGenesis, developmentGenesis } from "./dev/genesis.ts";
 export { DevelopmentNode, type DevelopmentOptions } from "./dev/node.ts";
 export { withContracts } from "./dev/predeploy.ts";
@@ -93,6 +92,18 @@ export type {
   TransactOptions,
 } from "./execute/machine.ts";
 export type { CallKind, FrameEnd, FrameStart, Step, Tracer } from "./execute/tracer.ts";
+export {
+  type Activations,
+  activationSlots,
+  changeActivations,
+  decodeRuleChange,
+  encodeRuleChange,
+  maskOf,
+  type OnChainRules,
+  type RuleChange,
+  readActivations,
+} from "./forks/activations.ts";
+export { listRules, planCancel, planSchedule, type RuleStatus, rulesTable } from "./forks/plan.ts";
 export { type BlobParameters, type ChainRules, type ForkName, forkNames } from "./forks/rules.ts";
 export { ForkSchedule, type GenesisConfig } from "./forks/schedule.ts";
 export { verifyChecksum, withChecksum } from "./lmdb/checksum.ts";

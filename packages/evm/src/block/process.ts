@@ -49,8 +49,9 @@ export function processBlock<State extends { readonly root: Hash }>(
   parent: Header,
   block: Block,
 ): ProcessedBlock<State> {
-  validateHeader(block.header, parent, context.forks);
-  validateOmmers(block, context.forks, context.blockOf);
+  const forks = forksOf(context, block.header);
+  validateHeader(block.header, parent, forks);
+  validateOmmers(block, forks, context.blockOf);
   return executeBlock(context, block);
 }
 
@@ -60,7 +61,7 @@ export function executeBlock<State extends { readonly root: Hash }>(
   block: Block,
 ): ProcessedBlock<State> {
   const { header, transactions } = block;
-  const rules = context.forks.rulesOf(header);
+  const rules = forksOf(context, header).rulesOf(header);
   // Check the body before executing it, because these checks are cheap and find most invalid blocks.
   if (rules.isOsaka && encodeBlock(block).length > MAX_BLOCK_BYTES)
     throw invalid(header, `it has more than ${MAX_BLOCK_BYTES} bytes`);
@@ -85,6 +86,9 @@ export function repeatBlock<State extends { readonly root: Hash }>(
   return state;
 }
 
+const forksOf = ({ forks, state }: Pick<RunContext, "forks" | "state">, { number, extraData }: Header) =>
+  forks.forBlock(number, extraData, state);
+
 /** A stored transaction would keep its decoded fields as long as the block lives, for the collector to copy. */
 function* decodeEach(stored: readonly Transaction[]): Generator<Transaction> {
   for (const { encoded, sender } of stored) yield decodeTransaction(plainView(encoded), sender);
@@ -96,8 +100,9 @@ function runTransactions(
   transactions: Iterable<Transaction>,
 ): BlockEnd {
   const { header } = block;
-  const rules = context.forks.rulesOf(header);
-  const run = new BlockRun({ ...context, rootAfter: (changes) => context.draft(changes).root }, header);
+  const forks = forksOf(context, header);
+  const rules = forks.rulesOf(header);
+  const run = new BlockRun({ ...context, forks, rootAfter: (changes) => context.draft(changes).root }, header);
   let index = 0;
   for (const transaction of transactions) {
     try {

@@ -1,5 +1,6 @@
 import { fromHex } from "../bytes/hex.ts";
-import type { Machine } from "../execute/machine.ts";
+import type { AccountOverride, Machine } from "../execute/machine.ts";
+import { activationSlots, beginningSlots } from "../forks/activations.ts";
 import { type ChainRules, GAS_PER_BLOB } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import type { Transaction } from "../transaction/transaction.ts";
@@ -46,7 +47,7 @@ export interface RunContext {
   readonly hashAt: (number: bigint) => Hash | undefined;
 }
 
-/** Executes a block, one transaction after the other, on the state after its parent. */
+/** Executes a block, one transaction after the other, on the state after its parent. Needs `forks.forBlock`. */
 export class BlockRun {
   readonly #machine: Machine;
   readonly #start: BlockStart;
@@ -54,6 +55,7 @@ export class BlockRun {
   readonly #rules: ChainRules;
   readonly #context: BlockContext;
   readonly #depositContract: string | undefined;
+  readonly #scheduleUpdate: AccountOverride | undefined;
   readonly #receipts: Receipt[] = [];
   #gasUsed = 0n;
   #blobs = 0;
@@ -65,6 +67,7 @@ export class BlockRun {
     this.#rootAfter = rootAfter;
     this.#rules = forks.rulesOf(start);
     this.#depositContract = forks.depositContract;
+    this.#scheduleUpdate = scheduleUpdate(forks, state, start.number);
     this.#context = {
       chainId: forks.chainId,
       number: start.number,
@@ -112,6 +115,7 @@ export class BlockRun {
     const requests = rules.isPrague ? collectRequests(this.#machine, logs, contract) : [];
     payWithdrawals(this.#machine, withdrawals);
     payRewards(this.#machine, this.#start, ommers, rules);
+    if (this.#scheduleUpdate) this.#machine.setAccount(this.#scheduleUpdate);
     return {
       changes: this.#machine.changes(),
       receipts,
@@ -124,4 +128,15 @@ export class BlockRun {
       },
     };
   }
+}
+
+/** What the block itself writes to the schedule's account. The nonce keeps it from being removed as empty (EIP-161). */
+function scheduleUpdate(forks: ForkSchedule, parent: StateReader, height: bigint): AccountOverride | undefined {
+  const { onChainRules, activations } = forks;
+  if (!onChainRules) return undefined;
+  const stateDiff = [
+    ...activationSlots(forks.after(parent).activations, activations),
+    ...beginningSlots(activations, height),
+  ];
+  return stateDiff.length > 0 ? { address: fromHex(onChainRules.address), nonce: 1n, stateDiff } : undefined;
 }

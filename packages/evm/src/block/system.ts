@@ -1,4 +1,5 @@
 /** The protocol's own steps around a block's transactions: system calls, withdrawals and EIP-7685 requests. */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { areEqual, concat, EMPTY } from "../bytes/bytes.ts";
 import { fromHex, toHex } from "../bytes/hex.ts";
@@ -9,30 +10,32 @@ import type { Machine } from "../execute/machine.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import type { Address, Bytes, Hash, Log } from "../types.ts";
 import type { Withdrawal } from "./block.ts";
+import { commonContracts, systemContracts } from "./contracts.ts";
 import type { Header } from "./header.ts";
 
-/** Contracts that the protocol itself calls. */
-export const systemContracts = {
-  /** EIP-4788, since Cancun. */
-  beaconRoots: fromHex("0x000f3df6d732807ef1319fb7b8bb8522d0beac02"),
-  /** EIP-2935, since Prague, like those below. */
-  history: fromHex("0x0000f90827f1c53a10cb7a02335b175320002935"),
-  /** EIP-7002. */
-  withdrawalRequests: fromHex("0x00000961ef480eb55e80d19ad83579a64c007002"),
-  /** EIP-7251. */
-  consolidationRequests: fromHex("0x0000bbddc7ce488642fb579f8b00f3a590007251"),
-} as const;
-
-type Caller = Pick<Machine, "systemCall" | "startCalls">;
+type Caller = Pick<Machine, "systemCall" | "startCalls" | "account" | "setAccount">;
 type Collector = Pick<Machine, "systemCall" | "account">;
 
 /** Makes the system calls before a block's first transaction, which store the parent hash and the beacon root. */
 export function startBlock(machine: Caller, header: Header, rules: ChainRules): void {
+  if (rules.pragueBlock !== undefined && header.number === rules.pragueBlock) deployPrague(machine);
   if (rules.isCancun && header.parentBeaconBlockRoot)
     machine.systemCall(systemContracts.beaconRoots, header.parentBeaconBlockRoot);
   if (rules.isPrague) machine.systemCall(systemContracts.history, header.parentHash);
   for (const { to, data } of machine.startCalls ?? []) machine.systemCall(to, data);
 }
+
+/** On Ethereum, users deployed these before the fork. A chain that schedules it must not halt because nobody did. */
+function deployPrague(machine: Caller): void {
+  const { history, withdrawalRequests, consolidationRequests } = systemContracts;
+  for (const address of [history, withdrawalRequests, consolidationRequests]) {
+    const code = fromHex(commonContracts[toHex(address)]?.code as string);
+    if (!hasCode(machine, address)) machine.setAccount({ address, nonce: 1n, code });
+  }
+}
+
+const hasCode = (machine: Pick<Machine, "account">, address: Address): boolean =>
+  !areEqual(machine.account(address)?.codeHash ?? EMPTY_CODE_HASH, EMPTY_CODE_HASH);
 
 /** Pays withdrawals from the beacon chain (EIP-4895). */
 export function payWithdrawals(machine: Pick<Machine, "addBalance">, withdrawals: readonly Withdrawal[]): void {
@@ -50,8 +53,7 @@ export function collectRequests(
   depositContract: Address | undefined,
 ): readonly Bytes[] {
   const call = (contract: Address): Bytes => {
-    const { codeHash = EMPTY_CODE_HASH } = machine.account(contract) ?? {};
-    if (areEqual(codeHash, EMPTY_CODE_HASH))
+    if (!hasCode(machine, contract))
       throw new EvmError(
         "invalid-block",
         `The system contract ${toHex(contract)} is missing. Put it into the genesis.`,

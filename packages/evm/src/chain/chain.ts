@@ -64,7 +64,6 @@ export interface ChainDependencies {
  */
 export class Chain {
   readonly reader: StoredChain;
-  readonly forks: ForkSchedule;
   readonly #deps: ChainDependencies;
   readonly #listeners = new Set<(event: HeadEvent) => void>();
   readonly #genesisNumber: bigint;
@@ -74,11 +73,15 @@ export class Chain {
   /** Use `openChain`, which makes sure that the two stores agree. */
   constructor(deps: ChainDependencies) {
     this.#deps = deps;
-    this.forks = deps.forks;
     this.reader = new StoredChain(deps.store, deps.states, deps.forks);
     this.#genesisNumber = (this.reader.header(this.genesisHash) as Header).number;
     this.#headHash = this.reader.heads().latest;
     this.#head = this.reader.header(this.#headHash) as Header;
+  }
+
+  /** With what the chain has scheduled so far. Don't keep it: a later block may schedule more. */
+  get forks(): ForkSchedule {
+    return this.reader.forks;
   }
 
   get head(): Header {

@@ -49,14 +49,16 @@ export class Executor {
   }
 
   build(parent: Header, state: ParentState, template: BlockTemplate, pool: Pool<Transaction>): Candidate {
-    const start = blockStartAfter(parent, template, { forks: this.#forks });
-    const run = this.#run(state, start);
+    const { extraData = new Uint8Array() } = template;
+    const forks = this.#forks.forBlock(parent.number + 1n, extraData, state.states.reader(state.root));
+    const start = blockStartAfter(parent, template, { forks });
+    const run = this.#run(state, forks, start);
     const system = this.#systemTransactions(template, state.states.reader(state.root));
     for (const transaction of system) run.transact(transaction);
-    const { isShanghai, isOsaka } = this.#forks.rulesOf(start);
+    const { isShanghai, isOsaka } = forks.rulesOf(start);
     const maxBytes = Math.min(template.maxBytes ?? Infinity, isOsaka ? MAX_BLOCK_BYTES - RESERVED_BYTES : Infinity);
-    const first = template.first ? transactAll(run, template.first, this.#forks.rulesOf(start)) : [];
-    const given = template.transactions && transactAll(run, template.transactions, this.#forks.rulesOf(start));
+    const first = template.first ? transactAll(run, template.first, forks.rulesOf(start)) : [];
+    const given = template.transactions && transactAll(run, template.transactions, forks.rulesOf(start));
     const transactions = [...system, ...first, ...(given ?? fillFromPool(run, start, { ...template, maxBytes }, pool))];
     const withdrawals = isShanghai ? (template.withdrawals ?? []) : undefined;
     const end = run.finish({ withdrawals });
@@ -68,7 +70,7 @@ export class Executor {
       ...bodyRootsOf({ transactions, withdrawals }),
       receiptsRoot: packedReceiptsRoot(packedReceipts),
       stateRoot: draft.root,
-      extraData: template.extraData ?? new Uint8Array(),
+      extraData,
       nonce: new Uint8Array(8),
     };
     const block = { header, transactions, ommers: [], ...(withdrawals && { withdrawals }) };
@@ -111,8 +113,8 @@ export class Executor {
     };
   }
 
-  #run({ states, root, chain }: ParentState, start: BlockStart): BlockRun {
-    const context = { machine: this.#machine, forks: this.#forks, state: states.reader(root) };
+  #run({ states, root, chain }: ParentState, forks: ForkSchedule, start: BlockStart): BlockRun {
+    const context = { machine: this.#machine, forks, state: states.reader(root) };
     const rootAfter = (changes: StateChanges) => states.draft(root, changes).root;
     return new BlockRun({ ...context, rootAfter, hashAt: (number) => chain.hashAt(number) }, start);
   }

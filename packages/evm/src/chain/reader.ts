@@ -3,7 +3,7 @@ import type { Block } from "../block/block.ts";
 import { bloomOfHeader, decodeHeader, type Header } from "../block/header.ts";
 import { EncodedBlock } from "../block/indexed.ts";
 import type { Receipt } from "../block/receipt.ts";
-import { plainView } from "../bytes/bytes.ts";
+import { areEqual, EMPTY, plainView } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { Draft } from "../state/draft.ts";
@@ -14,18 +14,29 @@ import type { ChainStore, Position } from "./store.ts";
 
 /** Reads the stored chain. Works on any thread. */
 export class StoredChain implements ChainReader {
-  readonly forks: ForkSchedule;
+  #forks: ForkSchedule;
+  /** The block from whose state `#forks` was read. */
+  #forksAt: Hash = EMPTY;
   readonly #store: ChainStore;
   readonly #states: StateStore;
 
   constructor(store: ChainStore, states: StateStore, forks: ForkSchedule) {
     this.#store = store;
     this.#states = states;
-    this.forks = forks;
+    this.#forks = forks;
+  }
+
+  get forks(): ForkSchedule {
+    const latest = this.#forks.onChainRules && this.#store.mark("latest");
+    if (!latest || areEqual(latest, this.#forksAt)) return this.#forks;
+    // The state is missing while the chain is being restored. What was known before still holds for earlier blocks.
+    const state = this.state(latest);
+    if (state) [this.#forks, this.#forksAt] = [this.#forks.after(state), latest];
+    return this.#forks;
   }
 
   get chainId(): bigint {
-    return this.forks.chainId;
+    return this.#forks.chainId;
   }
 
   heads(): Heads {

@@ -44,7 +44,7 @@ export async function openView(dir: string, genesis: Genesis): Promise<ChainView
       throw new EvmError("invalid-genesis", `The chain in ${dir} began with another genesis.`);
     keep(genesisStore, { number: 0n, hash });
     return {
-      reader: new StoredChain(store, states, ForkSchedule.from(genesis.config)),
+      reader: new StoredChain(store, states, ForkSchedule.from(genesis.config).after(states.reader(head.root))),
       newest: head.block,
       state: states.reader(head.root),
       supply: () => ({

@@ -1,8 +1,8 @@
+import { commonContracts } from "../block/contracts.ts";
 import { toHex, toQuantity } from "../bytes/hex.ts";
 import type { Genesis } from "../chain/genesis.ts";
 import { type ForkName, forkNames } from "../forks/rules.ts";
 import type { DevelopmentAccount } from "./accounts.ts";
-import { commonContracts } from "./contracts.ts";
 
 export interface DevelopmentGenesis {
   readonly chainId: bigint;

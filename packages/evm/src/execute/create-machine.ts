@@ -149,6 +149,13 @@ class WasmMachine implements Machine {
     this.#core.exports.endTransaction();
   }
 
+  setAccount(account: AccountOverride): void {
+    this.#atomically({}, () => {
+      this.#override(account);
+      this.#core.exports.endTransaction();
+    });
+  }
+
   lostBalance(): bigint {
     return this.#core.lostBalance();
   }

@@ -19,6 +19,8 @@ export interface ChainRules extends ForkRules {
   readonly bombDelay: number;
   /** Undefined before Cancun. */
   readonly blobs: BlobParameters | undefined;
+  /** If the chain itself has scheduled Prague, its first block, which deploys the system contracts. */
+  readonly pragueBlock?: bigint;
 }
 
 /** The blob schedule of EIP-7840: target and maximum number of blobs per block, and how slowly their price changes. */
@@ -60,6 +62,12 @@ export const forkNames = [
   "bpo5",
 ] as const;
 export type ForkName = (typeof forkNames)[number];
+
+/** Whether `rule` brings `other` along: they are the same, or `other` is an earlier hardfork. */
+export function includesRule(rule: string, other: string): boolean {
+  const position = forkNames.indexOf(other as ForkName);
+  return rule === other || (position >= 0 && forkNames.indexOf(rule as ForkName) > position);
+}
 
 /** Returns the rules if exactly the forks in `active` are active. */
 export function rulesOf(

@@ -1,6 +1,16 @@
-/** Reads the fork schedule from a genesis file in geth's format, and finds the rules of each block. */
+/** Finds the rules of each block, from a genesis file in geth's format and from what the chain has scheduled since. */
+import { isDeepStrictEqual } from "node:util";
+import { fromHex } from "../bytes/hex.ts";
 import { EvmError } from "../errors.ts";
-import { type BlobParameters, type ChainRules, type ForkName, forkNames, rulesOf } from "./rules.ts";
+import type { Bytes, StateReader } from "../types.ts";
+import {
+  type Activations,
+  changeActivations,
+  decodeRuleChange,
+  type OnChainRules,
+  readActivations,
+} from "./activations.ts";
+import { type BlobParameters, type ChainRules, type ForkName, forkNames, includesRule, rulesOf } from "./rules.ts";
 
 /** The `config` of a genesis file in geth's format. Heights and times may be numbers, or decimal or hex strings. */
 export type GenesisConfig = Readonly<Record<string, unknown>>;
@@ -45,6 +55,7 @@ const configKeys: readonly (readonly [ForkName, string])[] = [
   ["bpo4", "bpo4Time"],
   ["bpo5", "bpo5Time"],
 ];
+const forksByTime = configKeys.filter(([, key]) => key.endsWith("Time")).map(([name]) => name);
 const NEVER = 1n << 64n;
 
 /** Forks that geth knows but this engine does not support. */
@@ -69,7 +80,7 @@ const defaultBlobs: Partial<Record<ForkName, BlobParameters>> = {
   bpo2: { target: 14, max: 21, baseFeeUpdateFraction: 11_684_671 },
 };
 
-/** Determines the rules of each block of a chain. */
+/** Determines the rules of each block of a chain. It never changes: `after` and `forBlock` return another. */
 export class ForkSchedule {
   readonly chainId: bigint;
   /** In chronological order, without Paris. */
@@ -80,6 +91,12 @@ export class ForkSchedule {
   readonly depositContract: string | undefined;
   /** The first height without mining, if the genesis file gives it. */
   readonly mergedFrom: bigint | undefined;
+  /** Undefined if the genesis file alone sets the rules. */
+  readonly onChainRules: OnChainRules | undefined;
+  readonly activations: Activations;
+  readonly #config: GenesisConfig;
+  /** The last result of `#with`. Machines keep their caches only while the rules are the same object. */
+  #derived: ForkSchedule | undefined;
   readonly #blobs: ReadonlyMap<ForkName, BlobParameters>;
   readonly #unsupportedFork: { readonly name: string; readonly at: bigint } | undefined;
   /** Caches rules, because blocks need them often and there are only few different ones. */
@@ -87,7 +104,10 @@ export class ForkSchedule {
   /** The last result, because a block's rules are requested several times in a row. */
   #last: (Omit<BlockPosition, "difficulty"> & { readonly isMerged: boolean; readonly rules: ChainRules }) | undefined;
 
-  private constructor(config: GenesisConfig) {
+  private constructor(config: GenesisConfig, activations: Activations = new Map()) {
+    this.#config = config;
+    this.onChainRules = config.onChainRules as OnChainRules | undefined;
+    this.activations = activations;
     this.chainId = quantity(config, "chainId") ?? 1n;
     this.forks = configKeys.flatMap(([name, key]) => {
       // Genesis files from before Petersburg became a separate fork mean both when they name Constantinople.
@@ -126,6 +146,62 @@ export class ForkSchedule {
     });
   }
 
+  /** Adds what the chain has scheduled up to this state. The result is final for that state's block and all before. */
+  after(state: Pick<StateReader, "storage">): ForkSchedule {
+    return this.onChainRules ? this.#with(readActivations(state, fromHex(this.onChainRules.address))) : this;
+  }
+
+  /**
+   * The schedule under which a block is executed: its parent's, with the change in its own header. Throws
+   * `invalid-block` if that change reaches into the past, and `unknown-rule` if this program lacks one of its rules.
+   */
+  forBlock(number: bigint, extraData: Bytes, parent: Pick<StateReader, "storage">): ForkSchedule {
+    if (!this.onChainRules) return this;
+    const { extraDataOffset } = this.onChainRules;
+    const change = extraDataOffset === undefined ? undefined : decodeRuleChange(extraData, extraDataOffset);
+    const before = this.after(parent).activations;
+    const activations = change ? changeActivations(before, change, number) : before;
+    if (!activations)
+      throw new EvmError(
+        "invalid-block",
+        `Block ${number} is invalid: it changes no rule, or those of earlier blocks.`,
+      );
+    const schedule = this.#with(activations);
+    const unknown = schedule.unknownRule;
+    if (unknown && unknown.height <= number) throw new EvmError("unknown-rule", unknown.message);
+    return schedule;
+  }
+
+  #with(activations: Activations): ForkSchedule {
+    if (isDeepStrictEqual(activations, this.activations)) return this;
+    if (!this.#derived || !isDeepStrictEqual(activations, this.#derived.activations))
+      this.#derived = new ForkSchedule(this.#config, activations);
+    return this.#derived;
+  }
+
+  /** The first block of a rule that the chain has scheduled, by itself or as part of a later hardfork. */
+  heightOf(name: string): bigint | undefined {
+    return this.#earliest((scheduled) => scheduled !== undefined && includesRule(scheduled, name))?.[1];
+  }
+
+  /** Whether the chain has switched this rule on by this height. For hardforks, which a genesis sets too, see `rules`. */
+  isActive(name: string, height: bigint): boolean {
+    return (this.heightOf(name) ?? NEVER) <= height;
+  }
+
+  /** The first block that this program can't execute, because it lacks a rule that the chain has scheduled. */
+  get unknownRule(): { readonly height: bigint; readonly message: string } | undefined {
+    const [rule, height] = this.#earliest((name) => name === undefined) ?? [];
+    if (height === undefined) return undefined;
+    const message = `Upgrade needed: block ${height} begins rule-${rule}, which this version lacks. It stops after block ${height - 1n}. A newer version goes on from the same data.`;
+    return { height, message };
+  }
+
+  #earliest(matches: (name: string | undefined) => boolean): readonly [rule: number, height: bigint] | undefined {
+    const found = [...this.activations].filter(([rule]) => matches(this.onChainRules?.names[rule]));
+    return found.sort(([, a], [, b]) => Number(a - b))[0];
+  }
+
   /**
    * Returns the rules for a block with this height and time (seconds since 1970). On a chain that switched from mining
    * to proof of stake, these two do not always show whether the block was mined. If the header is known, give
@@ -146,12 +222,18 @@ export class ForkSchedule {
 
   #rulesAt(number: bigint, timestamp: bigint, isMerged: boolean): ChainRules {
     const active = this.forks.filter((fork) => isActive(fork, number, timestamp, isMerged)).map(({ name }) => name);
+    if (this.activations.size > 0)
+      active.push(...forksByTime.filter((name) => !active.includes(name) && this.isActive(name, number)));
     const key = `${active.length} ${active.at(-1)} ${isMerged}`;
     const known = this.#rulesCache.get(key);
     if (known) return known;
     const names = new Set<ForkName>(isMerged ? [...active, "paris"] : active);
     const blobs = names.has("cancun") ? this.#blobsAt(active) : undefined;
-    const rules = Object.freeze(rulesOf(this.chainId, names, blobs));
+    const pragueBlock = this.heightOf("prague");
+    const rules = Object.freeze({
+      ...rulesOf(this.chainId, names, blobs),
+      ...(pragueBlock !== undefined && { pragueBlock }),
+    });
     this.#rulesCache.set(key, rules);
     return rules;
   }

@@ -13,11 +13,11 @@ export {
   withdrawalsRootOf,
 } from "../block/block.ts";
 export { bloomOf, joinBlooms, mayContain } from "../block/bloom.ts";
+export { systemContracts } from "../block/contracts.ts";
 export { nextDifficulty } from "../block/difficulty.ts";
 export { decodeHeader, encodeHeader, type Header, hashHeader } from "../block/header.ts";
 export { executeBlock, type ProcessContext, type ProcessedBlock, processBlock } from "../block/process.ts";
 export { decodeReceipt, encodeReceipt, type Receipt, receiptsRootOf } from "../block/receipt.ts";
-export { systemContracts } from "../block/system.ts";
 export { validateHeader } from "../block/validate.ts";
 export { areEqual, compare, concat, EMPTY } from "../bytes/bytes.ts";
 export { fromHex, toHex, toQuantity } from "../bytes/hex.ts";
@@ -38,6 +38,18 @@ export type {
   TransactOptions,
 } from "../execute/machine.ts";
 export type { CallKind, FrameEnd, FrameStart, Step, Tracer } from "../execute/tracer.ts";
+export {
+  type Activations,
+  activationSlots,
+  changeActivations,
+  decodeRuleChange,
+  encodeRuleChange,
+  maskOf,
+  type OnChainRules,
+  type RuleChange,
+  readActivations,
+} from "../forks/activations.ts";
+export { listRules, planCancel, planSchedule, type RuleStatus, rulesTable } from "../forks/plan.ts";
 export { type BlobParameters, type ChainRules, type ForkName, forkNames } from "../forks/rules.ts";
 export { ForkSchedule, type GenesisConfig } from "../forks/schedule.ts";
 export { loadFastCurves } from "../precompiles/fast.ts";

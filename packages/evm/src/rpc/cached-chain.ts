@@ -24,7 +24,9 @@ const receiptsBytes = (receipts: readonly Receipt[]): number =>
 export function cacheBlocks(chain: ChainReader): ChainReader {
   return {
     chainId: chain.chainId,
-    forks: chain.forks,
+    get forks() {
+      return chain.forks;
+    },
     heads: () => chain.heads(),
     ...(chain.genesisHash && { genesisHash: chain.genesisHash.bind(chain) }),
     hashAt: (number) => chain.hashAt(number),

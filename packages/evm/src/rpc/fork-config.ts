@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import type { ChainReader } from "../backend.ts";
 import { toHex, toQuantity } from "../bytes/hex.ts";
+import { forkNames } from "../forks/rules.ts";
 import type { ForkSchedule } from "../forks/schedule.ts";
 import { precompileAddresses } from "../precompiles/precompiles.ts";
 import { latest, requireHeader } from "./block-id.ts";
@@ -15,7 +16,8 @@ const sincePrague = {
 
 /**
  * Answers `eth_config` (EIP-7910): the current fork, the next one and the last one that is scheduled. Forks before
- * Shanghai have no activation time and are left out.
+ * Shanghai have no activation time and are left out. Nor has a fork that the chain has scheduled for a height, until
+ * its first block exists.
  */
 export function forkConfig(chain: ChainReader): Json {
   const now = requireHeader(chain, latest).value.timestamp;
@@ -34,13 +36,16 @@ function configAt(chain: ChainReader, time: bigint): Json {
   const hash = chain.hashAt(0n) ?? chain.genesisHash?.();
   const genesis = requireHeader(chain, hash ? { hash, requireCanonical: false } : { number: 0n });
   // When forks by time begin, all forks by height are active.
-  const rules = chain.forks.rules(requireHeader(chain, latest).value.number, time, true);
+  const head = requireHeader(chain, latest).value.number;
+  const rules = chain.forks.rules(head, time, true);
+  const begun = forkNames.flatMap((name) => chain.forks.heightOf(name) ?? []).filter((height) => height <= head);
+  const since = Math.max(Number(time), ...begun.map((height) => timeOf(chain, height)));
   const precompiles = precompileAddresses(rules).map(({ name, address }) => [name, toHex(address)] as const);
   return {
-    activationTime: genesis.value.timestamp >= time ? 0 : Number(time),
+    activationTime: genesis.value.timestamp >= since ? 0 : since,
     blobSchedule: rules.blobs ?? null,
     chainId: toQuantity(chain.chainId),
-    forkId: forkId(chain.forks, genesis.hash, genesis.value.timestamp, time),
+    forkId: forkId(chain.forks, genesis.hash, genesis.value.timestamp, time, begun),
     precompiles: Object.fromEntries(precompiles),
     systemContracts: {
       ...(rules.isCancun && sinceCancun),
@@ -50,9 +55,24 @@ function configAt(chain: ChainReader, time: bigint): Json {
   };
 }
 
+/** 0 if the block was pruned. */
+function timeOf(chain: ChainReader, height: bigint): number {
+  const hash = chain.hashAt(height);
+  return Number((hash && chain.header(hash))?.timestamp ?? 0);
+}
+
 /** Returns the fork id of EIP-2124: a checksum of the genesis hash and of all forks up to this time. */
-function forkId(schedule: ForkSchedule, genesis: Uint8Array, genesisTime: bigint, time: bigint): string {
-  const heights = schedule.forks.filter(({ by }) => by === "block").map(({ at }) => at);
+function forkId(
+  schedule: ForkSchedule,
+  genesis: Uint8Array,
+  genesisTime: bigint,
+  time: bigint,
+  begun: readonly bigint[],
+): string {
+  const heights = schedule.forks
+    .filter(({ by }) => by === "block")
+    .map(({ at }) => at)
+    .concat(begun);
   if (schedule.mergedFrom !== undefined) heights.push(schedule.mergedFrom);
   const times = schedule.forks
     .filter(({ by, at }) => by === "time" && at > genesisTime && at <= time)

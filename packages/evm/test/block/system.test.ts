@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { collectRequests, requestsHashOf, startBlock, systemContracts } from "../../src/block/system.ts";
+import { systemContracts } from "../../src/block/contracts.ts";
+import { collectRequests, requestsHashOf, startBlock } from "../../src/block/system.ts";
 import { concat } from "../../src/bytes/bytes.ts";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import { toWord } from "../../src/bytes/integers.ts";

@@ -1,9 +1,11 @@
 /** Creates the accounts of the precompiles for a chain's first state. */
-import { type GenesisAllocation, toHex } from "@coracle/evm";
+
+import { activationSlots, type GenesisAllocation, toHex } from "@coracle/evm";
 import { addressOf, consensusKey, operatorAddress } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
+import { RULE_NAMES } from "../precompiles/rules.ts";
 import { NewSlots } from "../precompiles/storage.ts";
 import { privileges, ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 import { sumOf } from "./change.ts";
@@ -12,13 +14,14 @@ import type { Genesis } from "./types.ts";
 /** Solidity checks that an address has code before it calls it. This byte is never executed; it would fail. */
 const CODE = "0xfe";
 
-export function precompileAccounts({ app_state: { bank, bridge, poa } }: Genesis): GenesisAllocation {
+export function precompileAccounts({ app_state: { bank, bridge, evm, poa } }: Genesis): GenesisAllocation {
   const btc = new NewSlots();
   supplyOf(btc).number = sumOf(bank.balances);
   const slots: Readonly<Record<string, NewSlots>> = {
     [addresses.btc]: btc,
     [addresses.validatorPool]: validatorPoolSlots(poa),
     [addresses.assetsBridge]: bridgeSlots(bridge),
+    [addresses.upgrade]: ruleSlots(evm.rules),
   };
   return Object.fromEntries(
     Object.values(addresses).map((address) => [address, { code: CODE, storage: storageOf(slots[address]) }]),
@@ -27,6 +30,13 @@ export function precompileAccounts({ app_state: { bank, bridge, poa } }: Genesis
 
 const storageOf = (slots: NewSlots | undefined): Readonly<Record<string, string>> =>
   Object.fromEntries(slots?.written.map(([slot, word]) => [toHex(slot), toHex(word)]) ?? []);
+
+function ruleSlots(rules: readonly string[] = []): NewSlots {
+  const slots = new NewSlots();
+  const activations = new Map(rules.map((name) => [RULE_NAMES.indexOf(name), 1n]));
+  for (const { key, value } of activationSlots(new Map(), activations)) slots.write(key, value);
+  return slots;
+}
 
 function bridgeSlots(bridge: Genesis["app_state"]["bridge"]): NewSlots {
   const slots = new NewSlots();

@@ -1,6 +1,8 @@
 /** The genesis of a new chain: no validators, no user accounts, and the parameters of Mezo's public testnet. */
+
 import { commonContracts, fromHex, keccak256, toHex } from "@coracle/evm";
 import { accountBech32 } from "../keys/bech32.ts";
+import { OWN_RULES } from "../precompiles/rules.ts";
 
 /** BTC in units of 1e-18. */
 export const DENOM = "abtc";
@@ -67,6 +69,7 @@ export const defaultGenesis = (chainId: string, time: Date) =>
       crisis: { constant_fee: { denom: DENOM, amount: "1000" } },
       evm: {
         accounts: [deployer.contract],
+        rules: OWN_RULES,
         params: {
           evm_denom: DENOM,
           enable_create: true,

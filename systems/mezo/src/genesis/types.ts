@@ -35,6 +35,8 @@ export interface AppState {
      * one: chains with such files have run under Cancun's rules.
      */
     readonly hardfork?: Hardfork;
+    /** Those of mezo's own rules that hold from the first block. `mezod rules schedule` adds others later. */
+    readonly rules?: readonly string[];
     /** Contracts, in the format of mezod's export. */
     readonly accounts?: readonly EvmAccount[];
     /** All accounts of an earlier chain; see `mezod export`. */

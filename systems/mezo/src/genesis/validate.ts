@@ -1,7 +1,9 @@
 /** Finds all mistakes in a genesis file before a chain starts with it. */
+
 import { listMistakes, MezoError, messageOf } from "../errors.ts";
 import { accountBech32, addressOf, consensusKey, operatorAddress } from "../keys/bech32.ts";
 import { addresses } from "../precompiles/addresses.ts";
+import { OWN_RULES } from "../precompiles/rules.ts";
 import { evmChainId } from "./chain-id.ts";
 import { sumOf } from "./change.ts";
 import { DENOM } from "./default.ts";
@@ -53,6 +55,11 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "app_state.evm.hardfork": [
     (value) => value === undefined || HARDFORKS.some((name) => name === value),
     `one of ${HARDFORKS.join(", ")}`,
+  ],
+  "app_state.evm.rules": [(value) => value === undefined || isList(value), "a list"],
+  "app_state.evm.rules.*": [
+    (value) => OWN_RULES.some((name) => name === value),
+    `a rule of this version: ${OWN_RULES.join(", ")}`,
   ],
   "app_state.feemarket.params.base_fee": [isDigits, "digits in quotes"],
   "app_state.feemarket.params.elasticity_multiplier": [isCount, "a whole number above 0"],

@@ -1,4 +1,5 @@
 /** Derives the EVM chain's genesis, in geth's format, and its options from mezod's genesis file. */
+
 import { type Genesis as EvmGenesis, type GenesisAccount, type GenesisAllocation, toHex } from "@coracle/evm";
 import { precompileAccounts } from "../genesis/allocation.ts";
 import { evmChainId } from "../genesis/chain-id.ts";
@@ -6,6 +7,7 @@ import { hardforkOf, protocolContracts } from "../genesis/hardfork.ts";
 import type { AppState, Genesis } from "../genesis/types.ts";
 import { addressOf } from "../keys/bech32.ts";
 import { machine } from "../precompiles/precompiles.ts";
+import { ON_CHAIN_RULES } from "../precompiles/rules.ts";
 
 /** Geth's names of the forks by height. All of them are active from the first block on. */
 const FORKS =
@@ -28,6 +30,7 @@ export function evmGenesis(genesis: Genesis): EvmGenesis {
       ...(hardfork !== "cancun" && { pragueTime: 0 }),
       ...(hardfork === "osaka" && { osakaTime: 0 }),
       terminalTotalDifficulty: 0,
+      onChainRules: ON_CHAIN_RULES,
     },
     // Prague and Osaka would have the same first block, and a node could not notice that it has the wrong rules.
     ...(hardfork !== "cancun" && { extraData: toHex(Buffer.from(hardfork)) }),

@@ -1,6 +1,17 @@
-/** The contracts that a development chain has from its genesis on. */
-import { systemContracts } from "../block/system.ts";
-import { toHex } from "../bytes/hex.ts";
+/** The contracts that chains are expected to have, with their addresses and code. */
+import { fromHex, toHex } from "../bytes/hex.ts";
+
+/** Contracts that the protocol itself calls. */
+export const systemContracts = {
+  /** EIP-4788, since Cancun. */
+  beaconRoots: fromHex("0x000f3df6d732807ef1319fb7b8bb8522d0beac02"),
+  /** EIP-2935, since Prague, like those below. */
+  history: fromHex("0x0000f90827f1c53a10cb7a02335b175320002935"),
+  /** EIP-7002. */
+  withdrawalRequests: fromHex("0x00000961ef480eb55e80d19ad83579a64c007002"),
+  /** EIP-7251. */
+  consolidationRequests: fromHex("0x0000bbddc7ce488642fb579f8b00f3a590007251"),
+} as const;
 
 const code = (...lines: readonly string[]): string => `0x${lines.join("")}`;
 

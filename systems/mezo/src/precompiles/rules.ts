@@ -1,0 +1,27 @@
+/** The rules that a running chain can switch on at a height. See docs/decisions/031-rules-change-on-the-chain.md. */
+import { type Activations, fromHex, type OnChainRules, readActivations, type StateReader } from "@coracle/evm";
+import { addresses } from "./addresses.ts";
+
+/** A rule's position is its number on the chain: add at the end, and never remove one. */
+export const RULES = {
+  prague: "Ethereum's Prague hardfork",
+  osaka: "Ethereum's Osaka hardfork, which includes Prague",
+} as const;
+
+/** A rule of mezo itself. */
+export type Rule = Exclude<keyof typeof RULES, "prague" | "osaka">;
+
+export const RULE_NAMES: readonly string[] = Object.keys(RULES);
+/** A new chain has all of these from its first block. */
+export const OWN_RULES = RULE_NAMES.filter((name) => name !== "prague" && name !== "osaka");
+export const ON_CHAIN_RULES: OnChainRules = { address: addresses.upgrade, names: RULE_NAMES };
+
+type State = Pick<StateReader, "storage">;
+
+export const activationsIn = (state: State): Activations => readActivations(state, fromHex(addresses.upgrade));
+
+/** Whether the block at this height has the rule. `state` is its parent's or any later one. Costs a call no gas. */
+export function isActive(state: State, rule: Rule, height: bigint): boolean {
+  const first = activationsIn(state).get(RULE_NAMES.indexOf(rule));
+  return first !== undefined && first <= height;
+}

@@ -1,0 +1,23 @@
+/** The rules that a running rollup can switch on at a height. See docs/decisions/031-rules-change-on-the-chain.md. */
+import type { ChainReader, OnChainRules } from "@coracle/evm";
+
+/** A rule's position is its number on the chain: add at the end, and never remove one. */
+export const RULES = {
+  prague: "Ethereum's Prague hardfork",
+  osaka: "Ethereum's Osaka hardfork, which includes Prague",
+} as const;
+
+/** A rule of mojave itself. A new rollup has all of them from block 1, and the hardfork that its genesis names. */
+export type Rule = Exclude<keyof typeof RULES, "prague" | "osaka">;
+
+export const ON_CHAIN_RULES = {
+  // The sender of system calls. Each block reads it anyway, so even an older sequencer's witness shows the schedule.
+  address: "0xfffffffffffffffffffffffffffffffffffffffe",
+  names: Object.keys(RULES),
+  // After the epoch and Bitcoin's height (`leader/epoch.ts`).
+  extraDataOffset: 10,
+} satisfies OnChainRules;
+
+/** Whether the block at this height has the rule. Final once that block exists, and the same on every node. */
+export const isActive = ({ forks }: Pick<ChainReader, "forks">, rule: Rule, height: bigint): boolean =>
+  forks.isActive(rule, height);
