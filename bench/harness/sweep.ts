@@ -1,0 +1,183 @@
+/**
+ * A sweep measures the CPU time of every call that a server offers, beside a peer: on data of three sizes, idle and
+ * just after writes. This file knows no protocol. Both servers get the same calls, so their replies can be compared.
+ */
+import { type Cost, costOf } from "./cpu-clock.ts";
+
+export const SIZES = ["small", "usual", "tenfold"] as const;
+export type Size = (typeof SIZES)[number];
+export const STATES = ["idle", "after writes"] as const;
+export type State = (typeof STATES)[number];
+
+/** How the peer's documentation lets a call's time grow with the size of the data. */
+export type Growth = "1" | "log n" | "n" | "n log n" | "n²";
+
+/** A call may take this many times the peer's CPU time. */
+export const MAX_RATIO = 10;
+
+export interface Server {
+  readonly pid: number;
+  /** Resolves once the server has done what it put off, such as writing changes to its data file. */
+  settle?(): Promise<unknown>;
+}
+
+export interface Batch {
+  readonly size: Size;
+  /** The number of the first call. Numbers rise, and none is used twice in a sweep. */
+  readonly first: number;
+  readonly count: number;
+}
+
+/** Its calls must leave the data about as large as it was. `R` is the replies to a batch. */
+export interface Workload<S, R> {
+  readonly name: string;
+  readonly growth: Growth;
+  readonly maxCalls?: number | undefined;
+  /** Not measured: makes what the calls will use up. */
+  prepare?(server: S, batch: Batch): Promise<unknown>;
+  run(server: S, batch: Batch): Promise<R>;
+  /** Returns what is wrong with the replies, if anything. */
+  check(ours: R, peers: R): string | undefined;
+}
+
+/** Workloads that share their data. */
+export interface Suite<S, R> {
+  readonly name: string;
+  /** What each size means, such as "1,000 fields". A size that is absent is not measured. */
+  readonly sizes: Partial<Record<Size, string>>;
+  readonly workloads: readonly Workload<S, R>[];
+  /** Replaces the server's data. */
+  fill(server: S, size: Size): Promise<unknown>;
+  /** The writes of the state "after writes". Without it, the suite is only measured idle. */
+  write?(server: S, size: Size): Promise<unknown>;
+}
+
+/** The cost of one call. */
+export interface Cell {
+  readonly size: Size;
+  readonly state: State;
+  readonly ours: Cost;
+  readonly peer: Cost;
+}
+
+export interface Result {
+  readonly suite: string;
+  readonly name: string;
+  readonly growth: Growth;
+  readonly cells: Cell[];
+  /** Why the replies were not accepted. The workload is measured no further then. */
+  problem?: string | undefined;
+}
+
+export interface SweepOptions {
+  /** A regular expression for "suite: workload". */
+  readonly only: string;
+  /** How much CPU time one batch should take on our main thread. */
+  readonly batchMs: number;
+}
+
+const MAX_CALLS = 4000;
+/** V8 compiles during the first batches, so they are repeated while they get cheaper by more than this factor. */
+const STILL_WARMING = 0.85;
+const MAX_BATCHES = 8;
+/** A cell takes no further batch once it has used the time of this many. */
+const MAX_BATCH_TIMES = 12;
+
+export const ratioOf = ({ ours, peer }: Cell, threads: keyof Cost = "allThreads"): number =>
+  ours[threads] / peer[threads];
+
+export const selected = <W extends { readonly name: string }>(suite: string, all: readonly W[], only: string): W[] =>
+  all.filter(({ name }) => new RegExp(only).test(`${suite}: ${name}`));
+
+export async function sweep<S extends Server, R>(
+  servers: readonly [ours: S, peer: S],
+  suites: readonly Suite<S, R>[],
+  { only, batchMs }: SweepOptions,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const suite of suites) {
+    const trials = selected(suite.name, suite.workloads, only).map((each) => new Trial(servers, suite, each, batchMs));
+    for (const size of SIZES.filter((each) => trials.length > 0 && each in suite.sizes)) {
+      console.error(`${suite.name}: ${suite.sizes[size]}`);
+      for (const server of servers) await suite.fill(server, size);
+      for (const trial of trials) await trial.measure(size);
+    }
+    results.push(...trials.map(({ result }) => result));
+  }
+  return results;
+}
+
+let nextCall = 0;
+
+export function nextBatch(size: Size, count: number): Batch {
+  nextCall += count;
+  return { size, first: nextCall - count, count };
+}
+
+/** The measurements of one workload. */
+class Trial<S extends Server, R> {
+  readonly result: Result;
+  readonly #servers: readonly S[];
+  readonly #suite: Suite<S, R>;
+  readonly #workload: Workload<S, R>;
+  readonly #batchMicros: number;
+  #count = 1;
+
+  constructor(servers: readonly S[], suite: Suite<S, R>, workload: Workload<S, R>, batchMs: number) {
+    this.#servers = servers;
+    this.#suite = suite;
+    this.#workload = workload;
+    this.#batchMicros = 1000 * batchMs;
+    this.result = { suite: suite.name, name: workload.name, growth: workload.growth, cells: [] };
+  }
+
+  async measure(size: Size): Promise<void> {
+    this.#count = Math.ceil(this.#count / 16);
+    for (const state of STATES)
+      if (!this.result.problem && (state === "idle" || this.#suite.write))
+        this.result.cells.push(await this.#cheapest(size, state));
+  }
+
+  /** Compilation and other programs only ever add time, so each server's cheapest batch counts. */
+  async #cheapest(size: Size, state: State): Promise<Cell> {
+    let best: Cell | undefined;
+    let leftMicros = MAX_BATCH_TIMES * this.#batchMicros;
+    for (let batches = 1; ; batches++) {
+      const cell = await this.#runBatch(size, state);
+      const { mainThread, allThreads } = cell.ours;
+      const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : state === "idle";
+      best = best ? { size, state, ours: least(best.ours, cell.ours), peer: least(best.peer, cell.peer) } : cell;
+      leftMicros -= allThreads * this.#count;
+      const fitting = Math.ceil(
+        this.#batchMicros / Math.max(Math.min(mainThread, best.ours.mainThread), allThreads / 4),
+      );
+      const count = Math.min(fitting, this.#workload.maxCalls ?? MAX_CALLS);
+      const isInDoubt = isWarming || count > 2 * this.#count || (batches < 2 && ratioOf(best) > MAX_RATIO);
+      if (state === "idle") this.#count = count;
+      if (!isInDoubt || leftMicros < 0 || batches === MAX_BATCHES || this.result.problem) return best;
+    }
+  }
+
+  /** When idle, work that the calls put off counts too. After writes, it can't be told from that of those writes. */
+  async #runBatch(size: Size, state: State): Promise<Cell> {
+    const batch = nextBatch(size, this.#count);
+    const costs: Cost[] = [];
+    const replies: R[] = [];
+    for (const server of this.#servers) {
+      await this.#workload.prepare?.(server, batch);
+      await (state === "idle" ? server.settle?.() : this.#suite.write?.(server, size));
+      const { mainThread, allThreads } = await costOf(server.pid, async () => {
+        replies.push(await this.#workload.run(server, batch));
+        if (state === "idle") await server.settle?.();
+      });
+      costs.push({ mainThread: mainThread / batch.count, allThreads: allThreads / batch.count });
+    }
+    this.result.problem ??= this.#workload.check(replies[0] as R, replies[1] as R);
+    return { size, state, ours: costs[0] as Cost, peer: costs[1] as Cost };
+  }
+}
+
+const least = (a: Cost, b: Cost): Cost => ({
+  mainThread: Math.min(a.mainThread, b.mainThread),
+  allThreads: Math.min(a.allThreads, b.allThreads),
+});

@@ -1,0 +1,100 @@
+/** Workloads of strings, bitmaps and HyperLogLogs. */
+import { WHOLE_VALUE } from "./keys.ts";
+import { FORM, inBatches, member, repeat, type Table } from "./template.ts";
+
+export const STRINGS: Table = {
+  name: "string",
+  unit: "bytes",
+  sizes: [100, 104_858],
+  fill: (n) => repeat("SET a <value>; SET b <value>; SET log <value>", 1, n),
+  rewrite: (n) => repeat("SETRANGE a <i> v", 2, n),
+  rows: [
+    ["n", "GET a"],
+    ["n", "MGET a b"],
+    ["n", "GETEX a PERSIST"],
+    ["1", "STRLEN a"],
+    ["1", "EXISTS a"],
+    ["1", "TOUCH a"],
+    ["1", "TYPE a"],
+    ["1", "TTL a"],
+    ["1", "GETRANGE a <i> <i+9>"],
+    ["1", "SUBSTR a <i> <i+9>"],
+    ["1", "GETBIT a <i>"],
+    ["1", "BITFIELD_RO a GET u8 <i>"],
+    ["n", "BITCOUNT a"],
+    ["n", "BITPOS a 1"],
+    ["n", "BITOP XOR c a b"],
+    ["n", "SET c <value>"],
+    ["n", "GETSET c <value>"],
+    ["n", "SET c <value>; GETDEL c"],
+    ["1", "SETNX a value"],
+    ["1", "MSETNX a value b value"],
+    ["1", "APPEND log x"],
+    ["1", "SETRANGE b <i> w"],
+    ["1", "SETBIT b <i> 1; SETBIT b <i> 0"],
+    ["1", "BITFIELD b INCRBY u8 <i> 1"],
+    ["1", "EXPIRE a 9000; PERSIST a"],
+    ["1", "WATCH a; UNWATCH"],
+    ["1", "RENAMENX a b"],
+    ["1", "MOVE a 1; SELECT 1; MOVE a 0; SELECT 0"],
+    ...WHOLE_VALUE,
+  ],
+};
+
+export const SHORT_STRINGS: Table = {
+  name: "short string",
+  unit: "keys",
+  sizes: [1000],
+  fill: (n) => repeat("SET <member> value EXAT 4000000000", n),
+  rows: [
+    ["1", "EXPIRETIME <member>"],
+    ["1", "PEXPIRETIME <member>"],
+    ["1", "PTTL <member>", FORM],
+    ["1", "OBJECT REFCOUNT <member>", FORM],
+    ["1", "OBJECT IDLETIME <member>", { replies: "errors", peer: "OBJECT FREQ <member>" }],
+    ["1", "OBJECT FREQ <member>", { replies: "errors" }],
+    ["1", "PEXPIRE <member> <call>"],
+    ["1", "EXPIREAT <member> 40<call>"],
+    ["1", "PEXPIREAT <member> 40000<call>"],
+    ["1", "SETEX <member> 9000 value"],
+    ["1", "PSETEX <member> 9000000 value"],
+    ["1", "SET <member> value XX GET EX 9000"],
+    ["1", "MSET <member> value b:<i> value"],
+    ["1", "UNLINK <member>; SET <member> value"],
+    ["1", "INCR n:<i>"],
+    ["1", "DECR n:<i>"],
+    ["1", "INCRBY n:<i> 5"],
+    ["1", "DECRBY n:<i> 5"],
+    ["1", "INCRBYFLOAT f:<i> 0.25"],
+    ["1", "READ <member>", { peer: "GET <member>" }],
+    ["1", "DELETE <member>; PUT <member> value", { peer: "DEL <member>; SET <member> value" }],
+    ["1", "BATCHPUT <member> value b:<i> value", { peer: "MSET <member> value b:<i> value" }],
+  ],
+};
+
+export const TEXTS: Table = {
+  name: "text",
+  unit: "bytes",
+  sizes: [20, 100],
+  fill: (n) => [["MSET", "a", "".padEnd(n, "a quick brown fox "), "b", "".padEnd(n, "the lazy dog ")]],
+  rows: [["n²", "LCS a b"]],
+};
+
+export const HYPERLOGLOGS: Table = {
+  name: "HyperLogLog",
+  unit: "elements",
+  sizes: [100, 5000],
+  fill: (n) => [...inBatches("PFADD a", n, member), ...inBatches("PFADD b", n, (i) => member(2 * i))],
+  rewrite: () => [
+    ["COPY", "a", "c", "REPLACE"],
+    ["RENAME", "c", "a"],
+  ],
+  rows: [
+    ["1", "PFCOUNT a"],
+    ["1", "PFCOUNT a b"],
+    ["1", "PFADD a <member>"],
+    ["1", "PFMERGE c a b"],
+    ["1", "PFADD b <call>"],
+    ["1", "PFADD b <call>; PFCOUNT b"],
+  ],
+};
