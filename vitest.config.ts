@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { BriefReporter } from "./packages/testing/vitest/brief.ts";
 import { compiledSources } from "./packages/testing/vitest/compiled.ts";
 
 const FOLDERS = "{packages/*/test,systems/*/test,scripts/test,docs/examples}";
@@ -48,6 +49,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     globalSetup: ["announce", "leaks", "crashes"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
+    ...(process.env.QUICK_RUN && { reporters: [new BriefReporter()] }),
     projects: Object.entries(kinds).map(([name, kind]) => ({
       plugins: mode === "compiled" ? [compiledSources()] : [],
       test: {

@@ -48,7 +48,7 @@ const pathFolders = (): readonly string[] => (process.env.PATH ?? "").split(deli
 function missing(what: string, why = "not on the PATH"): undefined {
   if (process.env.CORACLE_REQUIRE_PROGRAMS)
     throw new TypeError(`${what}: ${why}, and CORACLE_REQUIRE_PROGRAMS says that no test may skip`);
-  console.warn(`SKIPPED: ${what}: ${why}; the tests that drive it do not run.`);
+  console.warn(`SKIPPED: ${what}: ${why}`);
   return undefined;
 }
 
