@@ -14,7 +14,7 @@ if (!existsSync(join(root, "bench", `${name}.ts`))) {
   );
   process.exit(1);
 }
-await prepare();
+await prepare({ types: false });
 // Do not check types here; `npm run check` does that.
 execFileSync(
   process.execPath,

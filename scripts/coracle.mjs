@@ -1,16 +1,11 @@
-// The entry point of ./coracle: prepares the clone, then runs the command itself.
-import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+// The entry point of ./coracle: builds what the command needs, then runs it. A system that is needed without being
+// named, as by `kubectl apply`, is built then: see packages/cli/src/build-on-demand.ts.
+import { workspaceDirs } from "./build/workspaces.mjs";
 import { prepare } from "./prepare.mjs";
 
-/**
- * Whether the system has web pages. They are built at the first `up` of that system, so that no other command has to
- * wait for them.
- */
-const hasPages = (name) =>
-  /^[a-z0-9-]+$/.test(name) &&
-  existsSync(fileURLToPath(new URL(`../systems/${name}/pages/index.html`, import.meta.url)));
-
 const words = process.argv.slice(2);
-await prepare({ pages: words.includes("up") && words.some(hasPages) });
+const systems = words.filter((word) => workspaceDirs.includes(`systems/${word}`));
+// A service of the user's own may import any package.
+const runsOwnService = systems.length === 0 && (words.includes("up") || words.includes("drill"));
+await prepare(runsOwnService ? { types: false } : { only: systems });
 await import(new URL("../node_modules/.cache/coracle/current/packages/cli/bin/coracle.js", import.meta.url).href);

@@ -2,20 +2,14 @@
 // faster. Each program has the same path as in a compiled checkout. Code that several programs use is in shared/.
 //
 // node scripts/build/assemble.mjs FOLDER [SYSTEM...]: bundles a compiled checkout into a new folder. Without names,
-// this includes all systems and the coracle command. FOLDER then needs the packages in `dependencies` of the checkout's
+// this includes all that is compiled. FOLDER then needs the packages in `dependencies` of the checkout's
 // package.json.
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
-const workspaceDirs = ["packages", "systems"].flatMap((kind) =>
-  readdirSync(join(root, kind))
-    .map((name) => `${kind}/${name}`)
-    .filter((home) => existsSync(join(root, home, "package.json"))),
-);
+import { CURRENT_LINK } from "./programs.mjs";
+import { isCompiled, manifestOf, root, workspaceDirs } from "./workspaces.mjs";
 
 /** Files and folders that are copied to the same path, because programs read or run them there. */
 const copiedPaths = ["package.json", "k8s", "backup-agent.yaml", "pages/dist", "shell"];
@@ -39,25 +33,32 @@ const moduleName = /["'`]([\w./-]+)\.[jt]s["'`]/g;
 /** Makes code find its own files at their paths in the checkout, whichever bundled file the code itself is in. */
 const preserveFilePaths = {
   name: "places",
-  transform(code, id) {
-    const path = relative(root, id);
-    if (path.includes("node_modules/")) return libraryFolders(code, path);
-    const isOurs = workspaceDirs.some((home) => path.startsWith(`${home}/`));
-    if (!isOurs || !/\bimport\.meta\.url\b/.test(code)) return null;
-    const names = [...code.replace(imports, "").matchAll(moduleName)];
-    const loadedByPath = names.map(([, name]) => resolve(dirname(id), `${name}.js`)).filter(existsSync);
-    // Include the module itself, since it may be loaded again in a thread.
-    for (const file of new Set([...loadedByPath, id]))
-      this.emitFile({ type: "chunk", id: file, fileName: relative(root, file) });
-    return { code: code.replace(/\bimport\.meta\.url\b/g, placeOf(path)) };
+  // The filters spare most files the way from the bundler to JavaScript and back.
+  transform: {
+    filter: { code: ["import.meta.url", "__dirname"] },
+    handler(code, id) {
+      const path = relative(root, id);
+      if (path.includes("node_modules/")) return libraryFolders(code, path);
+      const isOurs = workspaceDirs.some((home) => path.startsWith(`${home}/`));
+      if (!isOurs || !/\bimport\.meta\.url\b/.test(code)) return null;
+      const names = [...code.replace(imports, "").matchAll(moduleName)];
+      const loadedByPath = names.map(([, name]) => resolve(dirname(id), `${name}.js`)).filter(existsSync);
+      // Include the module itself, since it may be loaded again in a thread.
+      for (const file of new Set([...loadedByPath, id]))
+        this.emitFile({ type: "chunk", id: file, fileName: relative(root, file) });
+      return { code: code.replace(/\bimport\.meta\.url\b/g, placeOf(path)) };
+    },
   },
-  renderChunk(code, { fileName }) {
-    const find = (_, kind, path) => {
-      const relativePath = posix.relative(posix.dirname(fileName), path);
-      if (kind === "folder") return `(import.meta.dirname+${JSON.stringify(`/${relativePath}`)})`;
-      return `new URL(${JSON.stringify(relativePath.startsWith(".") ? relativePath : `./${relativePath}`)},import.meta.url).href`;
-    };
-    return { code: code.replace(placeholder, find) };
+  renderChunk: {
+    filter: { code: ["__placeOf", "__folderOf"] },
+    handler(code, { fileName }) {
+      const find = (_, kind, path) => {
+        const relativePath = posix.relative(posix.dirname(fileName), path);
+        if (kind === "folder") return `(import.meta.dirname+${JSON.stringify(`/${relativePath}`)})`;
+        return `new URL(${JSON.stringify(relativePath.startsWith(".") ? relativePath : `./${relativePath}`)},import.meta.url).href`;
+      };
+      return { code: code.replace(placeholder, find) };
+    },
   },
 };
 
@@ -76,6 +77,8 @@ async function bundle(folder, entries) {
     platform: "node",
     external: installed.flatMap((name) => [name, new RegExp(`^${name}/`)]),
     plugins: [preserveFilePaths],
+    // A library that some programs load late is loaded at once by others.
+    checks: { ineffectiveDynamicImport: false },
   });
   const { output } = await build.write({
     dir: folder,
@@ -100,8 +103,8 @@ function copyParts(folder, home) {
   for (const part of copiedPaths.filter((each) => existsSync(join(root, home, each))))
     cpSync(join(root, home, part), join(folder, home, part), { recursive: true });
   const compiled = join(root, home, "dist");
-  for (const path of readdirSync(compiled, { recursive: true }).filter((each) => dataFile.test(each)))
-    cpSync(join(compiled, path), join(folder, home, "dist", path));
+  for (const { parentPath, name } of readdirSync(compiled, { recursive: true, withFileTypes: true }))
+    if (dataFile.test(name)) cpSync(join(parentPath, name), join(folder, relative(root, parentPath), name));
 }
 
 /** Writes a command into bin/ for each program. Containers have this folder on their PATH. */
@@ -112,9 +115,18 @@ function writeCommands(folder, home) {
   }
 }
 
-function writeCommand(path, program) {
+/** For a package that is not compiled yet. The cluster can then find its images, and its commands build it first. */
+function writeUnbuilt(folder, home) {
+  cpSync(join(root, home, "package.json"), join(folder, home, "package.json"));
+  const prepare = relative(join(folder, "bin"), join(root, "scripts/prepare.mjs"));
+  const build = `node "\${0%/*}/${prepare}" --only ${posix.basename(home)} &&\n`;
+  for (const [name, file] of Object.entries(manifestOf(home).bin ?? {}))
+    writeCommand(join(folder, "bin", name), `../../${CURRENT_LINK}/${posix.join(home, file)}`, build);
+}
+
+function writeCommand(path, program, before = "") {
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, `#!/bin/sh\nexec node "\${0%/*}/${program}" "$@"\n`);
+  writeFileSync(path, `#!/bin/sh\n${before}exec node "\${0%/*}/${program}" "$@"\n`);
   chmodSync(path, 0o755);
 }
 
@@ -137,7 +149,9 @@ function copyLibraries(folder, modules) {
 /** Bundles the named systems, or everything, into `folder`; see the top of this file. */
 export async function assemble(folder, systems = []) {
   const isEverything = systems.length === 0;
-  const wanted = workspaceDirs.filter((home) => isEverything || systems.includes(home.replace("systems/", "")));
+  const wanted = workspaceDirs.filter((home) =>
+    isEverything ? isCompiled(home) : systems.includes(home.replace("systems/", "")),
+  );
   // The commands that `coracle env` puts on the PATH run these programs.
   const commands = isEverything
     ? ["system-command", "stand-in"].map((name) => `packages/cli/dist/${name}/main.js`)
@@ -148,10 +162,13 @@ export async function assemble(folder, systems = []) {
   if (modules.some((id) => id.includes("/packages/evm/")))
     modules.push(join(root, "node_modules/mcl-wasm/package.json"));
   // Copy the files of every package whose code was included, since the code may read them.
-  for (const home of workspaceDirs.filter((each) => modules.some((id) => id.startsWith(join(root, each, "/")))))
-    copyParts(folder, home);
+  const hasModulesIn = (prefix) => modules.some((id) => id.startsWith(prefix));
+  for (const home of workspaceDirs.filter((each) => hasModulesIn(join(root, each, "/")))) copyParts(folder, home);
   for (const home of wanted) writeCommands(folder, home);
-  if (isEverything) writeCommand(join(folder, "coracle"), "packages/cli/bin/coracle.js");
+  if (isEverything) {
+    writeCommand(join(folder, "coracle"), "packages/cli/bin/coracle.js");
+    for (const home of workspaceDirs.filter((each) => !isCompiled(each))) writeUnbuilt(folder, home);
+  }
   copyLibraries(folder, modules);
 }
 

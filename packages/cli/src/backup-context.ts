@@ -1,9 +1,9 @@
 /** Loads a system's `BackupModule`, and gives it access to the system's pods. */
 
 import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { BackupContext, BackupModule, BackupResult } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
+import { importFromSystem } from "./build-on-demand.ts";
 import { officialConfig } from "./connect.ts";
 import { installationAccess, namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
@@ -11,9 +11,9 @@ import { forwardPorts, pipeInPod } from "./pod-streams.ts";
 import { importUserModule } from "./supervision/supervised.ts";
 import type { System } from "./systems.ts";
 
-export async function backupModuleOf({ backup, folder }: System): Promise<BackupModule | undefined> {
+export async function backupModuleOf({ name, backup, folder }: System): Promise<BackupModule | undefined> {
   if (backup === undefined) return undefined;
-  return folder === undefined ? import(pathToFileURL(backup).href) : importUserModule(backup);
+  return folder === undefined ? importFromSystem(name, backup) : importUserModule(backup);
 }
 
 export async function backupContextOf(

@@ -4,6 +4,7 @@ import { rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";
 import { identityOf } from "@coracle/cluster/identity";
+import { buildPackage } from "./build-on-demand.ts";
 import { readClusterConfig } from "./cluster-config.ts";
 import type { StartOptions } from "./daemon-control.ts";
 import type { SavedDaemon } from "./daemon-record.ts";
@@ -22,6 +23,7 @@ async function run(home: Home, options: StartOptions): Promise<void> {
     ...(options as ClusterOptions),
     dir: home.clusterDir,
     workspace: programsRoot,
+    buildPackage,
   });
   // The cluster logs the errors of its parts. This process is ours, so any that it misses are logged too: ending here
   // would take the API, DNS and all Services from the pods.

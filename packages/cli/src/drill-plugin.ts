@@ -4,7 +4,6 @@
  */
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import { pathToFileURL } from "node:url";
 import {
   type DrillPlugin,
   isDrillError,
@@ -16,6 +15,7 @@ import {
 } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Container } from "kubernetes-types/core/v1.js";
+import { importFromSystem } from "./build-on-demand.ts";
 import { usageError } from "./errors.ts";
 import { isProtocol } from "./folder-settings.ts";
 import type { Manifest } from "./manifests.ts";
@@ -47,8 +47,7 @@ export async function drillPluginOf(system: System, calls?: ModuleCalls): Promis
       `There is no protocol ${drill}. Use ${Object.keys(protocols).join(", ")}, or a module such as "drill.mjs".`,
     );
   }
-  // Loaded by its path, because the command must not import systems.
-  if (system.folder === undefined) return (await import(pathToFileURL(drill).href)).drill;
+  if (system.folder === undefined) return (await importFromSystem<{ drill: Plugin }>(system.name, drill)).drill;
   if (!existsSync(drill))
     throw usageError(`${drill} does not exist. --client, or coracle.drill in package.json, names it.`);
   const module = await importUserModule<ServiceClient & { readonly drill?: Plugin }>(drill);

@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { KubeClient } from "@coracle/kube";
+import { importFromSystem } from "./build-on-demand.ts";
 import { namespaceOf, type SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import type { Manifest } from "./manifests.ts";
@@ -63,8 +63,8 @@ export const existingGeneratedObjects = async (
 ): Promise<readonly Manifest[]> =>
   existsSync(folderOf(deployment.system, clusterRef, deployment.move)) ? generate(deployment, clusterRef) : [];
 
-const generatorOf = async ({ makes }: System): Promise<ManifestGenerator | undefined> =>
-  makes === undefined ? undefined : ((await import(pathToFileURL(makes).href)) as ManifestGenerator);
+const generatorOf = async ({ name, makes }: System): Promise<ManifestGenerator | undefined> =>
+  makes === undefined ? undefined : importFromSystem(name, makes);
 
 const generate = async ({ system, move }: SystemDeployment, clusterRef: ClusterRef): Promise<readonly Manifest[]> =>
   (await generatorOf(system))?.makeObjects(folderOf(system, clusterRef, move)) ?? [];

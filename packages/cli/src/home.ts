@@ -33,7 +33,8 @@ export function coracleHome(env: NodeJS.ProcessEnv = process.env): Home {
   };
 }
 
-const installRoot = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
+/** The build that this process runs from. */
+export const installRoot = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
 const [, checkout] = /^(.+)\/node_modules\/\.cache\/coracle\/[^/]+$/.exec(installRoot) ?? [];
 
 /** The checkout or the installed package that this command belongs to. */

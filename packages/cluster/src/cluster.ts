@@ -39,7 +39,7 @@ import { preparePortMap, refuseNamespaces } from "./single-address.ts";
 import { claimClusterNetwork, openStateDir } from "./state-dir.ts";
 import { loadPodStream } from "./streams/load.ts";
 import { type UndoStack, undoStack } from "./undo-stack.ts";
-import { workspacePrograms } from "./workspace-images.ts";
+import { workspacePrograms, workspacePuller } from "./workspace-images.ts";
 
 export const API_PORT = 6443;
 /** The port of the Service `kubernetes`. */
@@ -138,7 +138,11 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   const { dir, clock, plan, pki, registry } = core;
   const tokens = openTokens({ pki, registry, clock });
   const injection = openFaultInjection({ registry, clock, plan, dir });
-  const images = { system: workspacePrograms(options.workspace), extra: options.images };
+  const images = {
+    system: workspacePrograms(options.workspace),
+    pull: workspacePuller(options),
+    extra: options.images,
+  };
   const apiServer = { host: plan.apiServer, port: API_PORT };
   // A copy that the kubelet keeps. Its port changes below, if the API server can also listen on 443.
   const apiForPods = { ...apiServer };

@@ -23,6 +23,8 @@ export interface ClusterOptions {
   readonly podNetwork?: "auto" | "own" | "shared";
   /** The folder whose `packages/*` and `systems/*` provide the images named `coracle/<name>`. */
   readonly workspace?: string;
+  /** Builds a package of the workspace whose program is missing. Containers wait for it as for an image pull. */
+  readonly buildPackage?: (name: string) => Promise<void>;
   /** More images. Each reference or repository is mapped to the program on this machine that runs in its place. */
   readonly images?: Readonly<Record<string, Program>>;
   /** Whether load balancers also listen on 127.0.0.1 with their own port, if that is free; default true. */
@@ -45,8 +47,8 @@ export interface ClusterOptions {
   readonly dnsCacheSeconds?: number;
 }
 
-export type ResolvedOptions = Required<Omit<ClusterOptions, "dir" | "workspace" | "net">> &
-  Pick<ClusterOptions, "dir" | "workspace" | "net">;
+export type ResolvedOptions = Required<Omit<ClusterOptions, "dir" | "workspace" | "buildPackage" | "net">> &
+  Pick<ClusterOptions, "dir" | "workspace" | "buildPackage" | "net">;
 
 const defaults = {
   nodes: 1,
@@ -60,7 +62,7 @@ const defaults = {
   dnsCacheSeconds: 30,
 } as const;
 
-const known = new Set([...Object.keys(defaults), "dir", "workspace", "net"]);
+const known = new Set([...Object.keys(defaults), "dir", "workspace", "buildPackage", "net"]);
 
 /**
  * Fills in the defaults. An option that is explicitly undefined counts as absent.

@@ -1,7 +1,9 @@
 /** Images named `coracle/<name>`. They run the workspace package or command of that name with this version of Node. */
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename, join } from "node:path";
+import { ContainerError } from "./kubelet/errors.ts";
 import type { Program } from "./kubelet/images/types.ts";
+import type { ClusterOptions } from "./options.ts";
 
 interface Manifest {
   readonly bin?: Readonly<Record<string, string>>;
@@ -28,6 +30,17 @@ export function workspacePrograms(workspaceLink: string | undefined): (name: str
     };
   };
 }
+
+/** Builds the package of a workspace program whose file is missing. Other programs need nothing. */
+export const workspacePuller =
+  ({ buildPackage }: Pick<ClusterOptions, "buildPackage">) =>
+  async ({ command: [executable, script = ""] }: Program): Promise<void> => {
+    const [, name] = /\/(?:systems|packages)\/([^/]+)\/bin\/[^/]+$/.exec(script) ?? [];
+    if (executable !== process.execPath || name === undefined || existsSync(script)) return;
+    await buildPackage?.(name).catch((cause: Error) => {
+      throw new ContainerError("ErrImagePull", cause.message, { cause });
+    });
+  };
 
 /**
  * The folder with the commands. In a checkout, these are the links that npm creates; an installed package has a folder

@@ -6,7 +6,7 @@ set -eu
 
 system=$(cd "$(dirname "$0")/.." && pwd)
 folder=$system/.public-testnet
-node "$system/../../scripts/prepare.mjs"
+node "$system/../../scripts/prepare.mjs" --only mezo
 [ -d "$folder" ] ||
   node "$system/bin/mezod.js" testnet init-files --v 5 --chain-id mezo_31611-1 --node-dir-prefix mezo-node- --output-dir "$folder"
 node "$system/bin/mezod.js" testnet config-maps "$folder" --output-dir "$system/k8s"

@@ -4,8 +4,8 @@
  * another program may be listening.
  */
 import { basename } from "node:path";
-import { pathToFileURL } from "node:url";
 import { resources, SYSTEM_LABEL } from "@coracle/kube";
+import { importFromSystem } from "../build-on-demand.ts";
 import { connect } from "../connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
@@ -34,7 +34,7 @@ try {
 async function runClient({ bin }: System): Promise<void> {
   if (bin === undefined) throw new CliError(`There is no command ${name}.`);
   process.argv = [process.execPath, bin, ...words];
-  await import(pathToFileURL(bin).href);
+  await importFromSystem(name, bin);
 }
 
 async function runClientAgainstCluster(system: System, rule: ShellRule): Promise<void> {

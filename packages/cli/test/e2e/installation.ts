@@ -59,7 +59,7 @@ const net = 100 + 10 * Number(process.env.VITEST_POOL_ID ?? 0);
 
 /** `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. */
 export async function install(settings = "", variables: Readonly<Record<string, string>> = {}): Promise<Installation> {
-  await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs")]);
+  await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs"), "--no-types"]);
   const home = await mkdtemp(join(tmpdir(), "coracle-home-"));
   await writeFile(join(home, "config.yaml"), `net: ${net}\n${settings}`);
   const env = {

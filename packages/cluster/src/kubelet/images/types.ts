@@ -31,6 +31,8 @@ export interface Program {
 export interface ImageTable {
   /** The workspace program with this name (`kvstore`), for images such as `coracle/kvstore:1.0`. */
   system(name: string): Program | undefined;
+  /** Makes sure that the workspace program of an image is built. Rejects with ErrImagePull. */
+  pull?(program: Program): Promise<void>;
   /** Images from the cluster's config file, by full reference (`redis:7`) or by repository (`ghcr.io/acme/tool`). */
   readonly extra?: Readonly<Record<string, Program>>;
 }

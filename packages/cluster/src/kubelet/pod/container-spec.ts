@@ -46,6 +46,7 @@ const homeOf = (): string => process.env.HOME ?? "/";
 /** Throws ContainerError with the reason ErrImagePull or CreateContainerConfigError. */
 export async function containerSpec(container: Container, context: SpecContext): Promise<ContainerSpec> {
   const { host, pod, podIP, volumes } = context;
+  await host.options.images.pull?.(resolveFor(container, host).program);
   const { program, path } = resolveFor(container, host);
   const addresses = { podIP, hostIP: host.hostIP(pod) };
   const files = await readEnvFiles(container, volumes);
