@@ -12,6 +12,7 @@ import { packBlock } from "./codec.ts";
 import { Executor, type ExecutorOptions } from "./executor.ts";
 import { ChainFiles, type FilesOptions } from "./files.ts";
 import { type Genesis, genesisBlock } from "./genesis.ts";
+import { roundingAdvice } from "./genesis-file.ts";
 import { genesisState } from "./genesis-state.ts";
 import { StoredChain } from "./reader.ts";
 import type { ChainStore } from "./store.ts";
@@ -81,7 +82,7 @@ function initGenesis(store: ChainStore, states: StateStore, genesis: Genesis): v
   if (storedHash && !areEqual(storedHash, hash))
     throw new EvmError(
       "invalid-genesis",
-      `This folder holds the chain that begins with block ${toHex(storedHash)}, but the genesis file gives ${toHex(hash)}. Use that chain's file, or another folder.`,
+      `This folder holds the chain that begins with block ${toHex(storedHash)}, but the genesis file gives ${toHex(hash)}. Use that chain's file, or another folder.${roundingAdvice(genesis)}`,
     );
   const { number } = block.header;
   // No crash empties one file after the other has grown. Taking it for a new one would undo all states.

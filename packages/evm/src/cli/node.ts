@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { messageOf } from "@coracle/base";
 import { joinHostPort } from "@coracle/base/address";
-import { parseJson, readTextSync } from "@coracle/base/text";
+import { readTextSync } from "@coracle/base/text";
 import type { Chain } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
-import type { Genesis } from "../chain/genesis.ts";
+import { parseGenesis } from "../chain/genesis-file.ts";
 import { importBlocks } from "../chain/import.ts";
 import { ChainNode } from "../chain/node.ts";
 import { openChain } from "../chain/open.ts";
@@ -182,7 +182,7 @@ function setUpDevelopment({ path, isTemporary }: Folder, values: Values, output:
 function readGenesis(values: Values): DevelopmentSetup {
   const file = values.text("genesis") as string;
   try {
-    return { genesis: parseJson(readTextSync(file)) as Genesis, accounts: [] };
+    return { genesis: parseGenesis(readTextSync(file)), accounts: [] };
   } catch (error) {
     throw new UsageError(`--genesis ${file} can't be read: ${(error as Error).message}`);
   }

@@ -60,6 +60,12 @@ const NEVER = 1n << 64n;
 
 /** Forks that geth knows but this engine does not support. */
 const unsupportedForkKeys = ["amsterdamTime", "verkleTime", "ubtTime"];
+/** All keys that are read from a genesis file's `config`. */
+export const CONFIG_KEYS: readonly string[] = [
+  ...["chainId", "terminalTotalDifficulty", "mergeNetsplitBlock", "depositContractAddress", "blobSchedule"],
+  ...configKeys.map(([, key]) => key),
+  ...unsupportedForkKeys,
+];
 /** Forks that a chain may leave out. All others must be present if a later fork is. */
 const optionalForks: ReadonlySet<ForkName> = new Set([
   "muirGlacier",
@@ -167,8 +173,8 @@ export class ForkSchedule {
         `Block ${number} is invalid: it changes no rule, or those of earlier blocks.`,
       );
     const schedule = this.#with(activations);
-    const unknown = schedule.unknownRule;
-    if (unknown && unknown.height <= number) throw new EvmError("unknown-rule", unknown.message);
+    const reason = schedule.upgradeNeededAt(number);
+    if (reason) throw new EvmError("unknown-rule", reason);
     return schedule;
   }
 
@@ -195,6 +201,12 @@ export class ForkSchedule {
     if (height === undefined) return undefined;
     const message = `Upgrade needed: block ${height} begins rule-${rule}, which this version lacks. It stops after block ${height - 1n}. A newer version goes on from the same data.`;
     return { height, message };
+  }
+
+  /** The message of `unknownRule`, if the block at this height has that rule. */
+  upgradeNeededAt(height: bigint): string | undefined {
+    const unknown = this.unknownRule;
+    return unknown && unknown.height <= height ? unknown.message : undefined;
   }
 
   #earliest(matches: (name: string | undefined) => boolean): readonly [rule: number, height: bigint] | undefined {
