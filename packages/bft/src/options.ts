@@ -112,9 +112,15 @@ export interface BftOptions {
   readonly watchedHeights?: number | undefined;
   /**
    * The node takes part up to the first block that reaches this height or time (in milliseconds since 1970). After that
-   * it only sends blocks to its peers.
+   * it only sends blocks to its peers. `isDue` is asked after each block, for a halt that the application decides.
    */
-  readonly halt?: { readonly height?: number | undefined; readonly time?: number | undefined } | undefined;
+  readonly halt?:
+    | {
+        readonly height?: number | undefined;
+        readonly time?: number | undefined;
+        readonly isDue?: (height: number) => boolean;
+      }
+    | undefined;
   readonly logger?: BftLogger | undefined;
   /** Called for each block once the application has committed it. Must not throw. */
   readonly onBlock?: ((decided: StoredBlock) => void) | undefined;

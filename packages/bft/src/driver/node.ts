@@ -373,7 +373,9 @@ export class BftNode implements Bft {
 }
 
 const isHaltReached = ({ height, time }: ChainState, halt: Settings["halt"] = {}): boolean =>
-  height >= (halt.height ?? Number.POSITIVE_INFINITY) || time >= (halt.time ?? Number.POSITIVE_INFINITY);
+  height >= (halt.height ?? Number.POSITIVE_INFINITY) ||
+  time >= (halt.time ?? Number.POSITIVE_INFINITY) ||
+  halt.isDue?.(height) === true;
 
 /** Whether the message belongs to this height, which shows that others have begun to decide it. */
 function isOfHeight(message: Message, height: number): boolean {

@@ -21,7 +21,9 @@ const ABOUT = `Writes the state of this node as the genesis of a new chain. Stop
 
 The old chain must make no further block, or its later withdrawals are paid twice. So the node must have reached its halt-height, which you set on all validators. If the chain has stopped for good without one, say --dead-chain.
 
-The new chain has the next revision in its id, and goes on with all accounts, contracts and validators at the next height. Every node makes the same file from the same block.`;
+The new chain has the next revision in its id, and goes on with all accounts, contracts and validators at the next height. Every node makes the same file from the same block.
+
+It has none of the earlier blocks, logs and states, and the last block gets another hash. To change rules and keep them all, use mezod rules schedule.`;
 
 interface Options {
   readonly deadChain?: boolean;
@@ -30,7 +32,7 @@ interface Options {
   readonly removeValidator?: readonly string[];
 }
 
-export function addExportCommand(program: Command, { home, print }: CommandContext): void {
+export function addExportCommand(program: Command, { home, print, note }: CommandContext): void {
   program
     .command("export")
     .summary("write the state as the genesis of a new chain")
@@ -53,6 +55,7 @@ export function addExportCommand(program: Command, { home, print }: CommandConte
           if (!deadChain && (hardfork || hasBridge(genesis))) await requireHalted(dir, chain.head);
           const next = exportGenesis(genesis, chain, removeValidator.map(operatorOrAccount), hardfork);
           const text = jsonText(deadChain && hasBridge(genesis) ? withPausedWithdrawals(next) : next);
+          if (hardfork) note("The new chain has no history. mezod rules schedule changes the rules and keeps it.");
           if (outputDocument === undefined) print(text.trimEnd());
           else await replaceFile(outputDocument, text);
         } finally {

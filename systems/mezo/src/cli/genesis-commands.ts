@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { jsonText, replaceFile } from "../files.ts";
 import { coinOf, withAccount } from "../genesis/change.ts";
 import { collectGenvals, genvalOf, readGenesis, writeGenesis } from "../genesis/node.ts";
-import { refuseDuplicateBalances, validate } from "../genesis/validate.ts";
+import { refuseDuplicateBalances, refuseMisspelledKeys, validate } from "../genesis/validate.ts";
 import { accountBech32, addressOf } from "../keys/bech32.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { configuredHome } from "../node/paths.ts";
@@ -86,6 +86,7 @@ export function addGenesisCommands(program: Command, { home, print, withPrompter
       const document = await readGenesis(file);
       validate(document, file);
       refuseDuplicateBalances(document, file);
+      refuseMisspelledKeys(document, file);
       print(`${file} is valid.`);
     });
 }

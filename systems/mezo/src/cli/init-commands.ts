@@ -19,10 +19,9 @@ const MAX_VALIDATORS = 100;
 const NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
 const hardforkOption = () =>
-  new Option(
-    "--hardfork <name>",
-    "the EVM's rules; only mezod export --hardfork changes them later (default: cancun)",
-  ).choices(HARDFORKS);
+  new Option("--hardfork <name>", "the EVM's rules; mezod rules schedule changes them later (default: cancun)").choices(
+    HARDFORKS,
+  );
 
 interface InitOptions {
   readonly hardfork?: Hardfork;

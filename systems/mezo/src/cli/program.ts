@@ -32,6 +32,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
   keys: async () => (await import("./keys-commands.ts")).addKeysCommands,
   genesis: async () => (await import("./genesis-commands.ts")).addGenesisCommands,
   poa: async () => (await import("./poa-commands.ts")).addPoaCommands,
+  rules: async () => (await import("./rules-commands.ts")).addRulesCommands,
   toml: async () => (await import("./toml-commands.ts")).addTomlCommands,
   config: async () => (await import("./config-commands.ts")).addConfigCommands,
   backup: async () => (await import("./backup-commands.ts")).addBackupCommand,

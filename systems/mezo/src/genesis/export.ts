@@ -6,7 +6,7 @@ import { addresses } from "../precompiles/addresses.ts";
 import { NewSlots, slotsAfter } from "../precompiles/storage.ts";
 import { privileges, ValidatorPoolState } from "../precompiles/validator-pool/state.ts";
 import { nextChainId } from "./consensus-start.ts";
-import { hardforkOf, protocolContracts, withHardfork } from "./hardfork.ts";
+import { protocolContracts, withHardfork } from "./hardfork.ts";
 import { type AppState, type Genesis, HARDFORKS, type Hardfork } from "./types.ts";
 
 const address = fromHex(addresses.validatorPool);
@@ -20,7 +20,7 @@ export function exportGenesis(
   genesis: Genesis,
   chain: ExportedChain,
   leaving: readonly Address[],
-  hardfork = hardforkOf(genesis),
+  hardfork = hardforkAtHead(chain),
 ): Genesis {
   const { head, state } = chain;
   const slots = new NewSlots(slotsAfter(state, address));
@@ -30,7 +30,7 @@ export function exportGenesis(
     if (validatorPool.validators.size === 1) throw new MezoError("usage", "A chain needs at least one validator.");
     validatorPool.leave(operator);
   }
-  const { accounts, codes } = upgradeOf(hardforkOf(genesis), hardfork, state);
+  const { accounts, codes } = upgradeOf(hardforkAtHead(chain), hardfork, state);
   const changes = { accounts: [...changesIn(slots, state), ...accounts], codes };
   const { app_state, consensus } = withHardfork(genesis, hardfork);
   const height = Number(head.number);
@@ -53,7 +53,9 @@ export function exportGenesis(
   };
 }
 
-type ExportedChain = Pick<Chain, "head" | "state" | "exportState">;
+type ExportedChain = Pick<Chain, "head" | "forks" | "state" | "exportState">;
+
+const hardforkAtHead = ({ forks, head }: ExportedChain) => forks.rulesOf(head).fork as Hardfork;
 
 function changesIn(slots: NewSlots, state: ExportedChain["state"]): StateChanges["accounts"] {
   const storage = slots.written.map(([key, value]) => ({ key, value }));

@@ -1,4 +1,4 @@
-/** The Ethereum hard fork that a chain follows. It is set in the genesis, and never changes. */
+/** The Ethereum hard fork with which a chain begins. `mezod rules schedule` brings later ones. */
 import { commonContracts, type GenesisAllocation, systemContracts, toHex } from "@coracle/evm";
 import type { Genesis, Hardfork } from "./types.ts";
 

@@ -78,6 +78,13 @@ const SHAPE: Readonly<Record<string, readonly [Check, string]>> = {
   "consensus.params.abci.vote_extensions_enable_height": [isDigits, "digits in quotes"],
 };
 
+/** What is read besides, and may be missing. */
+const UNCHECKED_PATHS = [
+  "initial_height",
+  "app_state.auth.accounts.*.base_account.sequence",
+  ...["state", "accounts", "accounts.*.code", "accounts.*.storage"].map((path) => `app_state.evm.${path}`),
+];
+
 /** Returns the value as a genesis if it has the right structure. Throws MezoError `invalid` with a list of mistakes. */
 export function genesisOf(value: unknown, path: string): Genesis {
   refuse(
@@ -134,6 +141,21 @@ export function validate(genesis: Genesis, path: string): void {
 export function refuseDuplicateBalances(genesis: Genesis, path: string): void {
   const holders = genesis.app_state.bank.balances.map(({ address }) => accountBech32(addressOf(address)));
   refuse(duplicates(holders, "balance of"), path);
+}
+
+/** Throws MezoError `invalid` for a key that its letter case would hide. A node that has blocks already starts anyway. */
+export function refuseMisspelledKeys(genesis: Genesis, path: string): void {
+  const lettersOf = (key: string) => key.toLowerCase().replaceAll("_", "");
+  const mistakes = [...Object.keys(SHAPE), ...UNCHECKED_PATHS].flatMap((known) => {
+    const parts = known.split(".");
+    const name = parts.pop() as string;
+    return valuesAt(genesis, parts).flatMap(([at, parent]) =>
+      Object.keys(parent ?? {})
+        .filter((key) => key !== name && lettersOf(key) === lettersOf(name))
+        .map((key) => `${at && `${at}.`}${key} must be spelled ${name}, or removed if a chain has begun with it`),
+    );
+  });
+  refuse(mistakes, path);
 }
 
 function refuse(mistakes: readonly string[], path: string): void {

@@ -6,6 +6,7 @@
  * The bridge rides on consensus: validators put the deposits that they see on Ethereum into their vote extensions, and
  * the next block must begin with a system call that mints those on which the votes agree (see minting.ts).
  */
+
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { DamageError } from "@coracle/base/integrity";
@@ -36,7 +37,10 @@ import {
 import type { Votes } from "../bridge/agreement.ts";
 import { decodeExtension } from "../bridge/extension.ts";
 import { MezoError } from "../errors.ts";
+import { addresses } from "../precompiles/addresses.ts";
+import { schedulesUnknownRule } from "../precompiles/rules.ts";
 import { beginsWithSystemCall, mintsOnlyDeposits, surplusOf, systemCallAfter } from "./minting.ts";
+import { RULES_SIGNAL } from "./rule-signals.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
 /** Room for the parts of a block that are not from the pool: the header, RLP list prefixes, and the system call. */
@@ -87,6 +91,7 @@ export class EvmApplication implements Application {
    */
   readonly #senders = new Map<string, Address>();
   #surplus = 0n;
+  #lastRuleWarning: string | undefined;
 
   constructor(options: ApplicationOptions) {
     this.#options = options;
@@ -106,7 +111,8 @@ export class EvmApplication implements Application {
     const systemCall = this.#requiredSystemCall(context);
     const template = { ...this.#fixedHeaderFields(context.time, publicKey), ...(systemCall && { systemCall }) };
     const build = (maxBytes: number): Uint8Array | undefined => {
-      const candidate = node.build({ ...template, maxBytes });
+      const candidate = node.build({ ...template, extraData: RULES_SIGNAL, maxBytes });
+      if (this.#schedulesUnknownRule(candidate)) return void this.#dropSchedulers(candidate);
       const payload = encodeBlock(candidate.block);
       return this.#cacheExecuted(payload, candidate).surplus > 0n ? undefined : payload;
     };
@@ -128,6 +134,7 @@ export class EvmApplication implements Application {
         (beginsWithSystemCall(candidate.block.transactions, this.#requiredSystemCall(context))
           ? undefined
           : "it does not begin with the system call that mints the deposits that two thirds of the validators have seen, or records the new revision") ??
+        (this.#schedulesUnknownRule(candidate) ? "it schedules a rule that this version lacks" : undefined) ??
         (surplus > 0n ? `it makes ${surplus} abtc out of nothing` : undefined);
       return reason === undefined ? { accept: true } : { accept: false, reason };
     } catch (error) {
@@ -169,6 +176,7 @@ export class EvmApplication implements Application {
     }
     await chain.flush();
     for (const { first } of evidence) this.#logDoubleVote(first);
+    this.#warnOfUnknownRule();
     this.#executed.clear();
     this.#senders.clear();
     return { appHash: hash, validatorUpdates: changesOf(validators, parentState, chain.state) };
@@ -189,6 +197,32 @@ export class EvmApplication implements Application {
       { validator, operator, height, round },
       "a validator voted twice: its key is used in two places, or it cheats. mezod poa kick removes it",
     );
+  }
+
+  /**
+   * Such a block gets no vote from this validator. So a rule is scheduled only if more than two thirds have it, and a
+   * wrong number in the owner's call can't halt the chain for good. If the others decide on the block, it is committed.
+   */
+  #schedulesUnknownRule({ state }: Candidate): boolean {
+    return schedulesUnknownRule(this.#chain.state, state.reader);
+  }
+
+  /** They would keep all other transactions out of this validator's blocks. */
+  #dropSchedulers({ block, receipts }: Candidate): void {
+    for (const [index, transaction] of block.transactions.entries()) {
+      if (!receipts[index]?.logs.some(({ address }) => toHex(address) === addresses.upgrade)) continue;
+      this.#options.node.pool.remove(transaction);
+      this.#options.logger?.warn(
+        { hash: toHex(transaction.hash) },
+        "dropped a transaction that schedules an unknown rule",
+      );
+    }
+  }
+
+  #warnOfUnknownRule(): void {
+    const warning = this.#chain.forks.unknownRule?.message;
+    if (warning && warning !== this.#lastRuleWarning) this.#options.logger?.warn({}, warning);
+    this.#lastRuleWarning = warning;
   }
 
   /** Two thirds have executed the block and found it valid. If it fails here, then this node is wrong. */

@@ -1,10 +1,12 @@
-/** The JSON-RPC method `mezo_assetsUnlockedEvents`, which lists withdrawals. The RPC thread imports this by its URL. */
+/** The `mezo_*` methods that only read the chain: withdrawals and rules. The RPC thread imports this by its URL. */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Backend, type ChainReader, type CustomMethods, invalidParameters, toHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { bridgeStateAt } from "./minting.ts";
+import { rulesReport } from "./rule-signals.ts";
 
 /** The value for `reads` of `backendSource`. */
 export const bridgeReads = { module: compiledUrl("./bridge-reads.js", import.meta.url).href };
@@ -47,4 +49,5 @@ export const createMethods = ({ chain }: Pick<Backend, "chain">): CustomMethods 
       amount: toQuantity(amount),
     }));
   },
+  mezo_rules: () => rulesReport(chain),
 });

@@ -13,7 +13,15 @@ import {
   type StateSync,
   type Validator,
 } from "@coracle/bft";
-import { type Bytes, ChainNode, type NodeService, openChain, type PoolLimits, withLagEvents } from "@coracle/evm";
+import {
+  type Bytes,
+  type Chain,
+  ChainNode,
+  type NodeService,
+  openChain,
+  type PoolLimits,
+  withLagEvents,
+} from "@coracle/evm";
 import { hex } from "@scure/base";
 import { identityFile } from "../bridge/identity-pin.ts";
 import { MezoError } from "../errors.ts";
@@ -150,6 +158,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     let bft: Bft | undefined;
     bft = await openBft({
       ...consensus,
+      halt: { ...consensus.halt, isDue: (height) => isLastKnownBlock(chain, height, options.logger) },
       dir: `${dir}/${consensusFolder(revision)}`,
       genesis: {
         chainId: genesis.chain_id,
@@ -204,6 +213,13 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     await chain.close();
     throw error;
   }
+}
+
+/** Whether the block after this one has a rule that this version lacks. Logs why the node halts then. */
+function isLastKnownBlock({ forks }: Chain, height: number, logger: BftLogger | undefined): boolean {
+  const reason = forks.upgradeNeededAt(BigInt(height + 1));
+  if (reason) logger?.warn({}, reason);
+  return reason !== undefined;
 }
 
 /** In a genesis that was edited by hand, validators that the state lacks would vote, and could never be removed. */

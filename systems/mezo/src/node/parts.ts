@@ -109,7 +109,9 @@ export class NodeParts {
 
   /** Why this node is not up to date; undefined if it is. */
   get #lagReason(): string | undefined {
-    return this.#mezo ? lagOf(syncStatusOf(this.#mezo), Date.now()) : "the chain is being opened";
+    if (!this.#mezo) return "the chain is being opened";
+    const { forks, head } = this.#mezo.node.chain;
+    return forks.upgradeNeededAt(head.number + 1n) ?? lagOf(syncStatusOf(this.#mezo), Date.now());
   }
 
   async #open(session: Session): Promise<MezoNode> {

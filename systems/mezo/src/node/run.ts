@@ -2,6 +2,7 @@
  * `mezod start`: runs a node from its home folder. This reads the settings, genesis and keys, and starts what lasts as
  * long as the process. parts.ts has the rest, which supervisor.ts stops and starts again for a repair.
  */
+import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { hostname } from "node:os";
 import { dirname } from "node:path";
@@ -22,7 +23,7 @@ import {
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
 import { readGenesis } from "../genesis/node.ts";
-import { validate } from "../genesis/validate.ts";
+import { refuseMisspelledKeys, validate } from "../genesis/validate.ts";
 import type { Home } from "../home.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { listenerOf } from "../listener.ts";
@@ -47,6 +48,7 @@ export async function runNode(home: Home): Promise<PodRuntime> {
   const files = filesOf(home, settings);
   const genesis = await readGenesis(files.genesis);
   validate(genesis, files.genesis);
+  if (!existsSync(`${files.data}/evm`)) refuseMisspelledKeys(genesis, files.genesis);
   if (settings["chain-id"] !== "" && settings["chain-id"] !== genesis.chain_id)
     throw new MezoError(
       "config",

@@ -2,6 +2,7 @@
  * All precompiles of the chain. The machines of both threads use this table. The thread of JSON-RPC imports this module
  * by its URL, because functions can't be sent to it.
  */
+
 import { compiledUrl } from "@coracle/base/threads";
 import { type Address, type HostPrecompile, type MachineExtensions, toHex } from "@coracle/evm";
 import { assetsBridge } from "./assets-bridge/assets-bridge.ts";
@@ -9,6 +10,7 @@ import { btc } from "./btc.ts";
 import { maintenance } from "./maintenance.ts";
 import { selectorOf } from "./precompile.ts";
 import { unimplementedPrecompiles } from "./unimplemented.ts";
+import { upgrade } from "./upgrade.ts";
 import { validatorPool } from "./validator-pool/pool.ts";
 
 const precompiles: readonly { readonly address: Address; readonly run: HostPrecompile }[] = [
@@ -16,6 +18,7 @@ const precompiles: readonly { readonly address: Address; readonly run: HostPreco
   validatorPool,
   assetsBridge,
   maintenance,
+  upgrade,
   ...unimplementedPrecompiles,
 ];
 

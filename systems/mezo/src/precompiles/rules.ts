@@ -25,3 +25,9 @@ export function isActive(state: State, rule: Rule, height: bigint): boolean {
   const first = activationsIn(state).get(RULE_NAMES.indexOf(rule));
   return first !== undefined && first <= height;
 }
+
+/** Whether a block, from one state to the next, has given a height to a rule that this version lacks. */
+export const schedulesUnknownRule = (before: State, after: State): boolean =>
+  [...activationsIn(after)].some(
+    ([rule, height]) => rule >= RULE_NAMES.length && activationsIn(before).get(rule) !== height,
+  );

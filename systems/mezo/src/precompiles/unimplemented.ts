@@ -8,12 +8,17 @@ import { reasonOf } from "./precompile.ts";
 
 const names = {
   mezo: "the MEZO token",
-  upgrade: "Upgrade",
   priceOracle: "the price oracle",
 } as const;
+
+export const unimplemented = (name: string): ReturnType<HostPrecompile> => ({
+  gasUsed: 0n,
+  output: reasonOf(`This chain does not have ${name} of mezod.`),
+  isReverted: true,
+});
 
 export const unimplementedPrecompiles: readonly { readonly address: Address; readonly run: HostPrecompile }[] =
   Object.entries(names).map(([address, name]) => ({
     address: fromHex(addresses[address as keyof typeof names]),
-    run: () => ({ gasUsed: 0n, output: reasonOf(`This chain does not have ${name} of mezod.`), isReverted: true }),
+    run: () => unimplemented(name),
   }));

@@ -103,7 +103,9 @@ it("the mezo_* JSON-RPC methods have answers of a fixed size, or list only trans
     "mezo_bridgeStatus",
     "mezo_getTransfers",
     "mezo_assetsUnlockedEvents",
+    "mezo_rules",
   ]);
+  expect(JSON.stringify(reads.mezo_rules([])).length).toBeLessThan(2_000);
   expect(JSON.stringify(await call("mezo_bridgeStatus", [])).length).toBeLessThan(1_000);
   expect(await call("mezo_getTransfers", ["1", "withdrawal"])).toEqual([]);
   expect(await reads.mezo_assetsUnlockedEvents(["0x1", `0x${"f".repeat(30)}`])).toEqual([]);

@@ -1,7 +1,7 @@
 import { signAuthorization, signTransaction, toHex } from "@coracle/evm";
 import { afterEach, expect, it } from "vitest";
 import { withHardfork } from "../../src/genesis/hardfork.ts";
-import { genesisOf as checked } from "../../src/genesis/validate.ts";
+import { genesisOf as checked, refuseMisspelledKeys } from "../../src/genesis/validate.ts";
 import { evmGenesis } from "../../src/node/evm-genesis.ts";
 import { ETHER } from "../genesis/fixtures.ts";
 import { genesisOf, members, Network, SOON } from "./network.ts";
@@ -21,6 +21,13 @@ it("a genesis keeps Cancun's rules unless `hardfork` names others", () => {
   expect([prague.config.pragueTime, prague.config.osakaTime, osaka.config.osakaTime]).toEqual([0, undefined, 0]);
   expect(prague.extraData).not.toBe(osaka.extraData);
   expect(() => checked(withEvm({ hardfork: "Osaka" }), "genesis.json")).toThrow("one of cancun, prague, osaka");
+  refuseMisspelledKeys(genesis, "genesis.json");
+  expect(() => refuseMisspelledKeys(withEvm({ hardFork: "osaka" }), "genesis.json")).toThrow(
+    "app_state.evm.hardFork must be spelled hardfork",
+  );
+  expect(() => checked(withEvm({ rules: ["future"] }), "genesis.json")).toThrow(
+    "rules[0] must be a rule of this version",
+  );
 });
 
 it("an archive node under Osaka accepts an EIP-7702 delegation, and still serves the earlier state", async () => {
