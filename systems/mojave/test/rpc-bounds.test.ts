@@ -47,6 +47,7 @@ function prover() {
 }
 
 const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
+  moj_getKnownRules: () => expect(reads.moj_getKnownRules([]).length).toBeLessThanOrEqual(32),
   moj_time: () => expect(reads.moj_time([])).toBeTypeOf("number"),
   moj_takeTransactions: async () => {
     const take = (count: number) => sequencer.call("moj_takeTransactions", [Array(count).fill("0x02")]);

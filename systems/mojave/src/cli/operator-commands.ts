@@ -1,4 +1,5 @@
 /** `mojave-sequencer status`, `pause` and others: the commands that an operator runs in a sequencer's pod. */
+
 import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
@@ -6,6 +7,7 @@ import type { Switchover } from "../operator/calls.ts";
 import { callOperator, textOf } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
 import type { RotationResult } from "../operator/rotate.ts";
+import type { RulesChanged, RulesReport } from "../operator/rules.ts";
 import type { SequencerStatus } from "../operator/status.ts";
 import type { SweepResult } from "../operator/sweep.ts";
 import { addOptions } from "../options/table.ts";
@@ -105,6 +107,27 @@ const COMMANDS: readonly OperatorCommand[] = [
       ].join("\n"),
   },
   {
+    name: "rules",
+    help: "shows the hardforks and other rules with their first blocks, and which programs lack some",
+    text: ({ text }: RulesReport) => text,
+  },
+  {
+    name: "schedule-rules",
+    help: "switches rules on at a height, if all sequencers, provers and signers have them",
+    arguments: [["rules", "their names, between commas"]],
+    options: [
+      ["--height <block>", "the first block with the rules, or +N for N blocks from now"],
+      ["--force", "leaves behind those that are not ready"],
+    ],
+    text: rulesChangedText,
+  },
+  {
+    name: "cancel-rules",
+    help: "takes rules that have not begun off the schedule",
+    arguments: [["rules", "their names, between commas"]],
+    text: rulesChangedText,
+  },
+  {
     name: "bridge",
     help: "shows how coins come from Bitcoin and return there",
     text: ({
@@ -163,6 +186,11 @@ export function addOperatorCommands(root: Command): void {
       if (exitCode) process.exitCode = exitCode(answer);
     });
   }
+}
+
+function rulesChangedText({ names, height, isInBlock }: RulesChanged): string {
+  const change = `${height === 0 ? "Cancelled" : `Scheduled for block ${height}`}: ${names.join(", ")}`;
+  return isInBlock ? change : `${change}. It takes effect with the first block after the pause.`;
 }
 
 function statusText(status: SequencerStatus): string {

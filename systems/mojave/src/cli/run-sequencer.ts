@@ -1,4 +1,5 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
+
 import { existsSync } from "node:fs";
 import { type HealthServer, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
@@ -9,6 +10,7 @@ import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
 import { hasWithdrawals, readNetwork } from "../network/network.ts";
+import { askKnownRules } from "../operator/known-rules.ts";
 import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
@@ -57,7 +59,8 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const servers = serversOf({ sequencer, settings, network, host, isOpen: inKubernetes, logger });
   const address = bitcoinAddress(settings);
   const bitcoin = address && connectBitcoin(address);
-  const operator = await serveOperator(settings.datadir, { sequencer, status, bitcoin });
+  const knownRules = () => askKnownRules(member.addresses(), settings);
+  const operator = await serveOperator(settings.datadir, { sequencer, status, knownRules, bitcoin });
   await runPod({
     logger,
     health,

@@ -5,10 +5,11 @@ import {
   type ChainNode,
   decodeTransaction,
   EvmError,
+  type RuleChange,
   type Transaction,
 } from "@coracle/evm";
 import { decodeLocator } from "../bitcoin/follow.ts";
-import { type BitcoinReference, epochData } from "../leader/epoch.ts";
+import { type BitcoinReference, epochData, ruleChangeData } from "../leader/epoch.ts";
 import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -39,10 +40,12 @@ export function planBlock(
   records: Records,
   epoch: number,
   { timestamp, withdrawals = [] }: Partial<BlockTemplate>,
+  ruleChange?: RuleChange,
 ): ForcedTemplate {
   const locator =
     withdrawals.some(({ amount }) => amount > 0n) && activationIn(records) && records.get(recordNames.bridgeLocator);
   const reference: BitcoinReference | undefined = locator ? { height: decodeLocator(locator)[0].height } : undefined;
+  if (ruleChange) return { extraData: ruleChangeData(epoch, reference?.height ?? 0, ruleChange) };
   const forced = firstForced(records);
   if (!forced) return { extraData: epochData(epoch, reference) };
   const decision = decideInclusion(node, forced.raw, timestamp);

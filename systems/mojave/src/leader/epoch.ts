@@ -5,13 +5,25 @@
  *     epoch                                                     up to 6 bytes
  *     epoch (6 bytes) | Bitcoin's height (4)                    in a block that pays out coins
  *     epoch (6 bytes) | Bitcoin's height (4) | forced id (22)   in a block that deals with a forced transaction
+ *     epoch (6 bytes) | Bitcoin's height (4) | change (10)      in a block that schedules or cancels rules
  *
  * In a valid chain the epoch never decreases, so a former leader can't continue it.
  */
-import { type Bytes, concat, EMPTY, fromInteger, type Header, toInteger, toWord } from "@coracle/evm";
+import {
+  type Bytes,
+  concat,
+  EMPTY,
+  encodeRuleChange,
+  fromInteger,
+  type Header,
+  type RuleChange,
+  toInteger,
+  toWord,
+} from "@coracle/evm";
 
 const EPOCH_BYTES = 6;
 const WITH_HEIGHT = EPOCH_BYTES + 4;
+const WITH_RULE_CHANGE = WITH_HEIGHT + 10;
 const WITH_FORCED_ID = WITH_HEIGHT + 22;
 
 export interface BitcoinReference {
@@ -33,8 +45,12 @@ export const epochData = (epoch: number, reference?: BitcoinReference): Bytes =>
       )
     : fromInteger(BigInt(epoch));
 
+/** The `extraData` for a block that changes the schedule of rules. It has no room for a forced transaction's id. */
+export const ruleChangeData = (epoch: number, bitcoinHeight: number, change: RuleChange): Bytes =>
+  concat(epochData(epoch, { height: bitcoinHeight }), encodeRuleChange(change));
+
 const hasReference = ({ number, extraData: { length } }: HeaderFields): boolean =>
-  number > 0n && (length === WITH_HEIGHT || length === WITH_FORCED_ID);
+  number > 0n && (length === WITH_HEIGHT || length === WITH_RULE_CHANGE || length === WITH_FORCED_ID);
 
 /** 0 for blocks that name no epoch, such as genesis, whose `extraData` may be anything. */
 export const epochOf = (header: HeaderFields): number =>

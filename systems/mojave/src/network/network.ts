@@ -2,10 +2,11 @@
  * The chain that a rollup begins with: a genesis file in geth's format, with mojave's own settings in `config.mojave`.
  */
 
-import { developmentGenesis, type Genesis, type GenesisAllocation, keccak256, toHex } from "@coracle/evm";
-import { parseJson, readText } from "@coracle/kube/text";
+import { developmentGenesis, type Genesis, type GenesisAllocation, keccak256, parseGenesis, toHex } from "@coracle/evm";
+import { readText } from "@coracle/kube/text";
 import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals.ts";
 import { MojaveError, messageOf } from "../errors.ts";
+import { ON_CHAIN_RULES } from "../rules/rules.ts";
 
 export interface Network {
   readonly genesis: Genesis;
@@ -39,6 +40,12 @@ export const hasWithdrawals = ({ genesis }: Network): boolean =>
 const TESTNET_CHAIN_ID = 1729n;
 const GAS_LIMIT = 150_000_000n;
 
+/** Lets blocks schedule rules. The genesis block stays the same. */
+const withRules = (genesis: Genesis): Genesis => ({
+  ...genesis,
+  config: { ...genesis.config, onChainRules: ON_CHAIN_RULES },
+});
+
 function builtIn(chainId: bigint, fork: "prague" | "osaka"): Genesis {
   const genesis = developmentGenesis({ chainId, accounts: [], balance: 0n, gasLimit: GAS_LIMIT, timestamp: 0n, fork });
   // The two forks would have the same first block, and a node could not notice that it has the wrong rules.
@@ -53,11 +60,20 @@ export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
   const [name, id, fork] = /^(?:testnet|chain:([1-9]\d{0,14}))(?::(prague|osaka))?$/.exec(nameOrFile) ?? [];
   if (name) {
     const chainId = id ? BigInt(id) : TESTNET_CHAIN_ID;
-    return { genesis: builtIn(chainId, fork === "osaka" ? fork : "prague"), chainId, testCoins: id ? 0n : 1_000_000n };
+    return {
+      genesis: withRules(builtIn(chainId, fork === "osaka" ? fork : "prague")),
+      chainId,
+      testCoins: id ? 0n : 1_000_000n,
+    };
   }
   try {
-    const given = parseJson(await readText(nameOrFile)) as Genesis;
+    const given = withRules(parseGenesis(await readText(nameOrFile), { mojave: ["testCoins", "withdrawals"] }));
     const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
+    if (typeof (mojave?.withdrawals ?? false) !== "boolean")
+      throw new MojaveError(
+        "config",
+        "config.mojave.withdrawals must be true or false, without quotes. It has counted as false so far",
+      );
     const genesis = mojave?.withdrawals === true ? withWithdrawals(given) : given;
     return { genesis, chainId: BigInt(chainId), testCoins: BigInt(mojave?.testCoins ?? 0) };
   } catch (error) {

@@ -3,7 +3,9 @@
  * answer is used. So a source that is silent, behind or wrong causes no delay, and the node never has to switch between
  * sources. Only blocks that a node has missed are fetched from one source at a time.
  */
+
 import { pause } from "@coracle/base/async";
+import { EvmError } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { BlockRejectedError, codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { BlocksResponse, SealedBlock } from "../feed/protocol.ts";
@@ -58,7 +60,8 @@ export class Follower {
       if (source.signal.aborted) return;
       if (error instanceof BlockRejectedError) return this.#waitAfterRejection(source, error);
       this.#logFailure(source, error);
-      await pause(codeOf(error) === "invalid" ? PENALTY_MS : RETRY_MS, source.signal);
+      const isLasting = codeOf(error) === "invalid" || (error instanceof EvmError && error.code === "unknown-rule");
+      await pause(isLasting ? PENALTY_MS : RETRY_MS, source.signal);
     }
   }
 

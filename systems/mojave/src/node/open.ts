@@ -1,4 +1,5 @@
 /** Assembles a full node: its chain, the peers that it syncs from, and what it serves to clients and other nodes. */
+
 import { pause } from "@coracle/base/async";
 import { type Address, type Bytes, ChainNode, type NodeService, type SyncProgress, withLagEvents } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
@@ -11,6 +12,7 @@ import { chainDirIn, type DamageOptions, openStores, type Stores } from "../inte
 import { epochOf } from "../leader/epoch.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
+import { warnOfUnknownRules } from "../rules/warn.ts";
 import { SealedChain } from "./blocks.ts";
 import { Follower } from "./follow.ts";
 import { Forwarder } from "./forward.ts";
@@ -114,6 +116,7 @@ export class MojaveNode {
     });
     // Use only sources with valid blocks: others would accept transactions too.
     this.#forwarder = new Forwarder(() => this.sources.map(({ client }) => client));
+    warnOfUnknownRules(chain, options.logger);
     this.#fromBitcoin = options.fromBitcoin?.(this.node, records);
   }
 
@@ -144,6 +147,9 @@ export class MojaveNode {
 
   /** Why the node does not follow the chain. Undefined if it does. */
   get lag(): string | undefined {
+    const { forks, head } = this.node.chain;
+    const upgradeNeeded = forks.upgradeNeededAt(head.number + 1n);
+    if (upgradeNeeded) return upgradeNeeded;
     if (this.#fromBitcoin) return this.#fromBitcoin.lag;
     const { checker } = this.#blocks;
     const rejection = checker?.rejection ?? checker?.lastRejection;

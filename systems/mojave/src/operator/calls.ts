@@ -16,10 +16,11 @@ import { propose } from "../sequencer/propose.ts";
 import { committerAddress, settlementStatus } from "../settlement/status.ts";
 import { pay } from "./pay.ts";
 import { rotateKey } from "./rotate.ts";
+import { cancelRules, type RulesSources, rulesReport, scheduleRules } from "./rules.ts";
 import type { SequencerStatus } from "./status.ts";
 import { sweepFormerKey } from "./sweep.ts";
 
-export interface OperatorSources {
+export interface OperatorSources extends RulesSources {
   readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "service" | "state">;
   readonly status: () => SequencerStatus;
   /** Undefined if no Bitcoin node is configured. */
@@ -78,6 +79,15 @@ export const calls: Readonly<Record<string, Call>> = {
     requireLeader(sources);
     const rotation = await rotateKey({ ...sources.sequencer, bitcoin: sources.bitcoin }, input);
     return { ...rotation, ...(await sweepFormerKey(sources.sequencer)) };
+  },
+  rules: rulesReport,
+  "schedule-rules": (sources, { rules, height, force }) => {
+    requireLeader(sources);
+    return scheduleRules(sources, rules, height, Boolean(force));
+  },
+  "cancel-rules": (sources, { rules }) => {
+    requireLeader(sources);
+    return cancelRules(sources, rules);
   },
   switchover: (sources, { to }) => handOver(sources, to),
   pay: (sources, { to, coins }) => {

@@ -71,6 +71,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const bridge = bridgeHealth({ records, rollup: rollupOf(node.chain) });
   const failed = failures().flatMap(({ task, reason }) => (task === "bridge" ? [reason] : []));
   const { head, headHash } = node.chain;
+  const { unknownRule } = node.chain.forks;
   const ageMs = sinceBlockMs();
   const idleMs = sequencer.idleTracker.idleMs(epoch);
   const isLate = !pause && ageMs - idleMs > BLOCKS_MISSED * blockMs;
@@ -99,6 +100,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     payouts: Number(lastNumber(records, "payout")),
     warnings: hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : [],
     problems: [
+      ...(unknownRule ? [unknownRule.message] : []),
       ...(outdatedKey ? [outdatedKey] : []),
       ...(data ? [`${data.state}: ${data.file}: ${data.problem}`] : []),
       ...(primary === undefined ? ["nobody leads"] : []),

@@ -1,7 +1,9 @@
 /** A prover's JSON-RPC methods. */
+
 import { type Address, type Bytes, invalidParameters, type MethodHandler, RpcError, toHex } from "@coracle/evm";
 import { encodeBatch } from "../batch/batch.ts";
 import { signBatch } from "../batch/proof.ts";
+import { KNOWN_RULES_METHOD, ON_CHAIN_RULES } from "../rules/rules.ts";
 import { codes, jobIdOf, type ProofAnswer, type ProofInput } from "./protocol.ts";
 import type { ProofQueue } from "./queue.ts";
 
@@ -29,6 +31,7 @@ export const methods: Readonly<Record<string, Method>> = {
     if (answer === "duplicate") throw new RpcError(codes.duplicate, `these blocks are already pending as job ${id}`);
     throw new RpcError(codes.full, "the queue is full: ask another prover, or try again later");
   },
+  [KNOWN_RULES_METHOD]: () => ON_CHAIN_RULES.names,
   moj_getPendingJobIds: (queue) => queue.pending,
   moj_getProof(queue, id, { key, account, chainId }): ProofAnswer | null {
     if (typeof id !== "string") throw invalidParameters("the id of a job is expected");

@@ -45,7 +45,7 @@ export class ProverPool {
 
   /** The least loaded prover that is not in backoff. Undefined if there is none. */
   async next(now: number): Promise<string | undefined> {
-    const all = await this.#resolveAll();
+    const all = await this.resolveAll();
     this.isAnyKnown = all.length > 0;
     for (const [address, { jobs, retryAt }] of this.#records)
       if (jobs === 0 && retryAt <= now && !all.includes(address)) this.#records.delete(address);
@@ -86,7 +86,7 @@ export class ProverPool {
    * Resolves host names. Each address is a separate prover. With https, the name itself is used, because certificates
    * are valid only for names.
    */
-  async #resolveAll(): Promise<string[]> {
+  async resolveAll(): Promise<string[]> {
     const found = await Promise.all(
       this.#urls.map(async (url) => {
         if (url.protocol === "https:") return [url.href];

@@ -166,6 +166,8 @@ function executeBlock(data: BlockData, node: ChainNode, sequencer: Address, inva
   try {
     return blockOf(data, node, sequencer);
   } catch (error) {
+    // The commitment is not at fault, and must not be taken for an invalid one.
+    if (error instanceof EvmError && error.code === "unknown-rule") throw new MojaveError("missing", error.message);
     throw error instanceof EvmError ? invalid(error.message) : error;
   }
 }

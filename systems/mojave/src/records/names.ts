@@ -26,6 +26,8 @@ export const recordNames = {
   storeId: "store-id",
   /** The settings of the whole rollup (`records/policy.ts`). */
   policy: "policy",
+  /** The last change of rules that an operator has asked for (`rules/request.ts`). */
+  ruleRequest: "rule-request",
   /** Why an operator has paused the sequencer, in UTF-8. Exists only while it is paused. */
   pause: "pause",
   /** The leaders that could not do their work (`leader/health.ts`). */

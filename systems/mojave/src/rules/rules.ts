@@ -21,3 +21,6 @@ export const ON_CHAIN_RULES = {
 /** Whether the block at this height has the rule. Final once that block exists, and the same on every node. */
 export const isActive = ({ forks }: Pick<ChainReader, "forks">, rule: Rule, height: bigint): boolean =>
   forks.isActive(rule, height);
+
+/** Sequencers, provers and signers answer this call with the names of the rules that they have. */
+export const KNOWN_RULES_METHOD = "moj_getKnownRules";

@@ -1,4 +1,5 @@
 /** The leader's task that makes a block every second, and fewer while the rollup is idle. */
+
 import { pause } from "@coracle/base/async";
 import { damageIn } from "@coracle/base/integrity";
 import {
@@ -7,6 +8,7 @@ import {
   type Candidate,
   type ChainNode,
   EMPTY,
+  EvmError,
   encodeBlock,
   hashHeader,
   toInteger,
@@ -26,6 +28,7 @@ import type { LeaderTask, Term } from "../leader/task.ts";
 import { mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { ruleChangeDue } from "../rules/request.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
 import { missedRotation } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
@@ -73,11 +76,12 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
   };
 }
 
-/** Whether anybody waits for the next block: a sender, a depositor, or an operator who has ended the batch. */
+/** Whether anybody waits for the next block: a sender, a depositor, or an operator. */
 export const hasWork = (records: Records, node: ChainNode): boolean =>
   node.hasPending() ||
   mintsDue(records).length > 0 ||
   firstForced(records) !== undefined ||
+  ruleChangeDue(node.chain, records) !== undefined ||
   toInteger(records.get(recordNames.batchWanted) ?? EMPTY) > node.chain.head.number;
 
 /** When the next block is due. Makes up for a delay of up to a tenth of the block time; more would cause a burst. */
@@ -105,14 +109,16 @@ async function produceBlock(
     withdrawals: mintsDue(records),
     isTimeUp: () => performance.now() > end,
   };
+  const ruleChange = ruleChangeDue(chain, records);
   let candidate: Candidate;
   try {
-    candidate = node.build({ ...template, maxBytes, ...planBlock(node, records, term.epoch, template) });
+    candidate = node.build({ ...template, maxBytes, ...planBlock(node, records, term.epoch, template, ruleChange) });
   } catch (error) {
-    if (damageIn(error)) throw error;
+    if (damageIn(error) || (error instanceof EvmError && error.code === "unknown-rule")) throw error;
     // A single transaction must not stop the chain, so continue with an empty block.
     logger.error("the transactions that wait can't be executed; the block has none", { reason: messageOf(error) });
-    candidate = node.build({ ...template, maxBytes: 0 });
+    const announcement = ruleChange && planBlock(node, records, term.epoch, template, ruleChange);
+    candidate = node.build({ ...template, ...announcement, maxBytes: 0 });
   }
   const { block } = candidate;
   const seal = sealBlock(hashHeader(block.header), chain.forks.chainId, key, keyHistory);

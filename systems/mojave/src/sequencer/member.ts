@@ -29,6 +29,8 @@ export interface Member {
   readonly election: ClusterEnvironment["election"];
   /** The clocks of the other sequencers. */
   times(): Promise<readonly number[]>;
+  /** Their JSON-RPC addresses by their names, with those that are in sync but can't be found. */
+  addresses(): ReadonlyMap<string, string | undefined>;
   /** Starts the election, and stops everything except the log and the monitor. */
   readonly phases: readonly Phase[];
 }
@@ -73,6 +75,10 @@ export async function openMember(options: MemberOptions): Promise<Member> {
     monitor,
     election: environment.election,
     times: () => timesOf(others().map(addressOf)),
+    addresses: () => {
+      const ids = [...others(), ...sequencer.log.status().inSync].filter((id) => id !== environment.id);
+      return new Map(ids.map((id) => [id, addressOf(id)]));
+    },
     phases: [
       { name: "guard", stop: () => guard.stop() },
       { name: "disk", stop: () => disk.stop() },

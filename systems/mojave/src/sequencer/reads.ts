@@ -2,6 +2,7 @@
  * The `moj_*` methods that a sequencer's RPC thread answers from disk, even while the chain's thread executes a block.
  * The RPC thread imports this module by its URL.
  */
+
 import { compiledUrl } from "@coracle/base/threads";
 import type { Backend, ChainReader, CustomMethods } from "@coracle/evm";
 import { GET_TRANSFERS, getTransfers } from "../bridge/methods.ts";
@@ -10,6 +11,7 @@ import { type BridgeView, needsSearch } from "../bridge/transfers.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { openRecords, type StoredRecords } from "../records/store.ts";
+import { KNOWN_RULES_METHOD, ON_CHAIN_RULES } from "../rules/rules.ts";
 import { TIME } from "./methods.ts";
 
 /** The value for `reads` of `backendSource`. */
@@ -23,6 +25,7 @@ export const createMethods = (backend: Backend, recordsDir: string): CustomMetho
 
 export function methodsOver({ chain, refresh, extension }: Backend, records: StoredRecords): CustomMethods {
   return {
+    [KNOWN_RULES_METHOD]: () => ON_CHAIN_RULES.names,
     [TIME]: () => Date.now(),
     [GET_TRANSFERS]: ([id]) => {
       refresh?.();

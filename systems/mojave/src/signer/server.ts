@@ -1,9 +1,11 @@
 /** The JSON-RPC server of a signer of the bridge's multisig. */
+
 import { invalidParameters, type Listener, RpcError, serveMethods } from "@coracle/evm";
 import { type SignerStatus, STATUS_METHOD } from "../custody/client.ts";
 import { parseRequest, SIGN_METHOD, type SignAnswer, type SignRequest } from "../custody/protocol.ts";
 import { codeOf, messageOf } from "../errors.ts";
 import { tokenGuard } from "../options/token.ts";
+import { KNOWN_RULES_METHOD, ON_CHAIN_RULES } from "../rules/rules.ts";
 
 export interface SignerService {
   status(): SignerStatus;
@@ -26,12 +28,11 @@ const LIMITS = {
 };
 const METHOD_NOT_FOUND = -32601;
 
-export const METHODS = new Map<string, (signing: SignerService, params: unknown) => SignerStatus | Promise<SignAnswer>>(
-  [
-    [STATUS_METHOD, (signing) => signing.status()],
-    [SIGN_METHOD, (signing, params) => signing.sign(requestIn(params))],
-  ],
-);
+export const METHODS = new Map<string, (signing: SignerService, params: unknown) => object>([
+  [KNOWN_RULES_METHOD, () => ON_CHAIN_RULES.names],
+  [STATUS_METHOD, (signing) => signing.status()],
+  [SIGN_METHOD, (signing, params) => signing.sign(requestIn(params))],
+]);
 
 /** Rejects with Node's error if the port is in use. */
 export function serveSigner(signing: SignerService, { host, port, token }: ServerOptions): Promise<Listener> {
