@@ -33,5 +33,8 @@ export function fund<Coin extends { readonly value: bigint }>(
   }
 }
 
+/** The committer ignores smaller coins. */
+export const MIN_COIN = 1_000n;
+
 export const shortageText = ({ missing }: Shortage, address: string): string =>
-  `${missing} satoshis are missing for its fee. Send at least that to the committer, ${address}`;
+  `${missing < MIN_COIN ? MIN_COIN : missing} satoshis are missing for its fee. Send at least that to the committer, ${address}`;

@@ -121,6 +121,11 @@ export const recordNames = {
   minimumTip: "minimum-tip",
   /** What the committer has seen on Bitcoin (`settlement/ledger.ts`). */
   settlement: "settlement",
+  /** Since when the unconfirmed commitments wait for a block, and the pending payout (`fees/wait.ts`). */
+  commitmentWait: "commitment-wait",
+  payoutWait: "payout-wait",
+  /** The committer's coins that pay for the pending payout (`settlement/reserve.ts`). Written by the bridge. */
+  lentCoins: "lent-coins",
   /** What prevents the committer from committing, in UTF-8. Exists only while there is such a problem. */
   settlementProblem: "settlement-problem",
 } as const;

@@ -3,26 +3,50 @@
  * bumps. Each spends the previous one, forming the "commitment chain". Pure: `submitter.ts` records and sends them.
  */
 import { areEqual } from "@coracle/evm";
+import { outpointOf } from "../bitcoin/block.ts";
+import { noDataRelayText, refusalKind } from "../bitcoin/errors.ts";
+import { type FeeForSize, fund, MAX_FUNDING_COINS, type Shortage, shortageText } from "../fees/funding.ts";
+import {
+  childFee,
+  type FeeMarket,
+  feeAt,
+  highestAffordable,
+  type MempoolEntry,
+  maxOf,
+  minOf,
+  minReplacementRate,
+  packageOf,
+  raisedRate,
+  rateOf,
+  replacementFee,
+  targetRate,
+} from "../fees/rate.ts";
 import { generationOf } from "../leader/key-history.ts";
 import type { CommitRevealPair } from "./commit-reveal.ts";
-import { type CommitterLedger, isSameOutpoint, MAX_COINS, usableCoins } from "./ledger.ts";
+import { type Coin, type CommitterLedger, isSameOutpoint, MAX_COINS, usableCoins } from "./ledger.ts";
 import {
   type ChainEnd,
+  freeCoins,
   hasRoom,
   type Inscription,
-  newFunds,
+  isSpendable,
+  MAX_WAITING_SIZE,
   type PendingChain,
   type PendingInscription,
   type SignedInscription,
   sizeOf,
 } from "./pending-chain.ts";
+import { planReserve } from "./reserve.ts";
 import {
   commitOutput,
-  type FeeForSize,
+  commitSize,
+  MIN_OUTPUT,
+  revealSize,
   type SignedTransaction,
   type SpendableOutput,
   signCommit,
   signReveal,
+  totalOf,
   type Wallet,
   walletAt,
 } from "./sign.ts";
@@ -31,11 +55,16 @@ export interface DecisionInput {
   readonly ledger: CommitterLedger;
   readonly pending: PendingChain;
   readonly wallet: Wallet;
-  /** In satoshis per virtual byte: the rate that Bitcoin requires now, and the highest one allowed. */
-  readonly feeRate: number;
+  readonly market: FeeMarket;
+  /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
-  /** The first unconfirmed transaction has waited for too many blocks. */
+  /** The unconfirmed transactions have waited for too many blocks. */
   readonly isStuck: boolean;
+  /** What the mempool has in the place of the refused transaction, or else of the last reveal. */
+  readonly inMempool: MempoolEntry | undefined;
+  /** Whether the bridge needs a reserve, and the coins that it uses now, as `ID:INDEX` (`reserve.ts`). */
+  readonly keepsReserve: boolean;
+  readonly lent: readonly string[];
   /** The transaction that Bitcoin refuses. */
   readonly refused?: Refusal | undefined;
   /** What to publish after the commitment chain's end. Undefined while nothing is due. */
@@ -62,16 +91,13 @@ export interface SignDecision extends SignedInscription {
 
 /** A position on the commitment chain, what to publish there, and the pair that was signed for it before. */
 interface ChainPosition extends Pick<SignDecision, "inscription" | "from"> {
-  readonly pair: CommitRevealPair | undefined;
+  readonly pair: Pick<CommitRevealPair, "commit"> | undefined;
 }
 
-/** By BIP 125, a replacement must pay the old fee plus at least one satoshi for each of its own virtual bytes. */
-const FEE_BUMP_FACTOR = 1.5;
 /** Bitcoin Core rejects a fee rate above 10,000 sat/vB as a mistake. */
 const MAX_REVEAL_FEE_RATE = 9_000;
-/** The virtual size of a pair without its script, if the commit spends `MAX_NEW_COINS`. */
+/** The virtual size of a pair without its script, if the commit spends `MAX_FUNDING_COINS`. */
 const MAX_PAIR_OVERHEAD = 1_500;
-const MAX_NEW_COINS = 20;
 const INPUT_SIZE = 58;
 
 /** The commit that publishes a rotation is the last one that spends coins of the old key. */
@@ -89,123 +115,152 @@ export const endsWithCommit = (inscription: Inscription, end: ChainEnd | undefin
 const feeAtRate =
   (rate: number): FeeForSize =>
   (size) =>
-    BigInt(Math.ceil(size * rate));
+    feeAt(rate, size);
 
 const batchNumberOf = ({ inscription }: Pick<ChainPosition, "inscription">): bigint =>
   inscription.commitment.batch.number;
 
 function afterRefusal(state: DecisionInput, { entry, transaction, reason }: Refusal): Decision {
-  const [batch, { pair }] = [batchNumberOf(entry), entry];
-  if (!/fee not met|insufficient fee/.test(reason))
+  const { market, maxFeeRate, inMempool } = state;
+  const batch = batchNumberOf(entry);
+  const kind = refusalKind(reason);
+  const isCommit = transaction === entry.pair.commit;
+  if (kind === "policy" && !isCommit) return { problem: `Batch ${batch} waits. ${noDataRelayText(reason)}` };
+  if (kind !== "low-fee" && kind !== "conflict")
     return { problem: `Bitcoin refuses transaction ${transaction.id} of batch ${batch}: ${reason}` };
-  const paidRate = Number(transaction.fee) / transaction.size;
-  const rate = Math.min(state.maxFeeRate, Math.max(state.feeRate, paidRate * FEE_BUMP_FACTOR));
-  if (rate <= paidRate)
+  const knownFee: FeeForSize = (size) =>
+    maxOf(feeAt(targetRate(market, maxFeeRate), size), inMempool ? replacementFee(market, inMempool, size) : 0n);
+  const { size, fee: refusedFee } = transaction;
+  // If the node does not tell what it wants, find that out in steps.
+  const step = raisedRate({ ...market, blockRates: [] }, { rate: rateOf(transaction), hasMissed: true }, maxFeeRate);
+  const fee = knownFee(size) > refusedFee ? knownFee : feeAtRate(step ?? 0);
+  if (fee(size) <= refusedFee || fee(size) > feeAt(maxFeeRate, size))
     return {
-      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${state.maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
+      problem: `Batch ${batch} waits: Bitcoin wants higher fees than ${maxFeeRate} satoshis for each virtual byte, which is the most allowed.`,
     };
   // A commit may have to outbid a conflicting transaction and all its descendants. The far larger reveal need not.
-  if (transaction === pair.commit) return signPair(state, entry, rate);
-  return (
-    signRevealOf(state, entry, pair.commit, spentOutputOf(pair.reveal), feeAtRate(rate)) ?? signNewCommit(state, entry)
-  );
+  return isCommit ? signPair(state, entry, fee) : signRevealOf(state, entry, commitOutputOf(entry), fee);
 }
 
-/** Child pays for parent: raises the last reveal's fee so that it pays for all its unconfirmed ancestors. */
+/** Child pays for parent: replaces the last reveal by one that pays for all its unconfirmed ancestors. */
 function bumpFee(state: DecisionInput): Decision {
-  const { pending, feeRate, maxFeeRate } = state;
+  const { pending, market, maxFeeRate, inMempool } = state;
   const last = pending.entries.at(-1);
   if (!last) return undefined;
-  const { reveal, commit } = last.pair;
+  const { reveal } = last.pair;
   const waiting = pending.entries.flatMap((entry) => entry.waiting);
-  const size = sizeOf(waiting);
-  const paidFees = waiting.reduce((sum, each) => sum + each.fee, 0n);
-  const rate = Math.min(maxFeeRate, Math.max(feeRate, (Number(paidFees) / size) * FEE_BUMP_FACTOR));
-  const [targetFee, maxFee] = [
-    feeAtRate(rate)(size) - paidFees + reveal.fee,
-    feeAtRate(MAX_REVEAL_FEE_RATE)(reveal.size),
-  ];
-  const fee = targetFee < maxFee ? targetFee : maxFee;
-  if (fee < reveal.fee + BigInt(reveal.size)) return undefined;
-  return signRevealOf(state, last, commit, spentOutputOf(reveal), () => fee);
+  const paid = { rate: rateOf(packageOf(waiting)), hasMissed: (inMempool?.missedBlocks ?? 1) > 0 };
+  const bid = raisedRate(market, paid, maxFeeRate);
+  if (bid === undefined || minReplacementRate(market, rateOf(reveal)) > MAX_REVEAL_FEE_RATE) return undefined;
+  const feeFor = (rate: number) => (size: number) => {
+    const fee = minOf(childFee(rate, waiting.slice(0, -1), size), feeAt(MAX_REVEAL_FEE_RATE, size));
+    return maxOf(fee, replacementFee(market, reveal, size));
+  };
+  const committed = commitOutputOf(last);
+  const min = Math.max(targetRate(market, maxFeeRate), minReplacementRate(market, paid.rate));
+  const affordable = highestAffordable(min, bid, (rate) =>
+    "missing" in fundReveal(state, last, committed, feeFor(rate)) ? undefined : rate,
+  );
+  return signRevealOf(state, last, committed, feeFor(affordable ?? bid));
 }
 
 function nextInscription(state: DecisionInput): Decision {
-  const { pending, next: inscription, earlier, wallet, feeRate } = state;
+  const { pending, next: inscription, earlier, wallet } = state;
+  const fee = feeAtRate(targetRate(state.market, state.maxFeeRate));
   const { end } = pending;
   if (!inscription) return undefined;
   const overhead = MAX_PAIR_OVERHEAD + (movesToNewKey(inscription, end) ? MAX_COINS * INPUT_SIZE : 0);
   // The script is in the witness, where a byte counts as a quarter of a virtual byte.
   if (!hasRoom(pending, inscription.script.length / 4 + overhead)) return undefined;
   const position = { inscription, from: end, pair: earlier };
-  if (end && endsWithCommit(inscription, end, wallet))
-    return signRevealOf(state, position, earlier?.commit, end, feeAtRate(feeRate)) ?? signNewCommit(state, position);
+  if (end && endsWithCommit(inscription, end, wallet)) return signRevealOf(state, position, end, fee);
   // If the chain ends in another commit, a new one can spend it only by its key path, which needs `leaf`.
-  if (!end?.commitScript || end.leaf) return signPair(state, position, feeRate);
+  if (!end?.commitScript || end.leaf) return signPair(state, position, fee);
   return {
     problem: `Transaction ${end.txid} spent the committer's coins, and is none of its own. Another program must have used its key.`,
   };
 }
 
-/** For a commit whose value can't pay its reveal. Once it is mined, another commit can spend it and add coins. */
-const signNewCommit = (state: DecisionInput, position: ChainPosition): Decision =>
-  position.from?.leaf ? signPair(state, position, state.feeRate) : noCoinsProblem(state, position);
+/** The unconfirmed transactions before this position. Those after it lose their input when it is signed again. */
+function ancestorsOf({ pending: { entries } }: DecisionInput, { from }: ChainPosition): readonly SignedTransaction[] {
+  const index = entries.findIndex((entry) => entry.from === from);
+  return entries.slice(0, index < 0 ? undefined : index).flatMap(({ waiting }) => waiting);
+}
 
-/** Signs a new commit and its reveal. `rate` is the commit's fee rate. */
-function signPair(state: DecisionInput, position: ChainPosition, rate: number): Decision {
-  const { ledger, pending, wallet, feeRate, isFundingLost } = state;
+/** Signs a new commit for this fee, and its reveal at the market's rate. */
+function signPair(state: DecisionInput, position: ChainPosition, commitFee: FeeForSize): Decision {
+  const { ledger, wallet, market, maxFeeRate, isFundingLost } = state;
   const { from, inscription, pair } = position;
   const earlierInputs = pair?.commit?.inputs ?? [];
-  // Spend the same coins as the earlier version, so that only one of the two can be confirmed.
-  const reusedCoins = usableCoins(ledger, from).filter(
-    (coin) => !coin.spentAt && earlierInputs.some((input) => isSameOutpoint(input, coin)),
-  );
-  if (!from && earlierInputs.length > 0 && reusedCoins.length === 0 && !isFundingLost)
+  const ancestors = ancestorsOf(state, position);
+  const free = freeCoins(ledger, from, ancestors);
+  // The first commit spends the same coins as its earlier version, so that only one of the two can be confirmed.
+  const reused = from ? [] : free.filter((coin) => earlierInputs.some((input) => isSameOutpoint(input, coin)));
+  if (!from && earlierInputs.length > 0 && reused.length === 0 && !isFundingLost)
     return {
       isFundingUnavailable: true,
       problem: `A reorganisation took back the payment ${earlierInputs[0]?.txid} that the first commitment spends. The committer waits for it to be mined again.`,
     };
-  const isSwept = ({ value }: SpendableOutput) =>
-    movesToNewKey(inscription, from) && value > feeAtRate(rate)(INPUT_SIZE);
-  const newCoins = newFunds(ledger, pending, from)
-    .filter((coin, index) => index < MAX_NEW_COINS || isSwept(coin))
-    .filter((coin) => !reusedCoins.some((each) => isSameOutpoint(each, coin)));
-  const funds = [...(from ? [from] : []), ...reusedCoins, ...newCoins];
-  const commit = funds.length > 0 ? signCommit(funds, inscription, wallet, feeAtRate(rate)) : undefined;
-  const committed = commit && { txid: commit.id, index: 0, value: commit.value };
-  const decision = committed && signRevealOf(state, position, commit, committed, feeAtRate(feeRate));
-  return decision ?? noCoinsProblem(state, position);
+  const required = from ? [from] : reused;
+  const coins = free.filter((coin) => !reused.includes(coin));
+  const rate = targetRate(market, maxFeeRate);
+  const isLastOfKey = movesToNewKey(inscription, from);
+  const added = coins
+    .filter((coin) => isSpendable(ledger, coin) && !isLent(state, coin) && coin.value > feeAt(rate, INPUT_SIZE))
+    .slice(0, isLastOfKey ? undefined : MAX_FUNDING_COINS);
+  const costWith = (inputs: number, split: bigint) =>
+    commitFee(commitSize(inscription, inputs, split > 0n)) + feeAt(rate, revealSize(inscription)) + MIN_OUTPUT + split;
+  const balance = totalOf([...required, ...coins]);
+  const candidates = isLastOfKey ? [] : coins;
+  const reserve = state.keepsReserve ? planReserve({ balance, coins: candidates, ancestors, maxFeeRate }) : {};
+  // A poor committer does without the reserve.
+  for (const { kept, split = 0n } of [reserve, {}]) {
+    const funds = [...required, ...added.filter((coin) => coin !== kept)];
+    const isEnough = totalOf(funds) >= costWith(funds.length, split);
+    const commit = isEnough ? signCommit(funds, inscription, wallet, commitFee, split) : undefined;
+    if (commit) return signRevealOf(state, { ...position, pair: { commit } }, outputOf(commit), feeAtRate(rate));
+  }
+  const all = [...required, ...added];
+  return shortageProblem(state, position, { missing: costWith(all.length + 1, 0n) - totalOf(all) });
 }
 
-/** Undefined if the commit has too few coins. */
+const isLent = ({ lent }: DecisionInput, coin: Coin): boolean => lent.includes(outpointOf(coin));
+
+/** If the commit's value can't pay the fee, the reveal takes further coins as soon as they are in a block. */
+function fundReveal(state: DecisionInput, position: ChainPosition, committed: SpendableOutput, fee: FeeForSize) {
+  const { inscription, from, pair } = position;
+  const ancestors = [...ancestorsOf(state, position), ...(pair?.commit && committed !== from ? [pair.commit] : [])];
+  const room = MAX_WAITING_SIZE - sizeOf(ancestors) - revealSize(inscription);
+  const coins = freeCoins(state.ledger, from, ancestors)
+    .filter((coin) => !isLent(state, coin))
+    .slice(0, Math.max(0, Math.floor(room / INPUT_SIZE)));
+  const feeWith = (count: number) => fee(revealSize(inscription, count));
+  return fund({ available: committed.value - MIN_OUTPUT, coins, feeWith });
+}
+
 function signRevealOf(
-  { wallet }: DecisionInput,
-  { inscription, from }: ChainPosition,
-  commit: SignedTransaction | undefined,
+  state: DecisionInput,
+  position: ChainPosition,
   committed: SpendableOutput,
   fee: FeeForSize,
-): SignDecision | undefined {
-  const reveal = signReveal(
-    committed,
-    inscription,
-    walletAt(wallet, generationOf(inscription.commitment.keyHistory)),
-    fee,
-  );
-  return reveal && { inscription, from, pair: { commit, reveal } };
+): Decision {
+  const { inscription, from, pair } = position;
+  const funding = fundReveal(state, position, committed, fee);
+  if ("missing" in funding) return shortageProblem(state, position, funding);
+  const to = walletAt(state.wallet, generationOf(inscription.commitment.keyHistory)).script;
+  const reveal = signReveal(committed, inscription, state.wallet, fee, { coins: funding.coins, to });
+  return reveal && { inscription, from, pair: { commit: pair?.commit, reveal } };
 }
 
-/** The output that the reveal spends. */
-const spentOutputOf = ({ inputs: [input], value, fee }: SignedTransaction): SpendableOutput => ({
-  txid: input?.txid ?? "",
-  index: input?.index ?? 0,
-  value: value + fee,
-});
+const outputOf = ({ id, value }: SignedTransaction): SpendableOutput => ({ txid: id, index: 0, value });
 
-function noCoinsProblem({ wallet, ledger }: DecisionInput, position: ChainPosition): Decision {
-  const hint = usableCoins(ledger, position.from).some(({ spentAt }) => !spentAt)
-    ? ` Those that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
+/** The output that the reveal spends. Once the commit is mined, that is the chain's end. */
+const commitOutputOf = ({ pair: { commit }, waiting, from }: PendingInscription): SpendableOutput =>
+  commit && waiting.includes(commit) ? outputOf(commit) : (from as ChainEnd);
+
+function shortageProblem({ wallet, ledger }: DecisionInput, position: ChainPosition, shortage: Shortage): Decision {
+  const hint = usableCoins(ledger, position.from).some((coin) => !coin.spentAt && !isSpendable(ledger, coin))
+    ? ` Coins that came lately count after ${ledger.confirmations} blocks, or after 100 if they were mined.`
     : "";
-  return {
-    problem: `Batch ${batchNumberOf(position)} waits: the committer has no coins. Send some to ${wallet.address}.${hint}`,
-  };
+  return { problem: `Batch ${batchNumberOf(position)} waits: ${shortageText(shortage, wallet.address)}.${hint}` };
 }

@@ -8,13 +8,13 @@ import { pause } from "@coracle/base/async";
 import { EMPTY, fromInteger, PoolError, type Transaction, toInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
+import { CONFIRMATION_TARGET } from "../fees/wait.ts";
 import type { LeaderTask } from "../leader/task.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { isPublishing } from "./backlog.ts";
 import { onSameChain } from "./same-chain.ts";
-import { CONFIRMATION_TARGET } from "./submitter.ts";
 
 export interface DataFeeOptions {
   /** Undefined if no node is configured. Bytes then cost nothing. */

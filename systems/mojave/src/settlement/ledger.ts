@@ -15,6 +15,7 @@ import {
   wireTxid,
 } from "../bitcoin/block.ts";
 import { type BlockLocator, type ChainUpdate, decodeLocator, encodeLocator } from "../bitcoin/follow.ts";
+import { MIN_COIN } from "../fees/funding.ts";
 import { commitmentIn } from "./commitment.ts";
 import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
 import { leafIn } from "./sign.ts";
@@ -57,7 +58,6 @@ export interface CommitterLedger {
 const KEPT_BLOCKS = 200;
 /** Anyone can send coins to the committer. Beyond this number, the smallest are ignored. */
 export const MAX_COINS = 100;
-const MIN_SATOSHIS = 1000n;
 
 export const heightOf = ({ locator }: CommitterLedger): number => locator[0].height;
 
@@ -125,7 +125,7 @@ function withTransaction(
     const generation = context.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
     // Output 0 of a transaction on the commitment chain is the chain's end, not a separate coin.
-    return (index > 0 || !mined) && value >= MIN_SATOSHIS && generation >= 0 ? [coin] : [];
+    return (index > 0 || !mined) && value >= MIN_COIN && generation >= 0 ? [coin] : [];
   });
   if (!mined && spent.length === 0 && receivedCoins.length === 0) return ledger;
   return {

@@ -39,7 +39,7 @@ export interface PendingChain {
 
 /** Bitcoin Core accepts chains of up to 25 unconfirmed transactions and 101,000 virtual bytes. */
 const MAX_WAITING = 24;
-const MAX_WAITING_SIZE = 101_000;
+export const MAX_WAITING_SIZE = 101_000;
 
 /** Whether nodes accept one more pair of this many virtual bytes. */
 export function hasRoom({ entries }: Pick<PendingChain, "entries">, size: number): boolean {
@@ -90,12 +90,16 @@ function unconfirmedOf(
   end: ChainEnd | undefined,
   { coins }: CommitterLedger,
 ): readonly SignedTransaction[] | undefined {
-  if (end?.commitScript && spendsFirst(reveal, end)) return [reveal];
+  const unspent = (input: Outpoint) => coins.find((coin) => !coin.spentAt && isSameOutpoint(coin, input));
+  // The sums differ if a coin is gone, or if release 0.1.0, which assumes one input, has bumped a reveal with more.
+  const isFundedBy = ({ value }: { readonly value: bigint }) =>
+    reveal.inputs.slice(1).reduce((sum, input) => sum + (unspent(input)?.value ?? 0n), value) ===
+    reveal.value + reveal.fee;
+  if (end?.commitScript && spendsFirst(reveal, end)) return isFundedBy(end) ? [reveal] : undefined;
   if (!commit || (end && !spendsFirst(commit, end))) return undefined;
   if (!spendsFirst(reveal, { txid: commit.id, index: 0 })) return undefined;
   const others = commit.inputs.slice(end ? 1 : 0);
-  const isUnspent = (input: Outpoint) => coins.some((coin) => !coin.spentAt && isSameOutpoint(coin, input));
-  return others.every(isUnspent) ? [commit, reveal] : undefined;
+  return others.every(unspent) && isFundedBy(commit) ? [commit, reveal] : undefined;
 }
 
 /** Whether the transaction's first input spends this output. */
@@ -105,17 +109,17 @@ const spendsFirst = ({ inputs: [first] }: SignedTransaction, end: Outpoint): boo
 /** The number of blocks after which a mined coin can be spent. */
 const MATURITY = 100;
 
-export const isSpendable = (ledger: CommitterLedger, { height, isCoinbase }: Coin): boolean =>
-  heightOf(ledger) - height + 1 >= Math.max(ledger.confirmations, isCoinbase ? MATURITY : 1);
+export const isSpendable = (ledger: CommitterLedger, coin: Coin, confirmations = ledger.confirmations): boolean =>
+  heightOf(ledger) - coin.height + 1 >= Math.max(confirmations, coin.isCoinbase ? MATURITY : 1);
 
-/** The coins that the next commit can spend: those with enough confirmations that no recorded transaction spends. */
-export function newFunds(
+/** The mined coins that can be spent after this point of the commitment chain, and that these transactions leave. */
+export function freeCoins(
   ledger: CommitterLedger,
-  { entries }: PendingChain,
-  from: ChainEnd | undefined,
-): readonly SpendableOutput[] {
-  const spentInputs = entries.flatMap(({ waiting }) => waiting.flatMap(({ inputs }) => inputs));
-  return usableCoins(ledger, from).filter(
-    (coin) => !coin.spentAt && isSpendable(ledger, coin) && !spentInputs.some((input) => isSameOutpoint(input, coin)),
+  after: CommitmentProgress | undefined,
+  unconfirmed: readonly SignedTransaction[],
+): readonly Coin[] {
+  const inputs = unconfirmed.flatMap((transaction) => transaction.inputs);
+  return usableCoins(ledger, after).filter(
+    (coin) => !coin.spentAt && isSpendable(ledger, coin, 1) && !inputs.some((input) => isSameOutpoint(input, coin)),
   );
 }

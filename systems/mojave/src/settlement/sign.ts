@@ -7,9 +7,10 @@
  * commit also has a key path for the committer. Spending that needs the script's leaf hash, which a second output has.
  */
 import { areEqual, type Bytes, concat } from "@coracle/evm";
-import { p2tr, Transaction } from "@scure/btc-signer";
-import { type BitcoinOutput, type Outpoint, REPLACEABLE } from "../bitcoin/block.ts";
+import { type BitcoinOutput, type Outpoint, readTransaction } from "../bitcoin/block.ts";
+import { type ScriptTree, TAPROOT, type Taproot, type TaprootInput, taprootSize } from "../bitcoin/taproot.ts";
 import { MojaveError } from "../errors.ts";
+import type { FeeForSize } from "../fees/funding.ts";
 
 export interface SpendableOutput extends Outpoint {
   readonly value: bigint;
@@ -44,6 +45,8 @@ export interface Wallet {
   readonly script: Bytes;
   /** The wallets of the sequencers' earlier keys, oldest first. A rollup that was rebuilt may lack some. */
   readonly former?: readonly (Wallet | undefined)[];
+  /** Simulations replace it by something faster. */
+  readonly taproot?: Taproot;
 }
 
 /** The wallet after this many rotations of the sequencers' key. Undefined if this rollup lacks that key. */
@@ -56,16 +59,10 @@ export function walletAt(wallet: Wallet, generation = 0): Wallet {
   return found;
 }
 
-/** Returns the fee in satoshis for a transaction of this many virtual bytes. */
-export type FeeForSize = (size: number) => bigint;
-
-type Input = NonNullable<Parameters<Transaction["addInput"]>[0]>;
-
-const SIGNATURE = new Uint8Array(64);
-/** A placeholder with the size of the control block for a tree with one script. */
-const CONTROL_BLOCK = new Uint8Array(33);
 /** Nodes do not relay a taproot output with a lower value. */
-const MIN_OUTPUT = 330n;
+export const MIN_OUTPUT = 330n;
+/** The length of the script of each output. */
+const SCRIPT_BYTES = 34;
 /** OP_RETURN and a push of 32 bytes. */
 const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 
@@ -73,13 +70,13 @@ const LEAF_PREFIX = Uint8Array.of(0x6a, 32);
 const signingWalletOf = ({ script }: Envelope, wallet: Wallet): Wallet =>
   wallet.former?.find((each) => each && areEqual(each.publicKey, script.subarray(1, 33))) ?? wallet;
 
+const treeOf = (envelope: Envelope, wallet: Wallet): ScriptTree => ({
+  internalKey: envelope.isSpan ? signingWalletOf(envelope, wallet).publicKey : undefined,
+  script: envelope.script,
+});
+
 const commitPayment = (envelope: Envelope, wallet: Wallet) =>
-  p2tr(
-    envelope.isSpan ? signingWalletOf(envelope, wallet).publicKey : undefined,
-    { script: envelope.script },
-    undefined,
-    true,
-  );
+  (wallet.taproot ?? TAPROOT).outputOf(treeOf(envelope, wallet));
 
 export const commitOutput = (envelope: Envelope, wallet: Wallet): Bytes => commitPayment(envelope, wallet).script;
 
@@ -89,70 +86,68 @@ export function leafIn([, second]: readonly BitcoinOutput[]): Bytes | undefined 
   return isLeaf ? Uint8Array.from(second.script.subarray(2)) : undefined;
 }
 
-/** Undefined if the coins are not sufficient. */
+export const commitSize = ({ isSpan }: Envelope, inputs: number, hasReserve: boolean): number =>
+  taprootSize(inputs, Array(1 + Number(isSpan) + Number(hasReserve)).fill(SCRIPT_BYTES));
+
+/** `coins` is the number of its inputs besides the commit. */
+export const revealSize = ({ script }: Envelope, coins = 0): number => taprootSize(1 + coins, [SCRIPT_BYTES], script);
+
+export const totalOf = (coins: readonly { readonly value: bigint }[]): bigint =>
+  coins.reduce((sum, { value }) => sum + value, 0n);
+
+/** Undefined if the coins are not sufficient. `reserve` goes back to the wallet as a coin of its own (`reserve.ts`). */
 export function signCommit(
   funds: readonly SpendableOutput[],
   envelope: Envelope,
   wallet: Wallet,
-  fee: FeeForSize,
+  feeFor: FeeForSize,
+  reserve = 0n,
 ): SignedTransaction | undefined {
-  const { script, tapMerkleRoot } = commitPayment(envelope, wallet);
-  const spent = funds.map(({ commitScript, leaf, ...coin }) => {
-    const { script, publicKey, key } = walletAt(wallet, coin.generation);
-    const taprootFields = { tapInternalKey: publicKey, ...(leaf && { tapMerkleRoot: leaf }) };
-    return { ...coin, script: commitScript ?? script, taprootFields, key };
-  });
-  const scripts = [script, ...(envelope.isSpan ? [concat(LEAF_PREFIX, tapMerkleRoot)] : [])];
-  return signInputs(spent, [SIGNATURE], scripts, fee);
+  const { script, leaf } = commitPayment(envelope, wallet);
+  const size = commitSize(envelope, funds.length, reserve > 0n);
+  const outputs = [
+    { script, value: totalOf(funds) - feeFor(size) - reserve },
+    ...(envelope.isSpan ? [{ script: concat(LEAF_PREFIX, leaf), value: 0n }] : []),
+    ...(reserve > 0n ? [{ script: wallet.script, value: reserve }] : []),
+  ];
+  return signInputs(wallet, keyInputs(funds, wallet), outputs, size);
+}
+
+export interface RevealOptions {
+  /** Further inputs, for a fee that the commit's value can't pay. Readers look only at the first. */
+  readonly coins?: readonly SpendableOutput[];
+  /** The script that gets the rest. Default: the wallet's. */
+  readonly to?: Bytes;
 }
 
 export function signReveal(
-  commit: SpendableOutput,
+  { txid, index, value }: SpendableOutput,
   envelope: Envelope,
   wallet: Wallet,
-  fee: FeeForSize,
-): SignedTransaction | undefined {
-  const { script, tapLeafScript } = commitPayment(envelope, wallet);
-  const witness = [SIGNATURE, envelope.script, CONTROL_BLOCK];
-  const { key } = signingWalletOf(envelope, wallet);
-  return signInputs([{ ...commit, script, taprootFields: { tapLeafScript }, key }], witness, [wallet.script], fee);
-}
-
-interface SignableInput extends SpendableOutput {
-  readonly script: Bytes;
-  readonly taprootFields: Input;
-  readonly key: Bytes;
-}
-
-/** Pays all `funds` minus the fee to the first script. `witness` is a placeholder for measuring each input's size. */
-function signInputs(
-  funds: readonly SignableInput[],
-  witness: readonly Bytes[],
-  scripts: readonly Bytes[],
   feeFor: FeeForSize,
+  { coins = [], to = wallet.script }: RevealOptions = {},
 ): SignedTransaction | undefined {
-  const total = funds.reduce((sum, { value }) => sum + value, 0n);
-  const build = (amount: bigint, placeholder?: Input) => {
-    // Disable the library's check of `taprootFields` against the spent script, which takes longer than signing.
-    const options = { allowUnknownInputs: true, allowUnknownOutputs: true, disableScriptCheck: true };
-    const transaction = new Transaction(options);
-    for (const [index, script] of scripts.entries()) transaction.addOutput({ script, amount: index ? 0n : amount });
-    for (const { txid, index, value, script, taprootFields } of funds) {
-      const witnessUtxo = { amount: value, script };
-      transaction.addInput(
-        { ...(placeholder ?? taprootFields), txid, index, sequence: REPLACEABLE, witnessUtxo },
-        true,
-      );
-    }
-    return transaction;
-  };
-  const size = build(total, { finalScriptWitness: [...witness] }).vsize;
-  const fee = feeFor(size);
-  const value = total - fee;
+  const { key } = signingWalletOf(envelope, wallet);
+  const inputs = [{ txid, index, value, key, tree: treeOf(envelope, wallet) }, ...keyInputs(coins, wallet)];
+  const size = revealSize(envelope, coins.length);
+  return signInputs(wallet, inputs, [{ script: to, value: totalOf(inputs) - feeFor(size) }], size);
+}
+
+const keyInputs = (coins: readonly SpendableOutput[], wallet: Wallet): readonly TaprootInput[] =>
+  coins.map(({ txid, index, value, commitScript, leaf, generation }) => {
+    const { script, publicKey, key } = walletAt(wallet, generation);
+    return { txid, index, value, key, publicKey, leaf, script: commitScript ?? script };
+  });
+
+function signInputs(
+  { taproot = TAPROOT }: Wallet,
+  spent: readonly TaprootInput[],
+  outputs: readonly BitcoinOutput[],
+  size: number,
+): SignedTransaction | undefined {
+  const value = outputs[0]?.value ?? 0n;
   if (value < MIN_OUTPUT) return undefined;
-  const transaction = build(value);
-  for (const [index, { key }] of funds.entries()) transaction.signIdx(key, index);
-  transaction.finalize();
-  const inputs = funds.map(({ txid, index }) => ({ txid, index }));
-  return { raw: transaction.toBytes(true, true), id: transaction.id, inputs, value, fee, size };
+  const raw = taproot.sign(spent, outputs);
+  const inputs = spent.map(({ txid, index }) => ({ txid, index }));
+  return { raw, id: readTransaction(raw).id, inputs, value, fee: totalOf(spent) - totalOf(outputs), size };
 }

@@ -12,7 +12,16 @@ import type { Records } from "../records/records.ts";
 import { decodePair } from "./commit-reveal.ts";
 import { committerWallet } from "./committer.ts";
 import type { Finality } from "./finality.ts";
-import { type CommitterLedger, decodeLedger, heightOf, usableCoins } from "./ledger.ts";
+import {
+  type Coin,
+  type CommitterLedger,
+  decodeLedger,
+  heightOf,
+  type MinedTransaction,
+  usableCoins,
+} from "./ledger.ts";
+import { freeCoins } from "./pending-chain.ts";
+import type { SignedTransaction } from "./sign.ts";
 
 export interface SettlementStatus {
   /** Bitcoin's height when the committer last checked; 0 if it never has. */
@@ -85,16 +94,27 @@ export const lastCommitted = (records: Records): number =>
     Number(recordedLedger(records)?.minedTransactions.at(-1)?.batch ?? 0n),
   );
 
-/** The ids of the committer's last mined transaction, and of those that it has signed since. */
-function newestTransactions(records: Records): readonly string[] {
-  const last = recordedLedger(records)?.minedTransactions.at(-1);
-  if (!last) return [];
+/** The transactions that the committer has signed since this mined one. */
+function signedAfter(records: Records, last: MinedTransaction): readonly SignedTransaction[] {
   // `commitment/` has the transactions for single batches, `post/` those for spans of consecutive batches.
-  const signed = [
+  const pairs = [
     ...records.list("commitment/", { after: recordNames.commitment(last.batch) }),
     ...records.list("post/", { after: recordNames.spanReveal(BigInt(last.spanReveals ?? 0)) }),
   ].map(([, value]) => decodePair(value));
-  return [last.txid, ...signed.flatMap(({ commit, reveal }) => (commit ? [commit.id, reveal.id] : [reveal.id]))];
+  return pairs.flatMap(({ commit, reveal }) => (commit ? [commit, reveal] : [reveal]));
+}
+
+/** The ids of the committer's last mined transaction, and of those that it has signed since. */
+function newestTransactions(records: Records): readonly string[] {
+  const last = recordedLedger(records)?.minedTransactions.at(-1);
+  return last ? [last.txid, ...signedAfter(records, last).map(({ id }) => id)] : [];
+}
+
+/** The committer's coins that no commitment spends: its reserve, and recent top-ups. */
+export function spareCoins(records: Records): readonly Coin[] {
+  const ledger = recordedLedger(records);
+  const last = ledger?.minedTransactions.at(-1);
+  return ledger && last ? freeCoins(ledger, last, signedAfter(records, last)) : [];
 }
 
 /**

@@ -5,7 +5,19 @@
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
+import { refusalKind } from "../bitcoin/errors.ts";
 import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import { packageOf, rateOf } from "../fees/rate.ts";
+import {
+  CONFIRMATION_TARGET,
+  decodeWait,
+  encodeWait,
+  isBumpDue,
+  isOverdue,
+  overdueText,
+  type Wait,
+  waitFor,
+} from "../fees/wait.ts";
 import { generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
@@ -19,11 +31,13 @@ import {
   type Inscription,
   namesAfter,
   type PendingChain,
+  type PendingInscription,
   pendingChainOf,
   type SignedInscription,
 } from "./pending-chain.ts";
 import { CommitmentPlanner } from "./plan.ts";
 import { NO_PROGRESS } from "./progress.ts";
+import { lentCoins } from "./reserve.ts";
 import { findWallet, type Wallet } from "./sign.ts";
 
 export interface SubmitterOptions {
@@ -35,8 +49,6 @@ export interface SubmitterOptions {
   readonly maxPartBytes?: number | undefined;
 }
 
-/** The fee is estimated for confirmation within this many blocks. If it takes longer, the fee is raised. */
-export const CONFIRMATION_TARGET = 3;
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const FUNDING_LOST_AFTER_BLOCKS = 100;
 export const FIRST_SCAN_BLOCKS = 1000;
@@ -61,8 +73,6 @@ export class CommitmentSubmitter {
   readonly #planner: CommitmentPlanner;
   readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
-  /** The oldest unconfirmed transaction, and Bitcoin's height when it became the oldest or its fee was bumped. */
-  #firstUnconfirmed = { id: "", height: 0 };
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
@@ -98,12 +108,32 @@ export class CommitmentSubmitter {
       if (refused) this.#acceptedTxids.clear();
       // If a new block has come, it may contain what was just sent. Look again first.
       if (refused && (await this.#bitcoin.tip()).hash !== ledger.locator[0].hash) return undefined;
-      const decision = await this.#decide(ledger, pending, refused);
-      if (!decision) return undefined;
-      if ("problem" in decision) return decision.problem;
-      await this.#record(decision);
+      const wait = await this.#wait(ledger, pending);
+      const isStuck = wait !== undefined && isBumpDue(wait, heightOf(ledger));
+      const decision = await this.#decide(ledger, pending, refused, isStuck);
+      if (decision && "problem" in decision) return decision.problem;
+      if (decision) await this.#record(decision);
+      if (isStuck) await this.#recordWait({ ...wait, reviewedAt: heightOf(ledger) });
+      if (!decision) return wait && isOverdue(wait, heightOf(ledger)) ? this.#overdueText(pending) : undefined;
     }
     return undefined;
+  }
+
+  /** Since when unconfirmed transactions have waited with none of them mined. Undefined if there is none. */
+  async #wait(ledger: CommitterLedger, { entries: [first] }: PendingChain): Promise<Wait | undefined> {
+    const before = decodeWait(this.#term.records.get(recordNames.commitmentWait));
+    const wait = first && waitFor(before, first.from?.txid ?? "", heightOf(ledger));
+    if (wait !== before) await this.#recordWait(wait);
+    return wait;
+  }
+
+  #recordWait(wait: Wait | undefined): Promise<void> {
+    return this.#term.record([[recordNames.commitmentWait, wait && encodeWait(wait)]]);
+  }
+
+  #overdueText({ entries }: PendingChain): string {
+    const rate = rateOf(packageOf(entries.flatMap(({ waiting }) => waiting)));
+    return `${overdueText(`Batch ${entries[0]?.inscription.commitment.batch.number}`, rate, this.#options.maxFeeRate)}.`;
   }
 
   /** The first ledger is recorded only once it has reached Bitcoin's tip, and has shown no earlier rollup. */
@@ -160,6 +190,8 @@ export class CommitmentSubmitter {
     for (const entry of entries)
       for (const transaction of entry.waiting) {
         if (this.#acceptedTxids.has(transaction.id)) continue;
+        const unrelayed = transaction === entry.pair.commit ? await this.#testReveal(entry) : undefined;
+        if (unrelayed) return unrelayed;
         const reason = await this.#bitcoin.send(transaction.raw);
         if (reason !== undefined) return { entry, transaction, reason };
         this.#acceptedTxids.add(transaction.id);
@@ -167,23 +199,35 @@ export class CommitmentSubmitter {
     return undefined;
   }
 
-  async #decide(ledger: CommitterLedger, pending: PendingChain, refused: Refusal | undefined): Promise<Decision> {
+  /** A commit's fee would be lost if the node took it, but not its reveal. */
+  async #testReveal(entry: PendingInscription): Promise<Refusal | undefined> {
+    const [, reason] = await this.#bitcoin.test(entry.waiting.map(({ raw }) => raw));
+    return reason && refusalKind(reason) === "policy" ? { entry, transaction: entry.pair.reveal, reason } : undefined;
+  }
+
+  async #decide(
+    ledger: CommitterLedger,
+    pending: PendingChain,
+    refused: Refusal | undefined,
+    isStuck: boolean,
+  ): Promise<Decision> {
     const { maxFeeRate } = this.#options;
+    const { records } = this.#term;
     const height = heightOf(ledger);
-    const first = pending.entries[0]?.waiting[0]?.id ?? "";
-    if (this.#firstUnconfirmed.id !== first) this.#firstUnconfirmed = { id: first, height };
-    const isStuck = height - this.#firstUnconfirmed.height >= CONFIRMATION_TARGET;
     const next = refused || pending.hasMore ? undefined : await this.#next(pending);
     if (!this.isCurrent || (!refused && !isStuck && !next)) return undefined;
+    const contested = (refused?.transaction ?? pending.entries.at(-1)?.pair.reveal)?.inputs[0];
     const decision = decide({
       ...{ ledger, pending, refused, isStuck, next, maxFeeRate, wallet: this.#wallet },
-      feeRate: Math.min(maxFeeRate, await this.#bitcoin.feeRate(CONFIRMATION_TARGET)),
+      market: await this.#bitcoin.feeMarket(CONFIRMATION_TARGET),
+      inMempool: contested && (await this.#bitcoin.mempoolSpender(contested)),
+      keepsReserve: records.get(recordNames.bridgeAddress) !== undefined,
+      lent: lentCoins(records),
       earlier: this.#recordedAfter(pending.end)[0]?.pair,
       isFundingLost:
         this.#isChainNew ||
         (this.#fundingMissingSince !== undefined && height - this.#fundingMissingSince >= FUNDING_LOST_AFTER_BLOCKS),
     });
-    if (isStuck) this.#firstUnconfirmed = { id: first, height };
     this.#fundingMissingSince =
       decision && "isFundingUnavailable" in decision ? (this.#fundingMissingSince ?? height) : undefined;
     return decision;
