@@ -10,6 +10,7 @@ import { mergeCopies, type ShardCopy, summarizeSnapshot } from "../cli/shards/me
 import { keysIn } from "../cli/snapshot-keys.ts";
 import { countSlots, SLOTS, type SlotRanges, slotOf, slotTable, without } from "../shards/slot.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
+import { hasSplitStrings } from "../store/format-mark.ts";
 import { encodeInPieces } from "../store/snapshot.ts";
 import type { Store } from "../store/store.ts";
 import { isExpired } from "../store/value.ts";
@@ -128,7 +129,8 @@ async function* replayToAcceptances(
 /** Writes the keys of these slots to a file, also if the shard hides them. The merge drops other keys' parts. */
 async function copySlots(context: RecoveryContext, store: Store, shard: number, slots: SlotRanges): Promise<SlotsCopy> {
   const file = join(context.scratch, randomUUID());
-  const header = { ...store.applied(), timeMs: store.timeMs, hasShardsFormat: true };
+  const marks = { hasShardsFormat: true, hasSplitStrings: hasSplitStrings(store.reader().parts) };
+  const header = { ...store.applied(), timeMs: store.timeMs, ...marks };
   const wanted = slotTable(slots);
   const content = async function* (): AsyncGenerator<BackupRows> {
     const { chunks } = await store.snapshot();

@@ -68,8 +68,10 @@ export interface CheckedContent {
   readonly hasCollections: boolean;
   /** Whether it is of a store that has used databases other than 0. */
   readonly hasDatabases: boolean;
-  /** Whether it has version 3 (store/format-mark.ts). */
+  /** Whether it has version 3 or later (store/format-mark.ts). */
   readonly hasShardsFormat: boolean;
+  /** Whether it has version 4. */
+  readonly hasSplitStrings?: boolean;
   /** When the newest entry in it was written, milliseconds since 1970. */
   readonly timeMs: number;
   /** All slots, unless it is the snapshot of one shard. */
@@ -104,7 +106,7 @@ export async function checkContent(
 ): Promise<CheckedContent> {
   const hash = createHash("sha256");
   let [keys, keysElsewhere, sizeBytes, timeMs] = [0, 0, 0, 0];
-  let [hasCollections, hasDatabases, hasShardsFormat] = [false, false, false];
+  let [hasCollections, hasDatabases, hasShardsFormat, hasSplitStrings] = [false, false, false, false];
   let slots: SlotRanges = [[0, SLOTS - 1]];
   const tee = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
@@ -123,11 +125,12 @@ export async function checkContent(
       slots = part.header.slots?.claims.map(({ first, last }) => [first, last]) ?? slots;
       if (countSlots(slots) < SLOTS && !allowsOneShard)
         throw new KvStoreError("bad-snapshot", `It has only shard ${part.header.slots?.shard} of a store.`);
-      ({ timeMs, hasShardsFormat = false } = part.header);
+      ({ timeMs, hasShardsFormat = false, hasSplitStrings = false } = part.header);
       hasDatabases = part.header.areas !== undefined;
     }
   const sha256 = hash.digest("hex");
-  return { keys, keysElsewhere, sizeBytes, sha256, timeMs, slots, hasCollections, hasDatabases, hasShardsFormat };
+  const features = { hasCollections, hasDatabases, hasShardsFormat, hasSplitStrings };
+  return { keys, keysElsewhere, sizeBytes, sha256, timeMs, slots, ...features };
 }
 
 /** Reads a backup or a dump up to its first key. False also if it is unreadable before that. */

@@ -8,6 +8,9 @@ import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Client, callOnce, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { collectionIdIn } from "../store/collections/head.ts";
+import { collectionIdOf } from "../store/collections/parts.ts";
+import { SPLIT_STRINGS_KEY } from "../store/format-mark.ts";
 import type { Row } from "../store/keyspace.ts";
 import { expiryIn, isCollection, isExpired, valueIn } from "../store/value.ts";
 import { backup, prune } from "./backup.ts";
@@ -97,18 +100,23 @@ export const sendBackup =
 /** Uploads rows with the subcommands of REPLACEMENT (server/commands/staged-restore.ts). */
 export const sendContent = (content: () => AsyncIterable<BackupRows>, now: () => number): ReplaceOptions["send"] =>
   pipelined(async (sendPart, maxBytes) => {
+    // Nothing would ever remove the parts of a key that is left out.
+    const expiredIds = new Set<number | undefined>();
     for await (const part of content()) {
       if ("parts" in part) {
-        if (part.parts.length > 0)
+        const parts = part.parts.filter(({ key }) => !expiredIds.has(collectionIdOf(key)));
+        if (parts.some(({ key }) => key.equals(SPLIT_STRINGS_KEY))) await sendPart("SPLIT-STRINGS", []);
+        if (parts.length > 0)
           await sendPart(
             "PARTS",
-            part.parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]),
+            parts.flatMap(({ key, stored }) => [key, stored.subarray(0, maxBytes)]),
           );
-        for (const { key, stored } of part.parts)
+        for (const { key, stored } of parts)
           for (const more of restOf(stored, maxBytes)) await sendPart("MORE-PART", [key, more]);
         continue;
       }
       const time = now();
+      for (const { stored } of part.rows) if (isExpired(stored, time)) expiredIds.add(collectionIdIn(stored));
       const live = part.rows.filter(({ stored }) => !isExpired(stored, time));
       const [collections, strings] = [live.filter(isOfCollection), live.filter((row) => !isOfCollection(row))];
       const words = strings.flatMap(({ key, stored }) => {
@@ -180,6 +188,7 @@ const OLD_VERSION_ERRORS = {
   "ERR unknown command": "can't replace everything in one step",
   "ERR 'SELECT' can't": "has only database 0",
   "ERR 'HPERSIST' can't": "can't read backups of version 3",
+  "ERR unknown subcommand 'SPLIT-STRINGS'": "can't read backups of version 4",
 };
 
 export function unchangedError(cause: unknown): KvStoreError {

@@ -9,6 +9,7 @@ import type { Row } from "../store/keyspace.ts";
 import { isMetadataKey } from "../store/metadata.ts";
 import { firstExpiryIn, hasFieldTimes } from "../store/value.ts";
 import { keysIn } from "./snapshot-keys.ts";
+import { StringDigests } from "./string-digests.ts";
 
 /** Keys that expire within this time are not compared, since the store's clock may differ. */
 const EXPIRY_MARGIN_MS = 60_000;
@@ -50,6 +51,7 @@ async function digest(
   };
   const hash = createHash("sha256");
   const skippedCollectionIds = new Set<number>();
+  const strings = new StringDigests();
   let count = 0;
   for await (const part of content) {
     if ("header" in part) continue;
@@ -60,7 +62,7 @@ async function digest(
         ? changesSoon(part.database, { key, stored })
         : skippedCollectionIds.has(collectionIdOf(key)) || isMetadataKey(key);
       if (isLeftOut) skippedCollectionIds.add(collectionIdIn(stored) ?? -1);
-      else
+      else if (!(isKeys ? strings.addKey(part.database, { key, stored }) : strings.addPart({ key, stored })))
         hash
           .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)
           .update(key)
@@ -68,5 +70,5 @@ async function digest(
       if (isKeys && !isLeftOut) count++;
     }
   }
-  return { sum: hash.digest("hex"), count };
+  return { sum: hash.update(String(strings.sum)).digest("hex"), count };
 }

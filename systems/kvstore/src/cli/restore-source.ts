@@ -104,11 +104,11 @@ async function* keysOfShard(file: string, owns: OwnsKey): AsyncGenerator<Snapsho
 }
 
 /** Like `keysOfShard`, as rows to restore. All keys of the backup must be in database 0. */
-async function* contentOfShard({ file, hasShardsFormat }: CheckedBackup, owns: OwnsKey): AsyncGenerator<BackupRows> {
+async function* contentOfShard(backup: CheckedBackup, owns: OwnsKey): AsyncGenerator<BackupRows> {
   let lastId = 0;
-  for await (const part of keysOfShard(file, owns)) {
+  for await (const part of keysOfShard(backup.file, owns)) {
     if ("rows" in part) for (const { stored } of part.rows) lastId = Math.max(lastId, collectionIdIn(stored) ?? 0);
     if (!("header" in part)) yield part;
   }
-  yield { parts: systemRows(lastId, hasShardsFormat) };
+  yield { parts: systemRows(lastId, backup) };
 }

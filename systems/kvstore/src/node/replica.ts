@@ -80,6 +80,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       },
       cursors,
       workLimits,
+      splitStrings: settings.splitStrings,
       longWrites,
       logger,
       host,

@@ -80,6 +80,10 @@ export const SETTINGS = {
     min: 0,
     max: 4096,
   }),
+  splitStrings: setting.boolean({
+    help: "begin to store long strings in pieces once all members can; release 0.1.0 can't read such data",
+    default: true,
+  }),
   maxmemory: {
     ...setting.integer({ help: "bound on the data of a shard, in bytes or as 100mb or 2gb; 0 means none", default: 0 }),
     type: "size",

@@ -1,6 +1,6 @@
 /**
- * Turns a snapshot's rows into whole values, for export to RDB. Strings and small collections are one row each. A large
- * collection is a "head" row under its key, and "parts" with its elements, which come after all keys.
+ * Turns a snapshot's rows into whole values, for export to RDB. Small values are one row each. A large
+ * one is a "head" row under its key, and "parts" with its elements, which come after all keys.
  */
 import { readHash } from "../store/collections/hash-reader.ts";
 import { collectionIdIn, typeOf } from "../store/collections/head.ts";
@@ -14,7 +14,8 @@ import type { ReadableKeyspace, ReadablePartsTable, Row } from "../store/keyspac
 import { libraryIn } from "../store/metadata.ts";
 import { exemptFromMemoryLimit } from "../store/meter.ts";
 import type { SnapshotHeader } from "../store/snapshot.ts";
-import { expiryIn, valueIn } from "../store/value.ts";
+import { stringIn } from "../store/strings/read.ts";
+import { expiryIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
 import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";
 
@@ -95,7 +96,7 @@ export function valueFor(space: ReadableKeyspace, key: Buffer, stored: Buffer): 
   const type = typeOf(stored);
   switch (type) {
     case "string":
-      return { type, value: valueIn(stored) };
+      return { type, value: stringIn(space.parts, stored) };
     case "list": {
       const list = readList(space, key);
       return { type, size: list.size, items: lazily(() => list.from(0)) };

@@ -18,7 +18,8 @@ import { damageIn } from "@coracle/base/integrity";
 import { LeaseLogError } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
-import { DATABASES_VERSION, INTEGRITY_VERSION, SHARDS_VERSION } from "../store/versions.ts";
+import { hasSplitStrings } from "../store/format-mark.ts";
+import { DATABASES_VERSION, INTEGRITY_VERSION, SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
 
@@ -59,6 +60,9 @@ export function checkDatabasesFormat(backend: Backend): ReplyError | undefined {
 /** Refuses a command that upgrades the data format (store/format-mark.ts) until all members can read that format. */
 export const checkShardsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SHARDS_VERSION, backend.store.hasHadShardsFormat, "this command");
+
+export const checkSplitStringsFormat = (backend: Backend): ReplyError | undefined =>
+  checkNewFormat(backend, SPLIT_STRINGS_VERSION, hasSplitStrings(backend.store.reader().parts), "a split string");
 
 /** An older member would stop at the entry that sets the store's time back. */
 export const checkRewindVersion = (backend: Backend): ReplyError | undefined =>

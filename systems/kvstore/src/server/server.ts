@@ -50,6 +50,7 @@ import { Waiters } from "./session/waiters.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
 import { isEncrypted, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
+import { StringSplitter } from "./string-splitter.ts";
 import type { TlsTerminator } from "./tls-terminator.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
@@ -71,6 +72,8 @@ export interface ServerOptions extends ListenerOptions {
   readonly workLimits?: WorkLimits;
   /** The worker thread for slow writes, shared with the log. The server stops it. Default: a new one. */
   readonly longWrites?: LongWrites;
+  /** Whether this member may upgrade the data to split strings, and convert those that are read. Default: true. */
+  readonly splitStrings?: boolean;
   /** Default: no bound on the data. */
   readonly eviction?: EvictionSettings;
   /** Returns the passwords that are valid now. Default: none. */
@@ -148,6 +151,8 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     context.pause.end();
     for (const connection of connections.values()) connection.retire();
   };
+  const splitter = new StringSplitter(options.backend, context.proposer, () => !!stopped || context.pause.isOn);
+  if (options.splitStrings ?? true) options.backend.store.ownership.space.onSplitSuggested = splitter.suggest;
   const isDataFrozen = () => context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
   return {
     port,

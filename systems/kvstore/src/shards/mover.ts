@@ -210,6 +210,8 @@ export class SlotMover {
     if (move.id !== this.#moveId) return this.#abort(move, "the move was interrupted");
     if (obstacle !== undefined) return this.#abort(move, obstacle);
     if (change) return change;
+    if (!target?.splitStrings && this.#ports.blockers().splitStrings === "has")
+      return this.#abort(move, `all members of shard ${move.to} must run a version that knows split strings`);
     this.#sender ??= this.#startCopy(move, target);
     if (this.#sender.copy.isTooLarge && countSlots(move.slots) > 1)
       return this.#retryWithHalf(move, "its slots have too many large collections for one move");

@@ -10,6 +10,8 @@ export interface MoveBlockers {
   readonly obstacle?: string | undefined;
   /** Keeps it only from taking them. */
   readonly noRoom?: string | undefined;
+  /** A shard that `has` split strings gives slots only to one whose members all know them. Older versions say nothing. */
+  readonly splitStrings?: "has" | "knows" | undefined;
 }
 
 export interface ShardStatus extends MoveBlockers {

@@ -8,6 +8,7 @@ import type {
   PartsTable,
   RangeQuery,
   Row,
+  SplitCause,
 } from "./keyspace.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
@@ -71,6 +72,18 @@ export class Database implements Keyspace {
 
   range(query: RangeQuery): Iterable<Row> {
     return this.#root.range(query, this.index);
+  }
+
+  getHeader(key: Uint8Array): Buffer | undefined {
+    return this.#root.getHeader(key, this.index);
+  }
+
+  suggestSplit(key: Uint8Array, sizeBytes: number, cause: SplitCause): void {
+    this.#root.suggestSplit(key, sizeBytes, cause, this.index);
+  }
+
+  rewrite(key: Uint8Array, stored: Buffer): void {
+    this.#root.rewrite(key, stored, this.index);
   }
 
   checkPut(key: Uint8Array): void {

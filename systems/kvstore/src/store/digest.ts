@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { nextExpiry } from "./collections/fields/expiries.ts";
 import { decode } from "./collections/head.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
+import { splitHeadIn } from "./strings/read.ts";
 import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
 /** How many bytes of a value are read and digested per step of the work limit (meter.ts). */
@@ -15,6 +16,9 @@ export const digestOf = (stored: Uint8Array | undefined): Buffer =>
 
 /** The digest of a key's value. It changes as soon as a field expires, though the row only changes when it is removed. */
 export function digestAt(space: ReadableKeyspace, key: Uint8Array, stored = space.get(key)): Buffer {
+  // A string that was split, and has not changed since, keeps the digest of its former row (strings/write.ts).
+  const former = splitHeadIn(stored)?.typeMeta;
+  if (former?.length) return Buffer.from(former);
   const digest = digestOf(stored);
   if (!stored || (fieldTimesIn(stored)?.first ?? MAX_TIME_MS) > space.now) return digest;
   return Buffer.concat([digest, Buffer.from(`until ${nextExpiry(space.parts, decode(stored), space.now)}`)]);

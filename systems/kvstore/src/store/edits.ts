@@ -3,7 +3,6 @@
  * arguments, so their behaviour must never change: answer and effect depend on the arguments and the keyspace alone.
  * Whatever depends on randomness or the clock is decided by the primary and passed as an argument.
  */
-import { BIT_EDITS } from "./bit-edits.ts";
 import { FIELD_EXPIRY_EDITS } from "./collections/fields/edits.ts";
 import { GEO_EDITS } from "./collections/geo-edits.ts";
 import { HASH_EDITS } from "./collections/hashes.ts";
@@ -15,8 +14,10 @@ import { SORTED_SET_EDITS } from "./collections/sorted-edits.ts";
 import { STREAM_EDITS } from "./collections/streams/edits.ts";
 import { GROUP_EDITS } from "./collections/streams/group-edits.ts";
 import type { Edit } from "./edit.ts";
-import { HYPERLOGLOG_EDITS } from "./hyperloglog.ts";
+import { HYPERLOGLOG_EDITS } from "./hyperloglog/edits.ts";
 import { METADATA_EDITS } from "./metadata.ts";
+import { changeFields } from "./strings/bitfield.ts";
+import { bitOp } from "./strings/bitmaps.ts";
 
 export const EDITS: ReadonlyMap<string, Edit> = new Map(
   [
@@ -27,7 +28,7 @@ export const EDITS: ReadonlyMap<string, Edit> = new Map(
     SORTED_SET_EDITS,
     GEO_EDITS,
     SORT_EDITS,
-    BIT_EDITS,
+    { bitop: bitOp, bitfield: changeFields },
     HYPERLOGLOG_EDITS,
     STREAM_EDITS,
     GROUP_EDITS,

@@ -13,6 +13,7 @@ import type { ReadableDatabase } from "./keyspace.ts";
 import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
+import { PIECE_BYTES, splitHeadIn } from "./strings/read.ts";
 
 /**
  * What bounds an operation's cost:
@@ -36,6 +37,7 @@ const OPERATION_BOUNDS: Readonly<Record<Exclude<OperationName, "edit" | "query" 
     copyInto: "dry-run",
     move: "dry-run",
     swap: "dry-run",
+    split: "dry-run",
   },
 };
 
@@ -56,6 +58,8 @@ const BOUNDS_BY_CODE: (CostBound | undefined)[] = [];
 for (const [name, bound] of Object.entries(OPERATION_BOUNDS))
   BOUNDS_BY_CODE[OPERATIONS[name as OperationName].code] = bound;
 for (const { code } of Object.values(RESTORE_OPERATIONS)) BOUNDS_BY_CODE[code] = "request";
+
+const PATCH_CODES = new Set<number>([OPERATIONS.append.code, OPERATIONS.overwrite.code, OPERATIONS.setBit.code]);
 
 /** A collection command with more arguments is slow by their number alone. */
 const MAX_EDIT_ARGUMENTS = 65_536;
@@ -94,6 +98,8 @@ export class CostEstimate {
   #leftBytes: number;
   /** An upper bound on the length of the strings that the operations so far have written. */
   #longestStringBytes = 0;
+  /** Whether an operation so far may have removed or replaced a split string. */
+  #mayHaveReplaced = false;
   /** Bytes added by single-member edits. They are not tracked by key, so they count for every collection. */
   #addedBytesToAnyKey = 0;
   #addedBytesByKey: Map<string, number> | undefined;
@@ -135,6 +141,7 @@ export class CostEstimate {
 
   #costOf(space: ReadableDatabase, operation: DecodedOperation): number {
     const { code, args } = operation;
+    this.#mayHaveReplaced ||= code === OPERATIONS.edit.code ? text(args[0]) === "clear-keys" : !PATCH_CODES.has(code);
     switch (boundOf(operation)) {
       case "request":
         if (code === OPERATIONS.put.code) for (const arg of args) this.#trackStringLength(arg.length);
@@ -178,9 +185,22 @@ export class CostEstimate {
     const hasCommandName = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
     if (code === OPERATIONS.putIf.code) this.#trackStringLength(args[1]?.length ?? 0);
     if (code === OPERATIONS.append.code) this.#longestStringBytes += args[1]?.length ?? 0;
-    if (code === OPERATIONS.setBit.code) this.#trackStringLength(Number(text(args[1])) / 8);
-    if (code === OPERATIONS.overwrite.code) this.#trackStringLength(Number(text(args[1])) + (args[2]?.length ?? 0));
-    return this.#longestStringBytes + (space.get(args[hasCommandName ? 1 : 0] as Buffer)?.length ?? 0);
+    const end =
+      code === OPERATIONS.setBit.code
+        ? Number(text(args[1])) / 8
+        : code === OPERATIONS.overwrite.code
+          ? Number(text(args[1])) + (args[2]?.length ?? 0)
+          : 0;
+    this.#trackStringLength(end);
+    const stored = space.get(args[hasCommandName ? 1 : 0] as Buffer);
+    const splitBytes = splitHeadIn(stored)?.size ?? 0;
+    if (splitBytes > 0 && PATCH_CODES.has(code) && !this.#mayHaveReplaced)
+      return PIECE_BYTES + Math.max(0, end - splitBytes);
+    const rowBytes = this.#longestStringBytes + (stored?.length ?? 0);
+    // PFADD, whose value may have grown to a piece meanwhile.
+    if (code === OPERATIONS.edit.code) return rowBytes + Math.max(splitBytes, PIECE_BYTES) + OBJECT_BYTES * args.length;
+    const mayReadAll = hasCommandName || code === OPERATIONS.take.code || code === OPERATIONS.putIf.code;
+    return rowBytes + (mayReadAll ? splitBytes : Math.min(splitBytes, PIECE_BYTES));
   }
 
   #popCost(space: ReadableDatabase, isReverse: boolean, key: Buffer, count: number): number {

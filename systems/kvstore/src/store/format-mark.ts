@@ -4,7 +4,7 @@
  * It is stored with the rows of large collections, so the log, snapshots and restores carry it. FLUSHALL removes it.
  */
 
-import type { PartsTable } from "./keyspace.ts";
+import type { PartsTable, ReadablePartsTable } from "./keyspace.ts";
 import type { LayeredRows } from "./layered-rows.ts";
 
 /** Table 9 of id 0 (collections/parts.ts). */
@@ -17,3 +17,14 @@ export function markShardsFormat(parts: PartsTable): void {
 
 export const hasShardsFormat = (parts: LayeredRows): boolean =>
   !parts.isUnused && parts.find(FORMAT_MARK_KEY) !== undefined;
+
+/** A second marker: strings may be split (strings/read.ts). The format is then 12 or 13, and snapshots have version 4. */
+export const SPLIT_STRINGS_KEY = Buffer.of(...FORMAT_MARK_KEY, 1);
+
+export function markSplitStrings(parts: PartsTable): void {
+  markShardsFormat(parts);
+  if (!hasSplitStrings(parts)) parts.allocate(SPLIT_STRINGS_KEY, 0);
+}
+
+export const hasSplitStrings = (parts: ReadablePartsTable): boolean =>
+  !parts.isUnused && parts.find(SPLIT_STRINGS_KEY) !== undefined;

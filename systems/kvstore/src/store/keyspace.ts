@@ -44,6 +44,8 @@ export interface Row {
  * than 0 keep their keys in this table too (databases/directory.ts).
  */
 export interface ReadablePartsTable {
+  /** If true, the table is empty. */
+  readonly isUnused?: boolean;
   /** The string without its tag. */
   value(key: Uint8Array): Buffer | undefined;
   /** Like `value`, but returns a span, which is cheaper than a view. */
@@ -81,6 +83,10 @@ export type ChangeListener = (
   database?: number,
 ) => void;
 
+/** What has paid for a whole long string, and would be cheaper if it were split (strings/read.ts). */
+export type SplitCause = "read" | "write";
+export type SplitListener = (key: Uint8Array, sizeBytes: number, cause: SplitCause, database: number) => void;
+
 /** Invariant: an expired key is not visible, even if it has not been removed yet (`size` may still count it). */
 export interface ReadableKeyspace {
   /** Milliseconds since 1970. Keys that expire by then are not visible. */
@@ -90,6 +96,8 @@ export interface ReadableKeyspace {
   get(key: Uint8Array): Buffer | undefined;
   range(query: RangeQuery): Iterable<Row>;
   readonly parts: ReadablePartsTable;
+  /** A hint for the primary. It changes no data. */
+  suggestSplit?(key: Uint8Array, sizeBytes: number, cause: SplitCause): void;
 }
 
 /** Tells the operator about a part of a log entry that had to be left out. */
@@ -124,6 +132,10 @@ export interface Keyspace extends ReadableDatabase {
   readonly ownership: KeyspaceOwnership;
   readonly savepoint: KeyspaceSavepoint;
   readonly warn?: Warn | undefined;
+  /** Like `get`, but a long string may be truncated after its expiry. */
+  getHeader(key: Uint8Array): Buffer | undefined;
+  /** Stores the key's value in another layout. Listeners hear nothing of it. */
+  rewrite(key: Uint8Array, stored: Buffer): void;
   /** Throws what `put` would throw for this key. */
   checkPut(key: Uint8Array): void;
   /** `before` is the key's present value, if known, which saves reading it again. */
@@ -163,6 +175,8 @@ export interface KeyspaceSavepoint {
 
 /** The methods of `SlotOwnership` (slot-ownership.ts) that operations on all keys or on metadata must call. */
 export interface KeyspaceOwnership {
+  readonly record: { readonly outgoing?: object | undefined } | undefined;
+  isOpen(key: Uint8Array): boolean;
   endFreeze(): void;
   mayKeepExpired(): boolean;
   preserveSlotsDuring(wipe: () => void, mayBringForeignKeys?: boolean): void;

@@ -30,12 +30,15 @@ import {
   type OperationRunner,
   type RangeQuery,
   type Row,
+  type SplitCause,
+  type SplitListener,
 } from "./keyspace.ts";
 import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
 import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { KeyspaceChanges } from "./overlay.ts";
 import { Savepoint } from "./savepoint.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
+import { isWholeAbove, LONG_BYTES } from "./strings/read.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 export class LayeredKeyspace implements Keyspace {
@@ -46,6 +49,7 @@ export class LayeredKeyspace implements Keyspace {
   warn: Keyspace["warn"];
   /** Called for each key that has changed, once its operation has succeeded. */
   onChange: ChangeListener | undefined;
+  onSplitSuggested: SplitListener | undefined;
   /** Whether `onChange` gets `isNew`, which is otherwise false. This costs a lookup for each change. */
   tellsNew = false;
   /** Whether there has been a collection since the keyspace was last empty. */
@@ -147,6 +151,15 @@ export class LayeredKeyspace implements Keyspace {
     return stored;
   }
 
+  getHeader(key: Uint8Array, database = 0): Buffer | undefined {
+    const stored = key.length > MAX_KEY_BYTES ? undefined : this.rowsOf(database).getHeader(key);
+    return this.#isVisible(stored) ? stored : undefined;
+  }
+
+  suggestSplit(key: Uint8Array, sizeBytes: number, cause: SplitCause, database = 0): void {
+    this.onSplitSuggested?.(key, sizeBytes, cause, database);
+  }
+
   #isVisible(stored: Buffer | undefined): stored is Buffer {
     return stored !== undefined && !isExpired(stored, this.now);
   }
@@ -158,6 +171,7 @@ export class LayeredKeyspace implements Keyspace {
     for (const row of this.rowsOf(database).rows(span)) {
       chargeSteps(ROW_STEPS, row.stored.length);
       if (isExpired(row.stored, this.now) || (hasHidden && this.ownership.isForeign(row.key))) continue;
+      if (isWholeAbove(row.stored, LONG_BYTES)) this.suggestSplit(row.key, row.stored.length, "read", database);
       chargeLoadedMemory(rowMemory(row));
       yield row;
       if (--left <= 0) return;
@@ -172,6 +186,10 @@ export class LayeredKeyspace implements Keyspace {
   put(key: Uint8Array, stored: Uint8Array, before?: Buffer, database = 0): void {
     this.checkPut(key, database);
     this.#replace(database, key, stored as Buffer, before);
+  }
+
+  rewrite(key: Uint8Array, stored: Buffer, database = 0): void {
+    this.#replace(database, key, stored, undefined, true);
   }
 
   /** Writes a key of another shard's slot, without calling `onChange`. `before` is the header of its present row. */
@@ -259,6 +277,7 @@ export class LayeredKeyspace implements Keyspace {
     const scratch = new LayeredKeyspace(this.#rows.scratch(), this.parts.scratch());
     scratch.#knownDirectory = this.#directory();
     scratch.#mayHaveDependents = this.#mayHaveDependents;
+    scratch.onSplitSuggested = this.onSplitSuggested;
     scratch.ownership.inherit(this.ownership);
     return scratch;
   }
@@ -359,7 +378,8 @@ export class LayeredKeyspace implements Keyspace {
     this.#mayHaveDependents ??=
       !this.parts.isUnused && (lastCollectionId(this.parts) > 0 || hashCountsOf(this.parts, MAIN_DB).all > 0);
     const isOldNeeded = !isMain || this.#mayHaveDependents || (stored ? this.tellsNew : this.onChange !== undefined);
-    const old = (isMain ? before : undefined) ?? (isOldNeeded && !isHidden ? rows.getHeader(key) : undefined);
+    const old =
+      (isMain ? before : undefined) ?? (isOldNeeded && !(isHidden && isMain) ? rows.getHeader(key) : undefined);
     const oldId = old && collectionIdIn(old);
     const id = stored && collectionIdIn(stored);
     if (oldId !== undefined && oldId !== id && !this.parts.isUnused) {

@@ -7,7 +7,7 @@
 import type { Position } from "@coracle/lease-log";
 import { corrupt } from "./damage.ts";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
-import { FORMAT_MARK_KEY } from "./format-mark.ts";
+import { FORMAT_MARK_KEY, SPLIT_STRINGS_KEY } from "./format-mark.ts";
 import type { Row } from "./keyspace.ts";
 import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";
@@ -59,6 +59,7 @@ function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
     timeMs: readTime(frozen.meta),
     areas: physicalDbs,
     hasShardsFormat: hasPart(FORMAT_MARK_KEY),
+    hasSplitStrings: hasPart(SPLIT_STRINGS_KEY),
   };
   const contentOf = (tableSet: TableSet): SnapshotContent => ({
     rows: allRows(frozen, tableSet, dir),

@@ -326,7 +326,7 @@ export class LmdbStore implements Store {
   get #state(): Omit<AppliedState, "sequence"> {
     const features = featuresOf(this.#space, this.#stagedSpace, this.staged !== undefined);
     this.hasHadDatabases ||= this.#space.hasDatabases || this.#stagedSpace.hasDatabases;
-    this.hasHadShardsFormat ||= features === "shards";
+    this.hasHadShardsFormat ||= features === "shards" || features === "splitStrings";
     return { position: this.#applied, timeMs: this.#timeMs, restoreState: this.#stagedRestore.state, features };
   }
 

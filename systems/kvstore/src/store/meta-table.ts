@@ -23,19 +23,22 @@ const REPLACEMENT = Buffer.from("replacement");
 /**
  * The format of the rows, with one number for each table set that may be live. It is stored with the position, so all
  * data has it. Each feature has its own pair, so that older versions refuse data that they would misread: collections,
- * a half-applied log entry (applier.ts), databases other than 0, and shards or field TTLs (format-mark.ts).
+ * a half-applied log entry (applier.ts), databases other than 0, shards or field TTLs, and split strings
+ * (format-mark.ts).
  */
 const FORMATS = [2, 3] as const;
 const COLLECTION_FORMATS = [4, 5] as const;
 const PARTIAL_FORMATS = [6, 7] as const;
 const DATABASE_FORMATS = [8, 9] as const;
 const SHARDS_FORMATS = [10, 11] as const;
+const SPLIT_STRINGS_FORMATS = [12, 13] as const;
 const READABLE: readonly number[] = [
   FORMATS,
   COLLECTION_FORMATS,
   PARTIAL_FORMATS,
   DATABASE_FORMATS,
   SHARDS_FORMATS,
+  SPLIT_STRINGS_FORMATS,
 ].flat();
 const POSITION_BYTES = 13;
 const TIME_BYTES = 6;
@@ -60,13 +63,14 @@ export const readHasCollections = (meta: ReadableTable): boolean => formatIn(met
 const formatIn = (meta: ReadableTable): number => meta.getBinary(APPLIED)?.[12] ?? FORMATS[0];
 
 /** What the data may have beside strings in database 0. Each includes those before it. */
-export type FormatFeatures = "none" | "collections" | "databases" | "shards";
+export type FormatFeatures = "none" | "collections" | "databases" | "shards" | "splitStrings";
 
 const FORMATS_OF = {
   none: FORMATS,
   collections: COLLECTION_FORMATS,
   databases: DATABASE_FORMATS,
   shards: SHARDS_FORMATS,
+  splitStrings: SPLIT_STRINGS_FORMATS,
 };
 
 export interface StoreMetadata {

@@ -4,7 +4,7 @@
  * operation must return an answer for any arguments. Answer and effect must depend only on arguments and keyspace.
  */
 
-import { EMPTY, fromLatin1, wordOf } from "../buffers.ts";
+import { allocate, EMPTY, fromLatin1, wordOf } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
   MAX_REPLY_BYTES,
@@ -26,7 +26,9 @@ import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { changeSlots } from "./slots/change.ts";
-import { expiryIn, isCollection, storedPadded, storedValue, valueIn, withExpiry } from "./value.ts";
+import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./strings/read.ts";
+import { moveValue, patchString, putExpiry, putString, splitStrings } from "./strings/write.ts";
+import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
 import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";
 
 type Run = (space: Keyspace, args: Args, query: Query) => Reply;
@@ -46,7 +48,7 @@ function replaceValue(space: Keyspace, key: Buffer, old: Buffer | undefined, val
 }
 
 function put(space: Keyspace, args: Args): Reply {
-  for (let i = 0; i + 1 < args.length; i += 2) space.put(arg(args, i), arg(args, i + 1));
+  for (let i = 0; i + 1 < args.length; i += 2) putString(space, arg(args, i), arg(args, i + 1));
   return OK;
 }
 
@@ -57,10 +59,10 @@ function putIf(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const flags = wordOf(arg(args, 2));
   const old = space.get(key);
-  const before = old && flags.includes("G") ? valueIn(old) : null;
+  const before = old && flags.includes("G") ? stringIn(space.parts, old) : null;
   const shouldSet = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
-  if (shouldSet && flags.includes("K")) replaceValue(space, key, old, valueIn(arg(args, 1)));
-  else if (shouldSet) space.put(key, arg(args, 1));
+  if (shouldSet && flags.includes("K")) putString(space, key, withExpiry(arg(args, 1), old && expiryIn(old)));
+  else if (shouldSet) putString(space, key, arg(args, 1));
   if (flags.includes("G")) return before;
   return shouldSet ? OK : null;
 }
@@ -73,10 +75,14 @@ function putAllIfAbsent(space: Keyspace, args: Args): Reply {
   return 1;
 }
 
+/** Of a split string, one piece is enough: no number is that long. */
+const numberIn = ({ parts }: Keyspace, stored: Buffer): Buffer =>
+  isCollection(stored) ? rangeIn(parts, stored, 0, PIECE_BYTES) : valueIn(stored);
+
 function increment(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const old = space.get(key);
-  const before = old ? parseInteger(valueIn(old)) : 0n;
+  const before = old ? parseInteger(numberIn(space, old)) : 0n;
   const by = parseInteger(arg(args, 1));
   if (before === undefined || by === undefined) return NOT_AN_INTEGER;
   const after = before + by;
@@ -88,36 +94,30 @@ function increment(space: Keyspace, args: Args): Reply {
 function incrementFloat(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const old = space.get(key);
-  const sum = addFloats(old ? valueIn(old).toString("latin1") : "0", text(args, 1));
+  const sum = addFloats(old ? numberIn(space, old).toString("latin1") : "0", text(args, 1));
   if (sum instanceof ReplyError) return sum;
   replaceValue(space, key, old, Buffer.from(sum));
   return sum;
 }
 
-function append(space: Keyspace, args: Args): Reply {
-  const old = space.get(arg(args, 0));
-  const before = old ? valueIn(old) : EMPTY;
-  const length = before.length + arg(args, 1).length;
+/** Answers the new length. The gap between the old end and the offset is filled with zeros. */
+function writeAt(space: Keyspace, key: Buffer, old: Buffer | undefined, offset: number, bytes: Buffer): Reply {
+  const length = Math.max(lengthIn(old), offset + bytes.length);
   if (length > MAX_VALUE_BYTES) return TOO_LONG;
-  const stored = storedPadded(before, length, old && expiryIn(old));
-  stored.set(arg(args, 1), stored.length - arg(args, 1).length);
-  space.put(arg(args, 0), stored, old);
+  patchString(space, key, old, length, [[offset, bytes]]);
   return length;
 }
 
-/** Arguments: key, offset, bytes. The gap between the old end and the offset is filled with zeros. */
+function append(space: Keyspace, args: Args): Reply {
+  const old = space.get(arg(args, 0));
+  return writeAt(space, arg(args, 0), old, lengthIn(old), arg(args, 1));
+}
+
+/** Arguments: key, offset, bytes. */
 function overwrite(space: Keyspace, args: Args): Reply {
   const old = space.get(arg(args, 0));
-  const before = old ? valueIn(old) : EMPTY;
-  const offset = Number(text(args, 1));
-  const patch = arg(args, 2);
-  if (patch.length === 0) return before.length;
-  const length = Math.max(before.length, offset + patch.length);
-  if (length > MAX_VALUE_BYTES) return TOO_LONG;
-  const stored = storedPadded(before, length, old && expiryIn(old));
-  valueIn(stored).set(patch, offset);
-  space.put(arg(args, 0), stored, old);
-  return length;
+  if (arg(args, 2).length === 0) return lengthIn(old);
+  return writeAt(space, arg(args, 0), old, Number(text(args, 1)), arg(args, 2));
 }
 
 /**
@@ -126,12 +126,12 @@ function overwrite(space: Keyspace, args: Args): Reply {
  */
 function expireAt(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
-  const old = space.get(key);
+  const old = peek(space, key);
   if (!old || isExcludedByType(old, text(args, 2))) return 0;
   const at = Number(text(args, 1));
   if (!mayExpireAt(expiryIn(old), at, text(args, 2))) return 0;
   if (at <= space.now) space.remove(key);
-  else space.put(key, withExpiry(old, at));
+  else putExpiry(space, key, old, at);
   return 1;
 }
 
@@ -144,20 +144,20 @@ function mayExpireAt(current: number | undefined, requested: number, condition: 
   return true;
 }
 
-const isExcludedByType = (stored: Buffer, condition: string): boolean => condition === "STRING" && isCollection(stored);
+const isExcludedByType = (stored: Buffer, condition: string): boolean => condition === "STRING" && !isString(stored);
 
 /** Arguments: key, condition (empty, or STRING). */
 function persist(space: Keyspace, args: Args): Reply {
-  const old = space.get(arg(args, 0));
+  const old = peek(space, arg(args, 0));
   if (!old || isExcludedByType(old, text(args, 1)) || expiryIn(old) === undefined) return 0;
-  space.put(arg(args, 0), withExpiry(old));
+  putExpiry(space, arg(args, 0), old, undefined);
   return 1;
 }
 
 /** GETDEL. */
 function take(space: Keyspace, args: Args): Reply {
   const old = space.get(arg(args, 0));
-  const value = old ? valueIn(old) : null;
+  const value = old ? stringIn(space.parts, old) : null;
   space.remove(arg(args, 0));
   return value;
 }
@@ -165,10 +165,11 @@ function take(space: Keyspace, args: Args): Reply {
 /** Arguments: from, to, and N to rename only if `to` is absent. */
 function rename(space: Keyspace, args: Args): Reply {
   const [from, to] = [arg(args, 0), arg(args, 1)];
-  if (!space.get(from)) return new ReplyError("ERR no such key");
+  const stored = space.get(from);
+  if (!stored) return new ReplyError("ERR no such key");
   const onlyIfAbsent = text(args, 2) === "N";
   if (onlyIfAbsent && space.get(to)) return 0;
-  space.move(from, to);
+  moveValue(space, from, stored, to);
   return onlyIfAbsent ? 1 : OK;
 }
 
@@ -186,8 +187,9 @@ function copy(space: Keyspace, args: Args, target = space): Reply {
 /** Arguments: key, database. Answers 1 when moved. */
 function move(space: Keyspace, args: Args): Reply {
   const [key, target] = [arg(args, 0), Number(text(args, 1))];
-  if (!space.get(key) || space.database(target).get(key)) return 0;
-  space.move(key, key, target);
+  const stored = space.get(key);
+  if (!stored || space.database(target).get(key)) return 0;
+  moveValue(space, key, stored, key, target);
   return 1;
 }
 
@@ -198,17 +200,16 @@ function swap(space: Keyspace, args: Args): Reply {
 
 /** Arguments: key, bit offset, 0 or 1. Answers the old bit. */
 function setBit(space: Keyspace, args: Args): Reply {
-  const old = space.get(arg(args, 0));
-  const before = old ? valueIn(old) : EMPTY;
+  const old = peek(space, arg(args, 0));
+  const length = lengthIn(old);
   const [offset, bit] = [Number(text(args, 1)), Number(text(args, 2))];
   const [byte, shift] = [Math.floor(offset / 8), 7 - (offset % 8)];
   if (byte >= MAX_VALUE_BYTES) return TOO_LONG;
-  const stored = storedPadded(before, Math.max(before.length, byte + 1), old && expiryIn(old));
-  const value = valueIn(stored);
-  const was = value[byte] ?? 0;
-  value[byte] = (was & ~(1 << shift)) | (bit << shift);
-  const isSame = old !== undefined && value.length === before.length && value[byte] === was;
-  if (!isSame) space.put(arg(args, 0), stored, old);
+  const was = byteIn(space.parts, old, byte);
+  const patch = allocate(1);
+  patch[0] = (was & ~(1 << shift)) | (bit << shift);
+  if (byte >= length || patch[0] !== was)
+    patchString(space, arg(args, 0), old, Math.max(length, byte + 1), [[byte, patch]]);
   return (was >> shift) & 1;
 }
 
@@ -280,6 +281,7 @@ export const OPERATIONS = {
   /** Like `copy`, with the database of `to` as a further argument. */
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
   rewind: { code: REWIND_CODE, run: rewind },
+  split: { code: 49, run: splitStrings },
   slots: { code: 48, run: (space, args) => changeSlots(space.ownership as SlotOwnership, args) },
 } as const satisfies Record<string, OperationRow>;
 

@@ -35,7 +35,8 @@ export async function installSnapshot(
     for await (const part of decodeSnapshot(chunks)) {
       if ("header" in part) {
         ({ timeMs, replacement: restoreState = NO_RESTORES } = part.header);
-        if (part.header.hasShardsFormat) features = "shards";
+        if (part.header.hasSplitStrings) features = "splitStrings";
+        else if (part.header.hasShardsFormat) features = "shards";
         else if (part.header.areas) features = "databases";
       } else if (lmdb.isFull) throw diskFull(dir);
       else {

@@ -10,7 +10,7 @@
  *             | "E" number of rows (48 bit)                               last: without it the snapshot was cut short
  *
  * The header ends with optional items of length-prefixed JSON. First comes the database map (databases/directory.ts),
- * in version 2 (databases other than 0) and version 3 (format-mark.ts; it may be null). Then comes the state of
+ * in version 2 (databases other than 0) and 3 or 4 (format-mark.ts; it may be null). Then comes the state of
  * restores in a snapshot for a replica, or null and the slots in a shard's backup.
  */
 
@@ -26,6 +26,7 @@ import { isCollection } from "./value.ts";
 const MAGIC = Buffer.from("KVSTORE\x01");
 const DATABASES_MAGIC = Buffer.from("KVSTORE\x02");
 const SHARDS_MAGIC = Buffer.from("KVSTORE\x03");
+const SPLIT_STRINGS_MAGIC = Buffer.from("KVSTORE\x04");
 const PREFIX_BYTES = 8;
 const TAG = { header: 0x48, rows: 0x52, parts: 0x50, staged: 0x53, stagedParts: 0x51, end: 0x45 } as const;
 const ROWS_TAGS = new Map<number | undefined, keyof RowsOf>([
@@ -49,6 +50,7 @@ export interface SnapshotHeader {
   /** Maps each database to its physical one (databases/directory.ts). Absent if only database 0 was used. */
   readonly areas?: readonly number[] | undefined;
   readonly hasShardsFormat?: boolean;
+  readonly hasSplitStrings?: boolean;
   /** Only in the backup of a shard. It is the header's last JSON. */
   readonly slots?: SnapshotSlots | undefined;
 }
@@ -135,9 +137,11 @@ function headerFrame({
   replacement,
   areas: physicalDbs,
   hasShardsFormat,
+  hasSplitStrings,
   slots,
 }: SnapshotHeader): Buffer {
-  const magic = hasShardsFormat ? SHARDS_MAGIC : physicalDbs ? DATABASES_MAGIC : MAGIC;
+  const olderMagic = hasShardsFormat ? SHARDS_MAGIC : physicalDbs ? DATABASES_MAGIC : MAGIC;
+  const magic = hasSplitStrings ? SPLIT_STRINGS_MAGIC : olderMagic;
   const items = [
     ...(magic === MAGIC ? [] : [physicalDbs ?? null]),
     ...(slots ? [null, slots] : replacement ? [replacement] : []),
@@ -213,7 +217,7 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
 
 function readHeader(payload: Buffer): SnapshotHeader {
   const magic = payload.subarray(1, 1 + MAGIC.length);
-  if (![MAGIC, DATABASES_MAGIC, SHARDS_MAGIC].some((known) => known.equals(magic)))
+  if (![MAGIC, DATABASES_MAGIC, SHARDS_MAGIC, SPLIT_STRINGS_MAGIC].some((known) => known.equals(magic)))
     throw badSnapshot("it is not a snapshot of this version of kvstore");
   const reader = new ByteReader(payload, 1 + MAGIC.length);
   const json = () => JSON.parse(reader.sized().toString());
@@ -223,6 +227,7 @@ function readHeader(payload: Buffer): SnapshotHeader {
     ...start,
     ...(physicalDbs && { areas: physicalDbs }),
     ...(magic.equals(SHARDS_MAGIC) && { hasShardsFormat: true }),
+    ...(magic.equals(SPLIT_STRINGS_MAGIC) && { hasShardsFormat: true, hasSplitStrings: true }),
   };
   if (reader.atEnd) return header;
   const replacement = json();

@@ -4,7 +4,7 @@
  *
  *     0 | bytes                  a string that never expires
  *     1 | expiry (48 bit) | bytes
- *     2, 3                       the same for a collection; collections/head.ts describes its bytes
+ *     2, 3                       the same for a collection or a split string; collections/head.ts describes its bytes
  *     6, 7                       the same for a hash in which fields expire; its bytes begin with `FieldTimes`
  */
 import { allocate, copyInto } from "../buffers.ts";
@@ -73,6 +73,12 @@ export function valueIn(stored: Buffer): Buffer {
   return bodyOf(stored);
 }
 
+export function valueLengthIn(stored: Buffer): number {
+  if (isCollection(stored)) throw WRONG_TYPE;
+  return stored.length - bodyAt(stored);
+}
+
+/** Also true for a split string. Commands read strings through strings/read.ts, which knows both layouts. */
 export const isCollection = (stored: Buffer): boolean => tagOf(stored) >= IS_COLLECTION;
 
 /** The offset at which a collection's own data begins. Throws `wrong-type` for a string. */

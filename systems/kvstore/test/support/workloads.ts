@@ -22,6 +22,7 @@ export const COMMAND_WORKLOADS = lines(`set L v; mset K a H b new c; set K v xx 
   del K L H Z; incr K; incrbyfloat K 1.5; append K x; setrange K 9 x; setbit K 99 1; getdel K
   pexpireat L ${FAR}; pexpireat H 1; persist K; rename L H; copy Z H replace; copy L new db 3; move H 2; swapdb 0 1
   flushdb; flushall; bitop or L K K2; bitfield K incrby u8 0 1; pfadd P x y; pfmerge P P2
+  append B @1; setrange B 16350 abcd; setbit B 400000 1; bitfield B set u16 130810 7 set u8 0 1; bitop not B B; copy B W replace
   hset H @1 x @99 y; hset H0 @1 x; hmset H a b; hsetnx H a b; hdel H @0 @1; hincrby H n 1; hincrbyfloat H n 0.5
   hexpire H 9000 fields 2 @0 @1; hpexpire H0 9000000 fields 1 a; hexpireat H 1 fields 1 @2
   hpexpireat H ${FAR} fields 1 @3; hpersist H fields 1 @0
@@ -39,7 +40,7 @@ export const COMMAND_WORKLOADS = lines(`set L v; mset K a H b new c; set K v xx 
 /** Operations that the server makes itself, each after a `!`. */
 export const INTERNAL_WORKLOADS = lines(`!edit xreadgroup X g d > 0 ""; !edit note \x02 mark name text; !edit clear-keys
   !edit restore-consumer X g d 1 1; !edit restore-pending X g c 2-0 1 1; !edit restore-new new
-  !reap 100; !rewind 1; !query lrange L 0 -1`);
+  !reap 100; !rewind 1; !split W; !query lrange L 0 -1`);
 
 export const BLOCKING_WORKLOADS = lines(`blpop L 0; brpop L 0; blmove L L2 left right 0; brpoplpush L new 0
   blmpop 0 1 L left count 7; bzpopmin Z 0; bzpopmax Z 0; bzmpop 0 1 Z min count 3`);
@@ -49,6 +50,8 @@ export const expanded = (words: Words): Words => words.map((word) => (word[0] ==
 /** The commands that make a key. The last one changes a row that the first has made, if it can in place. */
 const MAKERS: Record<string, (key: string, items: (make: (i: number) => string) => string) => string> = {
   K: (key) => `set ${key} 1 pxat ${FAR}; incr ${key}`,
+  W: (key) => `setrange ${key} 5000 whole`,
+  B: (key) => `!split; setrange ${key} 33500 split; setbit ${key} 1 1`,
   P: (key) => `pfadd ${key} ${key}`,
   G: (key) => `geoadd ${key} 13.1 38.1 @0 13.2 38.2 @1`,
   H: (key, items) => `hset ${key} a 1 ${items((i) => `@${i} v`)}; hpexpireat ${key} ${FAR} fields 1 @0`,

@@ -9,17 +9,19 @@ import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import type { SnapshotRows } from "../../rdb/content.ts";
 import { uint48Bytes } from "../../store/bytes.ts";
-import { type CollectionType, collectionIdIn, decode, encode, typeOf } from "../../store/collections/head.ts";
+import { collectionIdIn, withPartsId } from "../../store/collections/head.ts";
 import { collectionIdOf, ID_BYTES, isSystemRow } from "../../store/collections/parts.ts";
-import { FORMAT_MARK_KEY } from "../../store/format-mark.ts";
+import { FORMAT_MARK_KEY, SPLIT_STRINGS_KEY } from "../../store/format-mark.ts";
 import type { Row } from "../../store/keyspace.ts";
 import { isVersionRow } from "../../store/metadata.ts";
 import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
-import { expiryIn, storedValue } from "../../store/value.ts";
+import { storedValue } from "../../store/value.ts";
 import type { BackupRows } from "../backup-file.ts";
 import { keysIn } from "../snapshot-keys.ts";
 
 const VERSION_BYTES = 8;
+
+type FormatMarks = Pick<SnapshotHeader, "hasShardsFormat" | "hasSplitStrings">;
 
 interface SnapshotSummary {
   /** The ids of the large collections, in order. */
@@ -50,25 +52,28 @@ export function mergeCopies(copies: readonly ShardCopy[], slots?: SnapshotHeader
   const { epoch, index } = headers[0] as SnapshotHeader;
   const timeMs = Math.max(...headers.map((header) => header.timeMs));
   const hasShardsFormat = headers.some((header) => header.hasShardsFormat);
-  return encodeInPieces({ epoch, index, timeMs, hasShardsFormat, slots }, mergedContent(copies, hasShardsFormat));
+  const hasSplitStrings = headers.some((header) => header.hasSplitStrings);
+  const header = { epoch, index, timeMs, hasShardsFormat, hasSplitStrings, slots };
+  return encodeInPieces(header, mergedContent(copies, header));
 }
 
-async function* mergedContent(copies: readonly ShardCopy[], hasShardsFormat: boolean): AsyncGenerator<BackupRows> {
+async function* mergedContent(copies: readonly ShardCopy[], marks: FormatMarks): AsyncGenerator<BackupRows> {
   let lastId = 0;
   const renumbered = copies.map(({ file, ids }) => ({ file, newIds: new Map(ids.map((id) => [id, ++lastId])) }));
   for await (const rows of inKeyOrder(renumbered.map(({ file, newIds }) => rowsIn(file, newIds)))) yield { rows };
-  yield { parts: [...systemRows(lastId, hasShardsFormat), ...mergedMetadata(copies)].sort(byKey) };
+  yield { parts: [...systemRows(lastId, marks), ...mergedMetadata(copies)].sort(byKey) };
   for (const { file, newIds } of renumbered)
     for await (const part of keysIn(createReadStream(file)))
       if ("parts" in part)
         yield { parts: part.parts.flatMap((row) => withCollectionId(newIds.get(collectionIdOf(row.key)), row)) };
 }
 
-/** The store's bookkeeping rows, which `keysIn` leaves out: the last collection id (key 0), and the format mark. */
-export function systemRows(lastId: number, hasShardsFormat: boolean): readonly Row[] {
+/** The store's bookkeeping rows, which `keysIn` leaves out: the last collection id (key 0), and the format marks. */
+export function systemRows(lastId: number, marks: FormatMarks): readonly Row[] {
   return [
     ...(lastId > 0 ? [{ key: Buffer.alloc(ID_BYTES + 1), stored: storedValue(uint48Bytes(lastId)) }] : []),
-    ...(hasShardsFormat ? [{ key: FORMAT_MARK_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
+    ...(marks.hasShardsFormat ? [{ key: FORMAT_MARK_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
+    ...(marks.hasSplitStrings ? [{ key: SPLIT_STRINGS_KEY, stored: storedValue(Buffer.alloc(0)) }] : []),
   ];
 }
 
@@ -86,8 +91,7 @@ async function* rowsIn(file: string, newIds: ReadonlyMap<number, number>): Async
     if ("rows" in part && part.rows.length > 0)
       yield part.rows.map(({ key, stored }) => {
         const id = newIds.get(collectionIdIn(stored) ?? 0);
-        if (id === undefined) return { key, stored };
-        return { key, stored: encode(typeOf(stored) as CollectionType, { ...decode(stored), id }, expiryIn(stored)) };
+        return { key, stored: id === undefined ? stored : withPartsId(stored, id) };
       });
 }
 

@@ -2,7 +2,9 @@
 import type { MemberLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { MoveBlockers } from "../../shards/status.ts";
-import { SHARDS_VERSION } from "../../store/versions.ts";
+import { unlessDamaged } from "../../store/damage.ts";
+import { hasSplitStrings } from "../../store/format-mark.ts";
+import { SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../../store/versions.ts";
 
 export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
   readonly log: Pick<MemberLog, "dataId" | "status" | "canRead" | "subscribe">;
@@ -18,7 +20,15 @@ export function moveBlockersOf(
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
     (areMovesPaused || store.staged ? "a backup or restore is under way" : undefined);
-  return { obstacle, noRoom: disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined) };
+  const noRoom = disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined);
+  return { obstacle, noRoom, splitStrings: splitStringsOf(backend) };
+}
+
+function splitStringsOf({ store, log }: ShardBackend): MoveBlockers["splitStrings"] {
+  if (unlessDamaged(() => hasSplitStrings(store.ownership.space.parts))) return "has";
+  return log.status().replicas.every(({ commandsVersion }) => commandsVersion >= SPLIT_STRINGS_VERSION)
+    ? "knows"
+    : undefined;
 }
 
 const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";

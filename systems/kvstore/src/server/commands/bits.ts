@@ -1,17 +1,17 @@
 /** Commands that treat strings as arrays of bits. The first bit is the highest one of the first byte. */
 
-import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import { readFields } from "../../store/bit-edits.ts";
 import { integer, refusal } from "../../store/collections/arguments.ts";
-import { pfCount } from "../../store/hyperloglog.ts";
+import { pfCount } from "../../store/hyperloglog/count.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
+import { readFields } from "../../store/strings/bitfield.ts";
+import { bitIn, countOnes, firstBit } from "../../store/strings/bitmaps.ts";
+import { lengthIn, peek } from "../../store/strings/read.ts";
 import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readOnlyUnless } from "./edits.ts";
-import { valueAt } from "./strings.ts";
 
 const BAD_OFFSET = new ReplyError("ERR bit offset is not an integer or out of range");
 const BAD_BIT = new ReplyError("ERR bit is not an integer or out of range");
@@ -31,10 +31,8 @@ function planSetBit(args: Args): ReturnType<WriteCommand["plan"]> {
 function getBit(space: ReadableKeyspace, args: Args): Reply {
   const offset = bitOffset(at(args, 1));
   if (offset === undefined) return BAD_OFFSET;
-  return bitOf(valueAt(space, at(args, 0)) ?? EMPTY, offset);
+  return bitIn(space.parts, peek(space, at(args, 0)), offset);
 }
-
-const bitOf = (value: Buffer, offset: number): number => ((value[offset >> 3] ?? 0) >> (7 - (offset & 7))) & 1;
 
 /** BITCOUNT key [start end [BYTE|BIT]] */
 function countBits(space: ReadableKeyspace, args: Args): Reply {
@@ -43,11 +41,16 @@ function countBits(space: ReadableKeyspace, args: Args): Reply {
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
   const bitsPerUnit = args[3] ? { BYTE: 8, BIT: 1 }[keyword(args[3])] : 8;
   if (bitsPerUnit === undefined) return SYNTAX_ERROR;
-  const value = valueAt(space, at(args, 0));
-  if (!value || (start < 0n && end < 0n && start > end)) return 0;
-  const total = (value.length * 8) / bitsPerUnit;
+  const stored = peek(space, at(args, 0));
+  const total = (lengthIn(stored) * 8) / bitsPerUnit;
+  if (!stored || (start < 0n && end < 0n && start > end)) return 0;
   const position = (index: bigint): number => Math.max(0, Number(index < 0n ? index + BigInt(total) : index));
-  return countIn(value, position(start) * bitsPerUnit, Math.min(total, position(end) + 1) * bitsPerUnit);
+  return countOnes(
+    space.parts,
+    stored,
+    position(start) * bitsPerUnit,
+    Math.min(total, position(end) + 1) * bitsPerUnit,
+  );
 }
 
 /** BITPOS key bit [start [end [BYTE|BIT]]] */
@@ -59,38 +62,16 @@ function findBit(space: ReadableKeyspace, [key, word, ...range]: Args): Reply {
   const bitsPerUnit = range[2] ? { BYTE: 8, BIT: 1 }[keyword(range[2])] : 8;
   if (bitsPerUnit === undefined) throw refusal(SYNTAX_ERROR);
   const end = range[1] ? integer(range[1]) : -1;
-  const value = valueAt(space, key as Buffer);
-  if (!value) return bit === 1 ? -1 : 0;
-  const total = (value.length * 8) / bitsPerUnit;
+  const stored = peek(space, key as Buffer);
+  const total = (lengthIn(stored) * 8) / bitsPerUnit;
+  if (!stored) return bit === 1 ? -1 : 0;
   const position = (index: number): number => Math.max(0, index < 0 ? index + total : index);
   const [from, to] = [position(start) * bitsPerUnit, Math.min(total, position(end) + 1) * bitsPerUnit];
   if (from >= to) return -1;
-  const found = firstBit(value, bit, from, to);
+  const found = firstBit(space.parts, stored, bit, from, to);
   // Without an explicit end, the string counts as followed by zeros.
   return found < to || (bit === 0 && !range[1]) ? found : -1;
 }
-
-/** Returns `end` if there is no such bit before it. */
-function firstBit(value: Buffer, bit: number, start: number, end: number): number {
-  const skippedByte = bit === 1 ? 0 : 0xff;
-  let at = start;
-  while (at < end && bitOf(value, at) !== bit)
-    if ((at & 7) === 0 && value[at >> 3] === skippedByte) at += 8;
-    else at++;
-  return Math.min(at, end);
-}
-
-/** The number of ones from bit `start` (inclusive) to `end` (exclusive). */
-function countIn(value: Buffer, start: number, end: number): number {
-  let ones = 0;
-  let at = start;
-  for (; at < end && (at & 7) !== 0; at++) ones += bitOf(value, at);
-  for (; at + 8 <= end; at += 8) ones += ONES_IN_BYTE[value[at >> 3] as number] as number;
-  for (; at < end; at++) ones += bitOf(value, at);
-  return ones;
-}
-
-const ONES_IN_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll("0", "").length);
 
 const BITFIELD_RO = readCommand({
   name: "bitfield_ro",

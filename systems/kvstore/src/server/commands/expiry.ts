@@ -3,6 +3,7 @@ import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
 import { MAX_LONG } from "../../store/collections/arguments.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
+import { peek } from "../../store/strings/read.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
 import {
   type Args,
@@ -98,7 +99,7 @@ const timeCommand = (name: string, summary: string, show: (expiresAt: number, no
   keys: [1, 1, 1],
   summary,
   run: (space, args): Reply => {
-    const stored = space.get(at(args, 0));
+    const stored = peek(space, at(args, 0));
     if (!stored) return -2;
     const expiresAt = expiryIn(stored);
     return expiresAt === undefined ? -1 : show(expiresAt, space.now);

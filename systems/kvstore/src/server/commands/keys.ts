@@ -7,6 +7,7 @@ import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
+import { peek } from "../../store/strings/read.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
 import { positionBetween, randomBelow, randomPositionBetween, type ScanCursors } from "../cursors.ts";
@@ -15,7 +16,7 @@ import type { Command } from "../session/command.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 const countExisting = (space: ReadableKeyspace, keys: Args): number =>
-  keys.filter((key) => withTemporaryMemory(() => space.get(key) !== undefined)).length;
+  keys.filter((key) => withTemporaryMemory(() => peek(space, key) !== undefined)).length;
 
 /** The rows whose keys begin with the pattern's literal prefix. */
 function* candidates(space: ReadableKeyspace, glob: Glob): Generator<Row> {
@@ -121,7 +122,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     access: ["none"],
     summary: "Tells the type of a key's value.",
     run: (space, args) => {
-      const stored = space.get(at(args, 0));
+      const stored = peek(space, at(args, 0));
       return new SimpleString(stored ? typeOf(stored) : "none");
     },
   }),

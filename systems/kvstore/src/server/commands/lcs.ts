@@ -5,7 +5,7 @@ import { type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, chargeSteps } from "../../store/meter.ts";
-import { isCollection, valueIn } from "../../store/value.ts";
+import { isString, lengthIn, stringIn } from "../../store/strings/read.ts";
 import type { Args, ReadCommand } from "../command.ts";
 
 /** The largest table, in cells. Filling it takes about a tenth of a second. */
@@ -18,9 +18,8 @@ type Match = readonly [Range, Range];
 
 function lcs(space: ReadableKeyspace, [first, second, ...words]: Args): Reply {
   const stored = [first, second].map((key) => space.get(key as Buffer));
-  if (stored.some((value) => value && isCollection(value)))
+  if (stored.some((value) => value && !isString(value)))
     return new ReplyError("ERR The specified keys must contain string values");
-  const [a = EMPTY, b = EMPTY] = stored.map((value) => (value ? valueIn(value) : EMPTY));
   let [withIndexes, onlyLength, withLengths, minLength] = [false, false, false, 0];
   readOptions(words, {
     IDX: [0, () => (withIndexes = true)],
@@ -29,8 +28,9 @@ function lcs(space: ReadableKeyspace, [first, second, ...words]: Args): Reply {
     MINMATCHLEN: [1, (word) => (minLength = integer(word))],
   });
   if (withIndexes && onlyLength) throw refusal("If you want both the length and indexes, please just use IDX.");
-  if ((a.length + 1) * (b.length + 1) > MAX_CELLS)
+  if ((lengthIn(stored[0]) + 1) * (lengthIn(stored[1]) + 1) > MAX_CELLS)
     throw refusal(`the strings are too long: their lengths may give ${MAX_CELLS} at most when multiplied`);
+  const [a = EMPTY, b = EMPTY] = stored.map((value) => value && stringIn(space.parts, value));
   const { text, matches } = backtrack(a, b, lengthsOf(a, b));
   if (!withIndexes) return onlyLength ? text.length : text;
   const shown = matches.flatMap((match): Reply[] => {
@@ -45,21 +45,23 @@ function lcs(space: ReadableKeyspace, [first, second, ...words]: Args): Reply {
 
 /**
  * The table of lengths. At i * (length of b + 1) + j is the length of the longest common subsequence of the first i
- * bytes of a and the first j bytes of b.
+ * bytes of a and the first j bytes of b. Within `MAX_CELLS`, the shorter string has less than 4096 bytes.
  */
-function lengthsOf(a: Buffer, b: Buffer): Uint32Array {
+function lengthsOf(a: Buffer, b: Buffer): Uint16Array {
   const width = b.length + 1;
   chargeSteps(((a.length + 1) * width) / CELLS_PER_STEP);
-  chargeMemory((a.length + 1) * width * Uint32Array.BYTES_PER_ELEMENT);
-  const lengths = new Uint32Array((a.length + 1) * width);
-  for (let i = 1; i <= a.length; i++)
-    for (let j = 1; j < width; j++) {
-      const at = i * width + j;
-      lengths[at] =
-        a[i - 1] === b[j - 1]
-          ? (lengths[at - width - 1] as number) + 1
-          : Math.max(lengths[at - width] as number, lengths[at - 1] as number);
+  chargeMemory((a.length + 1) * width * Uint16Array.BYTES_PER_ELEMENT);
+  const lengths = new Uint16Array((a.length + 1) * width);
+  for (let i = 1; i <= a.length; i++) {
+    const byte = a[i - 1];
+    for (let j = 1, at = i * width + 1, left = 0, diagonal = 0; j < width; j++, at++) {
+      const above = lengths[at - width] as number;
+      // Both neighbours exceed the diagonal by 0 or 1, so their maximum needs no branch.
+      left = diagonal + (byte === b[j - 1] ? 1 : (above - diagonal) | (left - diagonal));
+      lengths[at] = left;
+      diagonal = above;
     }
+  }
   return lengths;
 }
 
@@ -67,7 +69,7 @@ function lengthsOf(a: Buffer, b: Buffer): Uint32Array {
 function backtrack(
   a: Buffer,
   b: Buffer,
-  lengths: Uint32Array,
+  lengths: Uint16Array,
 ): { readonly text: Buffer; readonly matches: readonly Match[] } {
   const width = b.length + 1;
   const bytes: number[] = [];

@@ -10,7 +10,8 @@ import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../sto
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { isCollection, storedValue, valueIn } from "../../store/value.ts";
+import { isString, lengthIn, stringIn } from "../../store/strings/read.ts";
+import { storedValue } from "../../store/value.ts";
 import { type Args, at, KEY_TOO_LONG, keyword, readCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { storedPairs, valueAt } from "./strings.ts";
@@ -62,12 +63,12 @@ function readRange(space: ReadableKeyspace, args: Args): Reply {
   const pairs: Buffer[] = [];
   let size = 0;
   for (const { key, stored } of exemptFromMemoryLimit(space.range(query))) {
-    if (isCollection(stored)) continue;
-    chargeMemory(OBJECT_BYTES + key.length + stored.length);
-    size += key.length + stored.length;
+    if (!isString(stored)) continue;
+    chargeMemory(OBJECT_BYTES + key.length + lengthIn(stored));
+    size += key.length + lengthIn(stored);
     if (size > MAX_RANGE_BYTES)
       return new ReplyError("ERR range too large: page through it with LIMIT n and AFTER key");
-    pairs.push(key, valueIn(stored));
+    pairs.push(key, stringIn(space.parts, stored));
   }
   return pairs;
 }

@@ -3,6 +3,7 @@ import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../repl
 import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { peek } from "../../store/strings/read.ts";
 import { type Args, at, keyword, type ReadCommand } from "../command.ts";
 import type { Access } from "../eviction/access-tracker.ts";
 import type { Command } from "../session/command.ts";
@@ -14,7 +15,7 @@ type Run = ReadCommand["run"];
 const ofValue =
   (describe: (stored: Buffer) => Reply): Run =>
   (space, args) => {
-    const stored = space.get(at(args, 1));
+    const stored = peek(space, at(args, 1));
     return stored ? describe(stored) : null;
   };
 
@@ -27,7 +28,7 @@ const NOT_IN_SCRIPT = new ReplyError(
 const ofAccess =
   (describe: (access: Access) => number): Run =>
   (space, args) => {
-    if (!space.get(at(args, 1))) return null;
+    if (!peek(space, at(args, 1))) return null;
     if (!(space instanceof LookupCounter)) return NOT_IN_SCRIPT;
     const access = space.accessOf(at(args, 1));
     return access ? describe(access) : NOT_TRACKED;
@@ -46,7 +47,7 @@ function usage(space: ReadableKeyspace, args: Args): Reply {
   const samples = args[3] ? parseInteger(args[3]) : 0n;
   if (samples === undefined) return NOT_AN_INTEGER;
   if (samples < 0n) return SYNTAX_ERROR;
-  const [key, stored] = [at(args, 1), space.get(at(args, 1))];
+  const [key, stored] = [at(args, 1), peek(space, at(args, 1))];
   return stored ? usageOf(space, key, stored, args[3] && Number(samples)) : null;
 }
 

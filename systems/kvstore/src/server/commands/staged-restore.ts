@@ -20,10 +20,11 @@ import {
   versionOf,
 } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { operation } from "../../store/operations.ts";
 import { restoreOperation } from "../../store/staged-restore.ts";
 import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/value.ts";
 import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
-import { checkDatabasesFormat, checkVersions, checkWritable } from "../access.ts";
+import { checkDatabasesFormat, checkSplitStringsFormat, checkVersions, checkWritable } from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { planAdoption } from "../cluster/adoption.ts";
 import { servedRanges } from "../cluster/layout.ts";
@@ -178,6 +179,12 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   return reply;
 }
 
+function allowSplitStrings(session: Session, [, id, number]: Args): Reply | Promise<Reply> {
+  const { backend } = session.server;
+  const mark = restoreOperation("perform", String(id), [String(number), encodeOperation(operation("split"))]);
+  return checkWritable(backend, undefined) ?? checkSplitStringsFormat(backend) ?? session.commit(mark);
+}
+
 const commitParts = committing(planRows("addParts"));
 
 function addParts(session: Session, args: Args): Reply | Promise<Reply> {
@@ -203,6 +210,8 @@ const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise
   /** Like ROWS, for the rows that hold the elements of large collections. MORE-PART appends to such a row. */
   PARTS: { arity: -6, run: addParts },
   "MORE-PART": { arity: 6, run: committing(planRows("extendPart")) },
+  /** `id number`: says that the content has split strings. It is refused unless all members can read them. */
+  "SPLIT-STRINGS": { arity: 4, run: allowSplitStrings },
   /**
    * `id number (count word*)*`: runs write commands on the content sent so far. `count` is the number of words of the
    * command. They run in database 0, until one of them is a SELECT.

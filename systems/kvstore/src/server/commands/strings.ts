@@ -16,7 +16,8 @@ import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
-import { isCollection, storedValue, valueIn } from "../../store/value.ts";
+import { isString, lengthIn, peek, rangeIn, stringIn } from "../../store/strings/read.ts";
+import { storedValue } from "../../store/value.ts";
 import { type Args, at, hasWord, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS, type TimeUnit } from "./expiry.ts";
@@ -24,13 +25,13 @@ import { setOptions } from "./set-options.ts";
 
 export const valueAt = (space: ReadableKeyspace, key: Buffer): Buffer | null => {
   const stored = space.get(key);
-  return stored ? valueIn(stored) : null;
+  return stored ? stringIn(space.parts, stored) : null;
 };
 
 /** Null if the key does not exist or holds a collection. */
 function stringAt(space: ReadableKeyspace, key: Buffer): Buffer | null {
   const stored = space.get(key);
-  return stored && !isCollection(stored) ? valueIn(stored) : null;
+  return stored && isString(stored) ? stringIn(space.parts, stored) : null;
 }
 
 function valuesAt(space: ReadableKeyspace, keys: Args): Reply {
@@ -121,10 +122,11 @@ function planOverwrite(args: Args): Operation | ReplyError {
 function slice(space: ReadableKeyspace, args: Args): Reply {
   const [start, end] = [parseInteger(at(args, 1)), parseInteger(at(args, 2))];
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
-  const value = valueAt(space, at(args, 0)) ?? EMPTY;
-  const offset = (index: bigint): number => Number(index < 0n ? index + BigInt(value.length) : index);
+  const stored = peek(space, at(args, 0));
+  const length = lengthIn(stored);
+  const offset = (index: bigint): number => Number(index < 0n ? index + BigInt(length) : index);
   if (start < 0n && end < 0n && start > end) return EMPTY;
-  return value.subarray(Math.max(0, offset(start)), Math.max(0, offset(end)) + 1);
+  return rangeIn(space.parts, stored, Math.max(0, offset(start)), Math.max(0, offset(end)) + 1);
 }
 
 const setexCommand = (name: string, unit: TimeUnit, summary: string): WriteCommand =>
@@ -158,7 +160,7 @@ export const STRING_COMMANDS: readonly Command[] = [
     flags: ["fast"],
     access: ["none"],
     summary: "Returns the length of a value.",
-    run: (space, args) => valueAt(space, at(args, 0))?.length ?? 0,
+    run: (space, args) => lengthIn(peek(space, at(args, 0))),
   }),
   ...["getrange", "substr"].map((name) =>
     readCommand({ name, arity: 4, summary: "Returns a part of a value.", run: slice }),

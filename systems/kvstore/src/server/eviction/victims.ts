@@ -5,7 +5,7 @@
  */
 
 import { usageOf } from "../../store/collections/encodings.ts";
-import { decode, isPacked } from "../../store/collections/head.ts";
+import { decode, isPacked, isSplitString } from "../../store/collections/head.ts";
 import { unlessDamaged } from "../../store/damage.ts";
 import { ROW_BYTES } from "../../store/size-counter.ts";
 import type { Store } from "../../store/store.ts";
@@ -166,6 +166,7 @@ export class VictimPool {
     const sizeBytes = space.rowsOf(database).bytesOf(key);
     const head = isCollection(stored) ? decode(stored) : undefined;
     if (!head || isPacked(head)) return sizeBytes;
+    if (isSplitString(stored)) return sizeBytes + head.size;
     const partsBytes = unlessDamaged(() => usageOf(space.database(database), key, stored)) ?? 0;
     return sizeBytes + partsBytes + head.size * MEMBER_BYTES;
   }

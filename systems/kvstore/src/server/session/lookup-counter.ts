@@ -1,5 +1,5 @@
 /** Wraps the keyspace to count lookups for INFO's `keyspace_hits` and `keyspace_misses`. */
-import type { RangeQuery, ReadableKeyspace, ReadablePartsTable, Row } from "../../store/keyspace.ts";
+import type { RangeQuery, ReadableKeyspace, ReadablePartsTable, Row, SplitCause } from "../../store/keyspace.ts";
 import type { Store } from "../../store/store.ts";
 import type { Access } from "../eviction/access-tracker.ts";
 import type { Eviction } from "./eviction.ts";
@@ -56,6 +56,10 @@ export class LookupCounter implements ReadableKeyspace {
     if (stored) this.hits++;
     else this.misses++;
     return stored;
+  }
+
+  suggestSplit(key: Uint8Array, sizeBytes: number, cause: SplitCause): void {
+    this.#space.suggestSplit?.(key, sizeBytes, cause);
   }
 
   range(query: RangeQuery): Iterable<Row> {

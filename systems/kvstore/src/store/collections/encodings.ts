@@ -2,8 +2,9 @@
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { exemptFromMemoryLimit } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
+import { lengthIn } from "../strings/read.ts";
 import { valueIn } from "../value.ts";
-import { decode, isPacked, typeOf } from "./head.ts";
+import { decode, isPacked, isSplitString, typeOf } from "./head.ts";
 import { isInteger } from "./integers.ts";
 import { readList } from "./list.ts";
 import { MEMBERS, pairsIn } from "./members.ts";
@@ -27,6 +28,7 @@ const NAMES = {
 export function encodingOf(stored: Buffer): string {
   const kind = typeOf(stored);
   if (kind === "string") {
+    if (isSplitString(stored)) return "raw";
     const value = valueIn(stored);
     return parseInteger(value) !== undefined ? "int" : value.length <= MAX_EMBEDDED_BYTES ? "embstr" : "raw";
   }
@@ -46,8 +48,9 @@ const COPIES_PER_MEMBER = { hash: 1, set: 1, zset: 2, list: 1, stream: 1 } as co
 export function usageOf(space: ReadableKeyspace, key: Buffer, stored: Buffer, samples = SAMPLES): number {
   const row = key.length + stored.length;
   const kind = typeOf(stored);
-  const head = kind === "string" ? undefined : decode(stored);
-  if (kind === "string" || !head || isPacked(head)) return row;
+  if (kind === "string") return row + (isSplitString(stored) ? lengthIn(stored) : 0);
+  const head = decode(stored);
+  if (isPacked(head)) return row;
   let [seen, bytes] = [0, 0];
   for (const size of exemptFromMemoryLimit(kind === "list" ? itemSizes(space, key) : memberSizes(space, head.id))) {
     bytes += size;

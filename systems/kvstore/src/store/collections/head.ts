@@ -17,8 +17,9 @@ import { collectionAt, collectionOf, expiryIn, type FieldTimes, fieldTimesIn, is
 import { itemAt, itemEnd } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */
-const KINDS = { hash: 1, set: 2, zset: 3, list: 4, stream: 5 } as const;
-export type CollectionType = keyof typeof KINDS;
+const KINDS = { hash: 1, set: 2, zset: 3, list: 4, stream: 5, string: 6 } as const;
+type ValueType = keyof typeof KINDS;
+export type CollectionType = Exclude<ValueType, "string">;
 
 export interface PackedHead {
   /** The items one after another (runs.ts); the kind decides what they mean. A view of the row. */
@@ -61,11 +62,15 @@ export function headIn(stored: Buffer | undefined, kind: CollectionType): Head |
   return decode(stored);
 }
 
+/** Whether the value is a string whose bytes are parts (strings/read.ts). */
+export const isSplitString = (stored: Buffer): boolean =>
+  isCollection(stored) && stored[collectionAt(stored)] === KINDS.string;
+
 /** The type name that TYPE returns. */
-export function typeOf(stored: Buffer): CollectionType | "string" {
+export function typeOf(stored: Buffer): ValueType {
   if (!isCollection(stored)) return "string";
   const code = stored[collectionAt(stored)];
-  const kind = (Object.keys(KINDS) as CollectionType[]).find((name) => KINDS[name] === code);
+  const kind = (Object.keys(KINDS) as ValueType[]).find((name) => KINDS[name] === code);
   if (!kind) throw unknownForm();
   return kind;
 }
@@ -92,7 +97,11 @@ export function collectionIdIn(stored: Buffer): number | undefined {
   return stored[at + 1] === UNPACKED ? uint48At(stored, at + 2) : undefined;
 }
 
-export function encode(kind: CollectionType, head: Head, expiresAt: number | undefined): Buffer {
+/** The same head for parts under another id. The value must have parts. */
+export const withPartsId = (stored: Buffer, id: number): Buffer =>
+  encode(typeOf(stored), { ...decode(stored), id }, expiryIn(stored));
+
+export function encode(kind: ValueType, head: Head, expiresAt: number | undefined): Buffer {
   const length = isPacked(head)
     ? RUN_OFFSET + (head.typeMeta ? sizedLength(head.typeMeta) : 0) + head.run.length
     : UNPACKED_BYTES + head.typeMeta.length;

@@ -6,7 +6,7 @@ import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
-import { isCollection, valueIn } from "../value.ts";
+import { isString, stringIn } from "../strings/read.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { readHash } from "./hash-reader.ts";
@@ -74,8 +74,8 @@ function lookUpByPattern(space: ReadableKeyspace, pattern: Buffer, member: Buffe
   const end = hasField ? arrow : pattern.length;
   const key = Buffer.concat([pattern.subarray(0, star), member, pattern.subarray(star + 1, end)]);
   const stored = space.get(key);
-  if (!stored || (hasField ? typeOf(stored) !== "hash" : isCollection(stored))) return undefined;
-  return hasField ? readHash(space, key).get(pattern.subarray(arrow + 2)) : valueIn(stored);
+  if (!stored || (hasField ? typeOf(stored) !== "hash" : !isString(stored))) return undefined;
+  return hasField ? readHash(space, key).get(pattern.subarray(arrow + 2)) : stringIn(space.parts, stored);
 }
 
 interface SortItem {

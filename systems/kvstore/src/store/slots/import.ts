@@ -6,8 +6,9 @@
 import { KvStoreError, newerVersion } from "../../errors.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import { uint48Bytes } from "../bytes.ts";
-import { collectionIdIn, decode, encode, typeOf } from "../collections/head.ts";
+import { collectionIdIn, isSplitString, withPartsId } from "../collections/head.ts";
 import { CollectionParts, newCollection } from "../collections/parts.ts";
+import { markSplitStrings } from "../format-mark.ts";
 import {
   METADATA_EDITS,
   type MetadataChange,
@@ -18,7 +19,7 @@ import {
 } from "../metadata.ts";
 import { rowBytes } from "../size-counter.ts";
 import { PIECES, type SlotOwnership } from "../slot-ownership.ts";
-import { expiryIn, MAX_HEADER_BYTES } from "../value.ts";
+import { MAX_HEADER_BYTES } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 
 export class SlotImport {
@@ -68,11 +69,12 @@ export class SlotImport {
     const { space, keys } = this.#ownership;
     const isLargeCollection = value !== undefined && collectionIdIn(value) !== undefined;
     const id = !isLargeCollection ? undefined : hasParts ? requireCollectionId(old) : newCollection(space.parts).id;
+    if (value && isSplitString(value)) markSplitStrings(space.parts);
     this.#prefix = id === undefined ? undefined : uint48Bytes(id);
     // `old` comes from `getHeader`, which truncates long strings to this length. Then look up the real size.
     const mayBeTruncated = old?.length === MAX_HEADER_BYTES;
     this.addedBytes += rowBytes(key, value?.length) - (mayBeTruncated ? keys.bytesOf(key) : rowBytes(key, old?.length));
-    if (value || old) space.replaceHidden(key, value && id !== undefined ? withId(value, id) : value, old);
+    if (value || old) space.replaceHidden(key, value && id !== undefined ? withPartsId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
   }
 
@@ -130,11 +132,6 @@ function requireCollectionId(stored: Buffer | undefined): number {
   const id = stored && collectionIdIn(stored);
   if (id === undefined) throw badBatch("changes of a collection that is not here");
   return id;
-}
-
-function withId(stored: Buffer, id: number): Buffer {
-  const kind = typeOf(stored);
-  return kind === "string" ? stored : encode(kind, { ...decode(stored), id }, expiryIn(stored));
 }
 
 const badBatch = (what: string): KvStoreError => new KvStoreError("corrupt", `A move has sent ${what}.`);

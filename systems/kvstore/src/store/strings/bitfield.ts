@@ -1,49 +1,19 @@
-/** Implements BITOP and BITFIELD, which treat strings as arrays of bits. */
+/** BITFIELD, which treats a string as an array of integers of any width. */
 
-import { EMPTY } from "../buffers.ts";
-import { type Reply, SYNTAX_ERROR } from "../reply.ts";
-import { type Args, at, keyword, refusal } from "./collections/arguments.ts";
-import type { Edit } from "./edit.ts";
-import type { Keyspace, ReadableKeyspace } from "./keyspace.ts";
-import { chargeSteps } from "./meter.ts";
-import { parseInteger } from "./numbers.ts";
-import { expiryIn, storedValue, valueIn } from "./value.ts";
+import { allocate } from "../../buffers.ts";
+import { WRONG_TYPE } from "../../errors.ts";
+import { type Reply, SYNTAX_ERROR } from "../../reply.ts";
+import { type Args, at, keyword, refusal } from "../collections/arguments.ts";
+import type { Keyspace, ReadableKeyspace, ReadablePartsTable } from "../keyspace.ts";
+import { chargeSteps } from "../meter.ts";
+import { parseInteger } from "../numbers.ts";
+import { copyString, isString, lengthIn, peek } from "./read.ts";
+import { type Patch, patchString } from "./write.ts";
 
 /** The size limit of a string, in bits. */
 const MAX_BITS = 64n * 1024n * 1024n * 8n;
-/** Costs for the work limit (meter.ts): bytes of BITOP per step, and steps per field of BITFIELD. */
-const BITOP_BYTES_PER_STEP = 256;
+/** The cost of a field, for the work limit (meter.ts). */
 const FIELD_STEPS = 4;
-
-const stringAt = (space: ReadableKeyspace, key: Buffer): Buffer => {
-  const stored = space.get(key);
-  return stored ? valueIn(stored) : EMPTY;
-};
-
-const BIT_OPERATORS: Readonly<Record<string, (a: number, b: number) => number>> = {
-  AND: (a, b) => a & b,
-  OR: (a, b) => a | b,
-  XOR: (a, b) => a ^ b,
-};
-
-/** BITOP operation destkey key [key ...] */
-const bitOp: Edit = (space, [word, target, ...keys]) => {
-  const name = keyword(word);
-  const operator = BIT_OPERATORS[name];
-  if (!operator && name !== "NOT") throw refusal(SYNTAX_ERROR);
-  if (!operator && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
-  const [first = EMPTY, ...others] = keys.map((key) => stringAt(space, key));
-  const result = Buffer.alloc(others.reduce((maxLength, { length }) => Math.max(maxLength, length), first.length));
-  chargeSteps((result.length * keys.length) / BITOP_BYTES_PER_STEP);
-  result.set(first);
-  if (!operator) for (let i = 0; i < result.length; i++) result[i] = ~(result[i] as number);
-  else
-    for (const other of others)
-      for (let i = 0; i < result.length; i++) result[i] = operator(result[i] as number, other[i] ?? 0);
-  if (result.length > 0) space.put(target as Buffer, storedValue(result));
-  else space.remove(target as Buffer);
-  return result.length;
-};
 
 interface Field {
   readonly name: "GET" | "SET" | "INCRBY";
@@ -97,20 +67,29 @@ function offsetOf(word: Buffer, bits: number): number {
   return Number(offset);
 }
 
-function readBits(value: Buffer, { offset, bits, isSigned }: Field): bigint {
-  let found = 0n;
-  const end = offset + bits;
-  for (let byte = offset >> 3; byte < (end + 7) >> 3; byte++) found = (found << 8n) | BigInt(value[byte] ?? 0);
-  found = BigInt.asUintN(bits, found >> BigInt((8 - (end & 7)) & 7));
-  return isSigned ? BigInt.asIntN(bits, found) : found;
+const endOf = ({ offset, bits }: Field): number => (offset + bits + 7) >> 3;
+
+/** A copy of the bytes that the field lies in. */
+function bytesOf(parts: ReadablePartsTable, stored: Buffer | undefined, field: Field): Buffer {
+  chargeSteps(FIELD_STEPS);
+  const bytes = allocate(endOf(field) - (field.offset >> 3));
+  copyString(parts, stored, field.offset >> 3, bytes);
+  return bytes;
 }
 
-function writeBits(value: Buffer, { offset, bits }: Field, number: bigint): void {
-  for (let i = 0; i < bits; i++) {
-    const [byte, shift] = [(offset + i) >> 3, 7 - ((offset + i) & 7)];
-    const bit = Number((number >> BigInt(bits - 1 - i)) & 1n);
-    value[byte] = ((value[byte] as number) & ~(1 << shift)) | (bit << shift);
-  }
+/** How many bits of its last byte follow the field. */
+const paddingOf = ({ offset, bits }: Field): bigint => BigInt(-(offset + bits) & 7);
+
+function readBits(bytes: Buffer, field: Field): bigint {
+  let found = 0n;
+  for (const byte of bytes) found = (found << 8n) | BigInt(byte);
+  found >>= paddingOf(field);
+  return field.isSigned ? BigInt.asIntN(field.bits, found) : BigInt.asUintN(field.bits, found);
+}
+
+function flipBits(bytes: Buffer, field: Field, flipped: bigint): void {
+  let rest = BigInt.asUintN(field.bits, flipped) << paddingOf(field);
+  for (let i = bytes.length - 1; rest > 0n; i--, rest >>= 8n) bytes[i] = (bytes[i] as number) ^ Number(rest & 0xffn);
 }
 
 /** The value that is stored after overflow handling; undefined when OVERFLOW FAIL forbids the change. */
@@ -126,30 +105,36 @@ function applyOverflow(number: bigint, { isSigned, bits, overflow }: Field): big
 export function readFields(space: ReadableKeyspace, [key, ...words]: Args): Reply {
   const fields = fieldsOf(words);
   if (fields.some(({ name }) => name !== "GET")) throw refusal("BITFIELD_RO only supports the GET subcommand");
-  const value = stringAt(space, key as Buffer);
-  return fields.map((field) => readBits(value, field));
+  const stored = peek(space, key as Buffer);
+  if (stored && !isString(stored)) throw WRONG_TYPE;
+  return fields.map((field) => readBits(bytesOf(space.parts, stored, field), field));
 }
 
-function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
+/** Writes at the end, and only if the fields together have changed something. */
+export function changeFields(space: Keyspace, [key, ...words]: Args): Reply {
   const fields = fieldsOf(words);
-  const old = space.get(key as Buffer);
-  const before = old ? valueIn(old) : EMPTY;
-  const ends = fields.map(({ name, offset, bits }) => (name === "GET" ? 0 : (offset + bits + 7) >> 3));
-  const value = Buffer.alloc(ends.reduce((last, end) => Math.max(last, end), before.length));
-  chargeSteps(FIELD_STEPS * fields.length);
-  value.set(before);
+  const old = peek(space, key as Buffer);
+  const length = fields.reduce((end, field) => Math.max(end, field.name === "GET" ? 0 : endOf(field)), lengthIn(old));
+  const patches: Patch[] = [];
+  const changedBytes = new Map<number, number>();
   const replies = fields.map((field): Reply => {
-    const current = readBits(value, field);
+    const first = field.offset >> 3;
+    const original = bytesOf(space.parts, old, field);
+    const bytes = allocate(original.length);
+    for (let i = 0; i < bytes.length; i++) bytes[i] = changedBytes.get(first + i) ?? (original[i] as number);
+    const current = readBits(bytes, field);
     if (field.name === "GET") return current;
     // SET on an unsigned field reads its value as an unsigned 64-bit number.
     const operand = field.isSigned || field.name === "INCRBY" ? field.value : BigInt.asUintN(64, field.value);
     const next = applyOverflow(field.name === "SET" ? operand : current + operand, field);
     if (next === undefined) return null;
-    writeBits(value, field, next);
+    flipBits(bytes, field, current ^ next);
+    if (next !== current) patches.push([first, bytes]);
+    for (let i = 0; i < bytes.length; i++)
+      if (bytes[i] === original[i]) changedBytes.delete(first + i);
+      else changedBytes.set(first + i, bytes[i] as number);
     return field.name === "SET" ? current : next;
   });
-  if (!value.equals(before)) space.put(key as Buffer, storedValue(value, old && expiryIn(old)));
+  if (changedBytes.size > 0 || length > lengthIn(old)) patchString(space, key as Buffer, old, length, patches);
   return replies;
 }
-
-export const BIT_EDITS = { bitop: bitOp, bitfield: changeFields } as const satisfies Record<string, Edit>;

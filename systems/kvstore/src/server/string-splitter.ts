@@ -1,0 +1,84 @@
+/**
+ * Logs the operation `split` (store/strings/write.ts) when commands meet long strings that are still in one row. That
+ * upgrades the data format at the first need, once all members can read it, and converts strings that are only read in
+ * parts. Nothing depends on it but speed, so a suggestion may be dropped: the next command repeats it.
+ */
+import { copyOf } from "../buffers.ts";
+import { unlessDamaged } from "../store/damage.ts";
+import { inDatabase, type Operation } from "../store/entry.ts";
+import type { SplitListener } from "../store/keyspace.ts";
+import { operation } from "../store/operations.ts";
+import { checkSplitStringsFormat, checkWritable } from "./access.ts";
+import type { Backend } from "./backend.ts";
+import { keyIdOf } from "./key-id.ts";
+import type { Proposer } from "./proposer.ts";
+
+/** A split costs as much as a few reads. So one SCAN, or one EXISTS before a GET, causes none. */
+const READS_BEFORE_SPLIT = 3;
+/** Beyond this, the counts begin anew. */
+const MAX_COUNTED_KEYS = 8192;
+/** A batch takes no more keys once it has this many bytes of strings. */
+const BATCH_BYTES = 8 * 1024 * 1024;
+/** After a refusal, such as by an older member or for a string beyond MAX_COMMAND_MIB. */
+const RETRY_MS = 5000;
+
+export class StringSplitter {
+  readonly #backend: Backend;
+  readonly #proposer: Pick<Proposer, "propose">;
+  readonly #isPaused: () => boolean;
+  readonly #reads = new Map<string, number>();
+  /** The splits that are due or under way, by the key's id. */
+  readonly #batch = new Map<string, Operation>();
+  #batchBytes = 0;
+  #retryAt = 0;
+
+  constructor(backend: Backend, proposer: Pick<Proposer, "propose">, isPaused: () => boolean) {
+    this.#backend = backend;
+    this.#proposer = proposer;
+    this.#isPaused = isPaused;
+  }
+
+  /** It is called in the middle of commands, so it only takes a note. */
+  readonly suggest: SplitListener = (key, sizeBytes, cause, database) => {
+    if (performance.now() < this.#retryAt) return;
+    const id = keyIdOf(database, key);
+    if (this.#batch.has(id) || (cause === "read" && this.#countRead(id) < READS_BEFORE_SPLIT)) return;
+    if (this.#batchBytes >= BATCH_BYTES) return;
+    if (this.#batch.size === 0) queueMicrotask(() => void this.#run());
+    this.#reads.delete(id);
+    this.#batch.set(id, inDatabase(operation("split", copyOf(key)), database));
+    this.#batchBytes += sizeBytes;
+  };
+
+  #countRead(id: string): number {
+    if (this.#reads.size >= MAX_COUNTED_KEYS) this.#reads.clear();
+    const reads = (this.#reads.get(id) ?? 0) + 1;
+    this.#reads.set(id, reads);
+    return reads;
+  }
+
+  /** One at a time, so that clients' writes go in between. The loop also takes what is added meanwhile. */
+  async #run(): Promise<void> {
+    for (const split of this.#batch.values()) {
+      if (this.#mayWrite() && (await this.#commit(split))) continue;
+      this.#retryAt = performance.now() + RETRY_MS;
+      break;
+    }
+    this.#batch.clear();
+    this.#batchBytes = 0;
+  }
+
+  #mayWrite(): boolean {
+    if (this.#isPaused() || checkWritable(this.#backend, undefined)) return false;
+    return unlessDamaged(() => checkSplitStringsFormat(this.#backend) === undefined) ?? false;
+  }
+
+  #commit(split: Operation): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#proposer.propose([split], {
+        acknowledged: (replies, first) => resolve(replies[first] === 1),
+        failed: () => resolve(false),
+      });
+    });
+  }
+}

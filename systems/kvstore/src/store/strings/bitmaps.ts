@@ -1,0 +1,147 @@
+/** Counts, finds and combines the bits of strings, a piece at a time. The first bit is the highest of the first byte. */
+import { SYNTAX_ERROR } from "../../reply.ts";
+import type { Span } from "../bytes.ts";
+import { keyword, refusal } from "../collections/arguments.ts";
+import type { Edit } from "../edit.ts";
+import type { ReadablePartsTable } from "../keyspace.ts";
+import { chargeSteps } from "../meter.ts";
+import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "./read.ts";
+import { putComputed } from "./write.ts";
+
+/** Rows lie at any address, so pieces are copied here to be read as words. V8 also compiles fixed arrays best. */
+const RESULT = new Int32Array(PIECE_BYTES / 4);
+const OPERAND = new Int32Array(PIECE_BYTES / 4);
+const RESULT_BYTES = Buffer.from(RESULT.buffer);
+const OPERAND_BYTES = Buffer.from(OPERAND.buffer);
+/** The loops take this many bytes at a time. It divides `PIECE_BYTES`. */
+const BLOCK_BYTES = 32;
+
+export const bitIn = (parts: ReadablePartsTable, stored: Buffer | undefined, offset: number): number =>
+  (byteIn(parts, stored, offset >> 3) >> (7 - (offset & 7))) & 1;
+
+/** The number of ones from bit `from` (inclusive) to `to` (exclusive), which must be within the string. */
+export function countOnes(parts: ReadablePartsTable, stored: Buffer, from: number, to: number): number {
+  if (from >= to) return 0;
+  let ones = 0;
+  for (let at = from >> 3; 8 * at < to; ) {
+    const span = spanAt(parts, stored, at, (to + 7) >> 3);
+    ones += onesInSpan(span);
+    at += span.end - span.start;
+  }
+  if (from & 7) ones -= onesInWord(byteIn(parts, stored, from >> 3) >> (8 - (from & 7)));
+  if (to & 7) ones -= onesInWord(byteIn(parts, stored, to >> 3) & (0xff >> (to & 7)));
+  return ones;
+}
+
+function onesInSpan({ bytes, start, end }: Span): number {
+  const blocksEnd = end - ((end - start) % BLOCK_BYTES);
+  let ones = blocksEnd > start ? onesInOperand(bytes.copy(OPERAND_BYTES, 0, start, blocksEnd) / 4) : 0;
+  for (let at = blocksEnd; at < end; at++) ones += onesInWord(bytes[at] as number);
+  return ones;
+}
+
+/** Harley and Seal's method: carry-save adders sum eight words into one, whose bits count eightfold. */
+function onesInOperand(words: number): number {
+  let ones = 0;
+  let twos = 0;
+  let fours = 0;
+  let eights = 0;
+  for (let i = 0; i < words; i += 8) {
+    const a = carry(ones, operand(i), operand(i + 1));
+    ones = ones ^ operand(i) ^ operand(i + 1);
+    const b = carry(ones, operand(i + 2), operand(i + 3));
+    ones = ones ^ operand(i + 2) ^ operand(i + 3);
+    const c = carry(ones, operand(i + 4), operand(i + 5));
+    ones = ones ^ operand(i + 4) ^ operand(i + 5);
+    const d = carry(ones, operand(i + 6), operand(i + 7));
+    ones = ones ^ operand(i + 6) ^ operand(i + 7);
+    const first = carry(twos, a, b);
+    const second = carry(twos ^ a ^ b, c, d);
+    twos = twos ^ a ^ b ^ c ^ d;
+    eights += onesInWord(carry(fours, first, second));
+    fours = fours ^ first ^ second;
+  }
+  return 8 * eights + 4 * onesInWord(fours) + 2 * onesInWord(twos) + onesInWord(ones);
+}
+
+const operand = (index: number): number => OPERAND[index] as number;
+const carry = (a: number, b: number, c: number): number => (a & b) | ((a ^ b) & c);
+
+function onesInWord(word: number): number {
+  const pairs = word - ((word >>> 1) & 0x55555555);
+  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
+  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
+}
+
+/** A piece that has no 0, and one that has no 1. */
+const WITHOUT_BIT = [Buffer.alloc(PIECE_BYTES, 0xff), Buffer.alloc(PIECE_BYTES)] as const;
+
+/** The first such bit in a range as for `countOnes`, which is not empty. Returns `to` if there is none. */
+export function firstBit(parts: ReadablePartsTable, stored: Buffer, bit: 0 | 1, from: number, to: number): number {
+  const blank = WITHOUT_BIT[bit];
+  let at = from >> 3;
+  let matches = (byteIn(parts, stored, at) ^ (blank[0] as number)) & (0xff >> (from & 7));
+  while (matches === 0 && 8 * (at + 1) < to) {
+    const span = spanAt(parts, stored, at + 1, (to + 7) >> 3);
+    const found = firstDifference(span, blank);
+    at += 1 + found - span.start;
+    matches = (span.bytes[found] as number) ^ (blank[0] as number);
+  }
+  return matches === 0 ? to : Math.min(to, 8 * at + Math.clz32(matches << 24));
+}
+
+/** Up to this many bytes, a loop is faster than a call into native code. */
+const SHORT_BYTES = 128;
+
+/** The position of the first byte that `blank` does not have, or else of the last one. */
+function firstDifference({ bytes, start, end }: Span, blank: Buffer): number {
+  let at = start;
+  for (let length = end - start; length > SHORT_BYTES && at < end; length >>= 1)
+    if (at + length <= end && bytes.compare(blank, 0, length, at, at + length) === 0) at += length;
+  while (at < end && bytes[at] === blank[0]) at++;
+  return Math.min(at, end - 1);
+}
+
+const RESULT_64 = new BigInt64Array(RESULT.buffer);
+const OPERAND_64 = new BigInt64Array(OPERAND.buffer);
+
+/** Each has its own loop, which V8 compiles to operations on 64-bit words. */
+const OPERATORS: Readonly<Record<string, (words: number) => void>> = {
+  AND: (words) => {
+    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) & (OPERAND_64[i] as bigint);
+  },
+  OR: (words) => {
+    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) | (OPERAND_64[i] as bigint);
+  },
+  XOR: (words) => {
+    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) ^ (OPERAND_64[i] as bigint);
+  },
+  NOT: (words) => {
+    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) ^ -1n;
+  },
+};
+
+/** BITOP operation destkey key [key ...] */
+export const bitOp: Edit = (space, [word, target, ...keys]) => {
+  const name = keyword(word);
+  const operator = OPERATORS[name];
+  if (!operator) throw refusal(SYNTAX_ERROR);
+  if (name === "NOT" && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
+  const [first, ...others] = keys.map((key) => peek(space, key));
+  const length = others.reduce((maxLength, other) => Math.max(maxLength, lengthIn(other)), lengthIn(first));
+  chargeSteps(keys.length, length * keys.length);
+  const combine = (from: number, to: number): Buffer => {
+    const words = Math.ceil((to - from) / 8);
+    const result = RESULT_BYTES.subarray(0, to - from);
+    copyString(space.parts, first, from, result);
+    if (name === "NOT") operator(words);
+    for (const other of others) {
+      copyString(space.parts, other, from, OPERAND_BYTES.subarray(0, to - from));
+      operator(words);
+    }
+    return result;
+  };
+  if (length > 0) putComputed(space, target as Buffer, length, combine);
+  else space.remove(target as Buffer);
+  return length;
+};
