@@ -63,7 +63,7 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
   moj_getSignerStatus: async () => {
     const { client } = await signer();
     expect(await client.call("moj_getSignerStatus", [])).toMatchObject({ key: "own" });
-    await expect(client.call("moj_getSignerStatus", ["x".repeat(16 << 10)])).rejects.toMatchObject({ status: 413 });
+    await expect(client.call("moj_getSignerStatus", ["x".repeat(48 << 10)])).rejects.toMatchObject({ status: 413 });
   },
   moj_sign: async () => {
     const { client, service } = await signer();

@@ -137,6 +137,9 @@ class BitcoinScan {
     for (const outpoint of spent) this.coins.delete(outpoint);
     if (spent.some((outpoint) => !this.#formerVaultCoins.has(outpoint)))
       this.#switchVault(vaultMoveIn(transaction)?.script ?? this.#vaultScript);
+    // A child (CPFP) gives the vault its coin back whole. Its fee and its other output are from the operator's coins.
+    const back = outputs.at(-1);
+    if (spent.length < inputs.length && back?.value === inputSum && areEqual(back.script, this.#vaultScript)) return;
     const paymentOutputs = [...outputs.entries()].filter(
       ([, { script, value }]) => script[0] !== OP_RETURN || value > 0n,
     );

@@ -7,6 +7,7 @@ import { firstHeight } from "../records/first-height.ts";
 import { decodeMint, nextMintNumber, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { isActive } from "../rules/rules.ts";
 
 export interface MintEntry {
   readonly index: bigint;
@@ -47,7 +48,9 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
     for (const { index, validatorIndex: origin, address, amount } of blockMints)
       mints.push({ index, origin, to: toHex(address), wei: amount * WEI_PER_GWEI, source: recordOf(index)?.source });
     if (mayContain(logsBloom, WITHDRAWALS_ADDRESS))
-      withdrawals.push(...withdrawalsIn(required(reader.receipts(hash), height)));
+      withdrawals.push(
+        ...withdrawalsIn(required(reader.receipts(hash), height), isActive(reader, "withdrawal-fee-limit", height)),
+      );
   }
   const pruned: MintEntry[] = [];
   const end = first > 1n ? (mints[0]?.index ?? nextMintNumber(records)) : 0n;

@@ -5,6 +5,7 @@
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
 import type { Draft, YieldNow } from "./draft.ts";
+import type { FeeWallet } from "./fee-wallet.ts";
 import type { RollupView } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import type { Wallet } from "./wallet.ts";
@@ -14,6 +15,8 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly rollup: RollupView;
   /** Its address and script are those with which the bridge began. */
   readonly wallet: Wallet;
+  /** The operator's coins as they are now, for a child that pays for a payout (CPFP). */
+  readonly feeWallet?: () => FeeWallet;
   /** The multisig addresses. Undefined if the sequencers' key holds the coins, and no multisig is configured. */
   readonly vaults?: Vaults | undefined;
   /** Whether minting must wait until nodes validate blocks against Bitcoin: signers count earlier mints as unbacked. */

@@ -18,6 +18,8 @@ import { isRescanning } from "./rescan.ts";
 import { type BridgeView, depositTransfer, withdrawalTransfer } from "./transfers.ts";
 import type { DueRecord } from "./withdrawal-queue.ts";
 
+/** A commitment, an earlier payout and its own may each miss 12 blocks, and then need 6: about nine hours. */
+const OVERDUE_HOURS = 12;
 const CONFIRMING = recordNames.uncredited("confirming", "");
 const UNNAMED = recordNames.uncredited("unnamed", "");
 const UNDONE = recordNames.uncredited("undone", "");
@@ -107,10 +109,26 @@ function firstMint(view: BridgeView): Transfer | undefined {
   return mint && depositTransfer(view.records, mint.source);
 }
 
+/** Leaves out those that have waited for their own fee limit. */
 function firstWithdrawal(view: BridgeView): Transfer | undefined {
   if (!totalsIn(view.records).isCurrent) return undefined;
-  const [due] = view.records.list("due/", { limit: 1 });
-  return withdrawalIfKnown(view, due ? numberOf(due[0]) : nextIndexed(view.records).number);
+  for (const [name, value] of view.records.list("due/"))
+    if (!decodeJson<DueRecord>(value).wasDeferred) return withdrawalIfKnown(view, numberOf(name));
+  return withdrawalIfKnown(view, nextIndexed(view.records).number);
+}
+
+/** Catches every cause that has no check of its own, such as a prover that is gone. */
+export function overdueWithdrawal(view: BridgeView, nowMs: number): readonly string[] {
+  const oldest = firstWithdrawal(view);
+  if (!oldest || nowMs - timeOf(oldest) < OVERDUE_HOURS * 3_600_000) return [];
+  return [`withdrawal ${oldest.id} is more than ${OVERDUE_HOURS} hours old, and waits for ${oldest.waitsFor}`];
+}
+
+/** A notice, and no problem: anybody can name a low limit. */
+export function deferredWithdrawals(records: Records): readonly string[] {
+  const due = [...records.list("due/", { limit: MAX_PAYMENTS })];
+  const [name] = due.find(([, value]) => decodeJson<DueRecord>(value).obstacle === "fee") ?? [];
+  return name ? [`Withdrawal ${numberOf(name)} waits until Bitcoin's fees are within its limit.`] : [];
 }
 
 /** The first withdrawal that the bridge lacks coins for. Like the leader, looks no further than one full payout. */

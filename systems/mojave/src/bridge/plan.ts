@@ -4,7 +4,9 @@
  */
 import { type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinOutput } from "../bitcoin/block.ts";
+import { feeAt, minOf } from "../fees/rate.ts";
 import { type Coin, type CoinOrder, sumOf } from "./coins.ts";
+import { feeLimitOf } from "./fee-limit.ts";
 import { DUST } from "./payout.ts";
 import { fingerprintOf, type PayoutTag } from "./payout-tag.ts";
 import type { IndexedWithdrawal, Obstacle } from "./withdrawal-queue.ts";
@@ -26,14 +28,24 @@ export interface PlanRequest extends CoinOrder {
   readonly inputSize?: number | undefined;
 }
 
+/** A coin of the operator that pays a fee (`child.ts`). */
+export interface Sponsor {
+  readonly outpoint: string;
+  readonly satoshis: bigint;
+  readonly script: Bytes;
+}
+
 /** A transaction without its signatures. */
 export interface UnsignedTransaction {
   readonly coins: readonly Coin[];
+  /** Further inputs, which the vault's keys don't sign. */
+  readonly sponsors?: readonly Sponsor[];
   readonly outputs: readonly BitcoinOutput[];
-  readonly tag: PayoutTag;
+  readonly tag: PayoutTag | undefined;
 }
 
 export interface PlannedTransaction extends UnsignedTransaction {
+  readonly tag: PayoutTag;
   /** The withdrawals that it pays, or the one for which it consolidates coins. */
   readonly withdrawals: readonly PendingWithdrawal[];
 }
@@ -61,6 +73,13 @@ export const virtualSize = (inputs: number, outputs: readonly { readonly script:
 
 const netAmountOf = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 
+/** Whatever its limit, more than dust must be left. */
+const maxFeeOf = (withdrawal: PendingWithdrawal): bigint =>
+  minOf(feeLimitOf(withdrawal), netAmountOf(withdrawal) - DUST);
+
+const maxConsolidationFeeOf = (withdrawal: PendingWithdrawal): bigint =>
+  minOf(feeLimitOf(withdrawal), netAmountOf(withdrawal) / 2n);
+
 /**
  * A bucket key for withdrawals whose payments can't be told apart: same script, and amounts within `DUST`. An `offset`
  * of -1 or 1 gives an adjacent bucket.
@@ -85,19 +104,13 @@ export function planPayout(request: PlanRequest): PayoutPlan {
         : undefined;
       if (!planned) obstacles.set(withdrawal, "fee");
       consolidation ??= planned;
-    } else if (soloSelection.feeShare > netAmountOf(withdrawal) - DUST) obstacles.set(withdrawal, "fee");
+    } else if (soloSelection.feeShare > maxFeeOf(withdrawal)) obstacles.set(withdrawal, "fee");
     else if (![-1n, 0n, 1n].some((offset) => skippedKeys.has(matchKeyOf(withdrawal, offset))))
       batch = addToBatch(batch, withdrawal, soloSelection, selector) ?? batch;
     if (batch && batch.withdrawals.at(-1) !== withdrawal) skippedKeys.add(matchKeyOf(withdrawal));
   }
   return { payout: batch && selector.payout(batch), consolidation, obstacles };
 }
-
-/** A consolidation of all these coins, for a withdrawal that can still afford it. */
-export const planConsolidation = (
-  request: Omit<PlanRequest, "withdrawals">,
-  withdrawal: PendingWithdrawal,
-): PlannedTransaction | undefined => new CoinSelector(request).consolidation(withdrawal);
 
 interface CoinSelection {
   readonly inputs: number;
@@ -120,9 +133,9 @@ function addToBatch(
   selector: CoinSelector,
 ): PayoutBatch | undefined {
   const withdrawals = [...(batch?.withdrawals ?? []), withdrawal];
-  // A withdrawal pays at most twice the fee that it would pay alone, and must keep more than dust.
-  const limits = [2n * soloSelection.feeShare, netAmountOf(withdrawal) - DUST, ...(batch ? [batch.maxFeeShare] : [])];
-  const maxFeeShare = limits.reduce((a, b) => (a < b ? a : b));
+  // A withdrawal pays at most twice the fee that it would pay alone.
+  const limits = [2n * soloSelection.feeShare, maxFeeOf(withdrawal), ...(batch ? [batch.maxFeeShare] : [])];
+  const maxFeeShare = limits.reduce(minOf);
   const selection = withdrawals.length <= MAX_PAYMENTS ? selector.select(withdrawals) : undefined;
   return selection && selector.fits(selection) && selection.feeShare <= maxFeeShare
     ? { ...selection, withdrawals, maxFeeShare }
@@ -157,16 +170,16 @@ class CoinSelector {
     return inputs <= this.#request.maxInputs;
   }
 
-  /** A consolidation is irreversible, so one is made only if all remaining fees take at most half of the withdrawal. */
+  /** A consolidation is irreversible, so one is made only if all remaining fees are within the withdrawal's limit. */
   canConsolidate(withdrawal: PendingWithdrawal, { inputs, feeShare }: CoinSelection): boolean {
     const consolidations = BigInt(Math.ceil(inputs / (this.#request.maxInputs - 1)));
-    return 2n * (consolidations * this.#fee(1, []) + feeShare) <= netAmountOf(withdrawal);
+    return consolidations * this.#fee(1, []) + feeShare <= maxConsolidationFeeOf(withdrawal);
   }
 
   consolidation(withdrawal: PendingWithdrawal): PlannedTransaction | undefined {
     const coins = this.#request.coins.slice(0, this.#request.maxInputs);
     const fee = this.#fee(coins.length, []);
-    if (2n * fee > netAmountOf(withdrawal) || sumOf(coins) - fee < DUST) return undefined;
+    if (fee > maxConsolidationFeeOf(withdrawal) || sumOf(coins) - fee < DUST) return undefined;
     const outputs = [{ script: this.#request.vaultScript, value: sumOf(coins) - fee }];
     return {
       withdrawals: [withdrawal],
@@ -192,9 +205,7 @@ class CoinSelector {
 
   #fee(inputs: number, withdrawals: readonly PendingWithdrawal[]): bigint {
     const { vaultScript, feeRate, inputSize = KEY_INPUT_SIZE } = this.#request;
-    return BigInt(
-      Math.ceil((virtualSize(0, [...withdrawals, { script: vaultScript }]) + inputs * inputSize) * feeRate),
-    );
+    return feeAt(feeRate, virtualSize(0, [...withdrawals, { script: vaultScript }]) + inputs * inputSize);
   }
 
   /** How many coins it takes to have this amount; all of them if they are too few. */

@@ -17,6 +17,8 @@ const SUBJECTS = {
   rebuilt: "bridge",
   /** The next payout is refused or blocked. */
   payout: "withdrawals",
+  /** The pending payout is overdue, or coins are missing to raise its fee. */
+  fee: "withdrawals",
   /** A sequencer that is not upgraded could take over, and pay a withdrawal again. */
   upgrade: "withdrawals",
   /** Too few of the vault's signers sign, or the sequencers don't know them. */

@@ -18,6 +18,8 @@ interface RecentBlock {
   readonly deposits: Map<string, Bytes>;
   /** What the transactions that concern the bridge spend, as `ID:INDEX`. */
   readonly spent: Set<string>;
+  /** The change of its payouts, which a child may spend (`child.ts`). */
+  readonly change: Set<string>;
 }
 
 const CONFIRMING_PREFIX = recordNames.uncredited("confirming", "");
@@ -46,7 +48,7 @@ export class RecentBlocks {
     const blocks = new Map<string, RecentBlock>();
     for (let height = confirmed.height + 1; height < confirmed.height + confirmations; height++) {
       const hash = await bitcoin.hashAt(height);
-      if (hash) blocks.set(hash, this.#blocks.get(hash) ?? (await this.#read({ height, hash })));
+      if (hash) blocks.set(hash, this.#blocks.get(hash) ?? (await this.#read({ height, hash }, [...blocks.values()])));
     }
     const confirming = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
     const draft = new Draft(records);
@@ -61,21 +63,24 @@ export class RecentBlocks {
     this.#lastUpdateKey = confirmed.hash + tip.hash;
   }
 
-  async #read(blockRef: BlockRef): Promise<RecentBlock> {
+  async #read(blockRef: BlockRef, earlier: readonly RecentBlock[]): Promise<RecentBlock> {
     const { bitcoin, records, wallet, yieldNow } = this.#context;
     const block = await bitcoin.block(blockRef);
     const [deposits, spent] = [new Map<string, Bytes>(), new Set<string>()];
     const vaultScript = activeScript(records, wallet.script);
+    const change = new Set<string>();
+    const isChange = (outpoint: string) => change.has(outpoint) || earlier.some((each) => each.change.has(outpoint));
     await visitBlock(block, yieldNow, (transaction) => {
       const received = receivedIn(transaction, vaultScript);
       const spends = transaction.inputs.map(outpointOf);
-      const isPayout = spends.some((outpoint) => coinAt(records, outpoint));
+      const isPayout = spends.some((outpoint) => coinAt(records, outpoint) || isChange(outpoint));
+      if (isPayout) for (const { outpoint } of received) change.add(outpoint);
       if (isPayout || received.length > 0) for (const outpoint of spends) spent.add(outpoint);
       // The change of a payout is no deposit.
       if (isPayout || received.length === 0) return;
       const mined = { height: block.height, time: timeOf(block) };
       deposits.set(CONFIRMING_PREFIX + transaction.id, encodeUncredited(transaction, sumOf(received), mined));
     });
-    return { deposits, spent };
+    return { deposits, spent, change };
   }
 }

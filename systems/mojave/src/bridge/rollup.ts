@@ -1,6 +1,7 @@
 /** What the bridge needs to know of the rollup's chain. */
 import { type Bytes, type Chain, type ChainReader, mayContain, toHex } from "@coracle/evm";
 import { firstHeight } from "../records/first-height.ts";
+import { isActive } from "../rules/rules.ts";
 import { withdrawalCount } from "./cursors.ts";
 import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "./withdrawals.ts";
 
@@ -35,12 +36,14 @@ export const rollupOf = (chain: Pick<Chain, "head" | "state"> & { readonly reade
     if (!header || !mayContain(header.logsBloom, WITHDRAWALS_ADDRESS)) return [];
     const receipts = reader.receipts(block) ?? [];
     return (reader.block(block)?.transactions ?? []).flatMap((transaction, index) =>
-      withdrawalsIn(receipts.slice(index, index + 1)).map((withdrawal) => ({
-        ...withdrawal,
-        height,
-        time: Number(header.timestamp),
-        hash: toHex(transaction.hash),
-      })),
+      withdrawalsIn(receipts.slice(index, index + 1), isActive(reader, "withdrawal-fee-limit", height)).map(
+        (withdrawal) => ({
+          ...withdrawal,
+          height,
+          time: Number(header.timestamp),
+          hash: toHex(transaction.hash),
+        }),
+      ),
     );
   },
   heightOf(hash) {

@@ -19,6 +19,11 @@ export function assertSums(
   vaults: readonly Vault[],
 ): void {
   const check = (holds: boolean, fault: string) => assert(holds, `The ${kind} was not signed, because ${fault}.`);
+  if (kind === "child") {
+    const back = outputs.slice(-1).filter(({ script }) => vaultWith(vaults, script));
+    check(coins.length === 1 && valueIn(back) === coins[0]?.satoshis, "the vault does not get its coin back whole");
+    return;
+  }
   const paid = kind === "payout" ? withdrawals : [];
   check(areDistinct(coins.map(({ outpoint }) => outpoint)), "it spends a coin twice");
   check(areDistinct(paid.map(({ number }) => number)), "it pays a withdrawal twice");
@@ -26,6 +31,8 @@ export function assertSums(
     const output = outputs[index];
     const isOwed = output && areEqual(output.script, withdrawal.script) && output.value <= owedFor(withdrawal);
     check(isOwed === true, `output ${index} is not what withdrawal ${withdrawal.number} is owed`);
+    const { satoshis, maxFee = satoshis } = withdrawal;
+    check(satoshis - (output?.value ?? 0n) <= maxFee, `withdrawal ${withdrawal.number} pays more than its limit`);
   }
   const change = outputs.slice(paid.length).filter(({ value }) => value !== 0n);
   check(change.length === 1 && change.every(({ script }) => vaultWith(vaults, script)), "its change goes to no vault");

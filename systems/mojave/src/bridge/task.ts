@@ -4,10 +4,11 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { activationIn } from "../records/activation.ts";
 import type { Records } from "../records/records.ts";
-import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE } from "../settlement/committer.ts";
+import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE, walletOf } from "../settlement/committer.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
+import { feeWalletOf } from "./fee-wallet.ts";
 import { MAX_INPUTS } from "./plan.ts";
 import { type BackingOptions, refuseNewSingleKeyBridge, requirePreconditions } from "./preconditions.ts";
 import { rollupOf } from "./rollup.ts";
@@ -70,6 +71,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
         ...{ records, record, logger, bitcoin, yieldNow, confirmations, maxFeeRate, maxInputs, startHeight },
         rollup: rollupOf(term.chain),
         wallet: { ...wallet, ...custody?.vaults.list[0] },
+        feeWallet: () => feeWalletOf(records, walletOf(term, chain)),
         settled: () => settled(records),
         hasOlderStandby: options.hasOlderStandby,
         ...custody,

@@ -31,6 +31,11 @@ export class TransactionSigner {
     this.#problemKind = problem;
   }
 
+  /** Whether signers have refused for longer than a lag explains. */
+  get isRefused(): boolean {
+    return this.#refusals >= QUICK_ATTEMPTS;
+  }
+
   /** Whether this round should ask for signatures. Call it once per round. */
   isDue(): boolean {
     if (this.#refusals < QUICK_ATTEMPTS) return true;

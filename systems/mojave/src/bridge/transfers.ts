@@ -10,7 +10,9 @@ import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
 import { mintOfDeposit, uncreditedDeposit } from "./deposits.ts";
 import { totalsIn } from "./draft.ts";
+import { feeLimitOf } from "./fee-limit.ts";
 import { lateDeposit } from "./late-deposits.ts";
+import { consolidationFeesOf } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { payoutTagIn } from "./payout-tag.ts";
 import type { IncludedWithdrawal, RollupView } from "./rollup.ts";
@@ -151,17 +153,24 @@ function whyReturned(records: Records, number: bigint): string {
   const bridgeAddress = textIn(records, recordNames.bridgeAddress);
   if (withdrawal.script.length === 0) return "the address is not valid on this Bitcoin network";
   if (withdrawal.to.toLowerCase() === bridgeAddress) return "the address is the bridge's own";
-  return "the amount did not cover its fees, or the bridge had too few coins";
+  return "its fees were above its limit, or the bridge had too few coins";
+}
+
+function lowerFeesText(records: Records, number: bigint): string {
+  const withdrawal = withdrawalIn(records, number);
+  const limit =
+    withdrawal && feeLimitOf({ ...withdrawal, consolidationFees: consolidationFeesOf(records, withdrawal) });
+  return `lower fees on Bitcoin: it pays at most ${limit} satoshis`;
 }
 
 function dueProgress(records: Records, number: bigint): Progress {
   const pending = pendingPayouts(records);
   const payout = pending.find(({ numbers }) => numbers.includes(number));
-  if (payout)
-    return { state: "sent", waitsFor: "confirmations on Bitcoin", bitcoin: readTransaction(payout.transaction).id };
   const obstacle = dueIn(records, number)?.obstacle;
+  const waitsFor = obstacle ? lowerFeesText(records, number) : "confirmations on Bitcoin";
+  if (payout) return { state: "sent", waitsFor, bitcoin: readTransaction(payout.transaction).id };
   if (obstacle === "coins") return { state: "stuck", waitsFor: "more coins in the bridge, which has too few" };
-  if (obstacle) return { state: "waiting", waitsFor: "lower fees on Bitcoin" };
+  if (obstacle) return { state: "waiting", waitsFor };
   if (!pending[0]) return { state: "waiting", waitsFor: "the leader to sign its payout" };
   const transaction = readTransaction(pending[0].transaction);
   const isOwnConsolidation = pending[0].numbers.length === 0 && payoutTagIn(transaction)?.first === number;

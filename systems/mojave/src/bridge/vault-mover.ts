@@ -4,7 +4,7 @@
  */
 
 import { btc } from "@coracle/bridge";
-import { areEqual, type Bytes } from "@coracle/evm";
+import { areEqual } from "@coracle/evm";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -26,14 +26,10 @@ const HAS_OTHER_VERSION = /missing|insufficient fee|txn-mempool-conflict/;
 /** Coins split between two vaults stop payouts. So the first move waits for a surplus of twice the total fees. */
 const FEE_MARGIN = 2n;
 
-export interface SignedVaultMove extends VaultMove {
-  readonly transaction: Bytes;
-}
-
 export class VaultMover {
   readonly #context: BridgeContext;
   readonly #vaults: Vaults["list"];
-  readonly #moveSigner: TransactionSigner;
+  readonly signer: TransactionSigner;
   readonly #forwardSigner: TransactionSigner;
   /** The Bitcoin heights at which there was last nothing to move, and nothing to forward. */
   #moveCheckHeight: number | undefined;
@@ -44,28 +40,23 @@ export class VaultMover {
   constructor(context: BridgeContext, vaults: Vaults["list"]) {
     this.#context = context;
     this.#vaults = vaults;
-    this.#moveSigner = new TransactionSigner(context, "move");
+    this.signer = new TransactionSigner(context, "move");
     this.#forwardSigner = new TransactionSigner(context, "forward");
   }
 
   /** A cheap test of whether a move may be needed. */
   isDue(): boolean {
     return (
-      this.#vaults.length > 1 &&
-      this.#moveCheckHeight !== scannedHeight(this.#context.records) &&
-      this.#moveSigner.isDue()
+      this.#vaults.length > 1 && this.#moveCheckHeight !== scannedHeight(this.#context.records) && this.signer.isDue()
     );
   }
 
-  /** The next move, if one is needed and can be made. The caller records and sends it. */
-  async next(order: VaultCoinOrder, feeRate: number): Promise<SignedVaultMove | undefined> {
-    const move = await this.#plan(order, feeRate);
-    if (move && !("problem" in move)) {
-      const transaction = await this.#moveSigner.sign(move, { kind: "move", numbers: [], feeRate });
-      return transaction && { ...move, transaction };
-    }
+  /** The next move, if one is needed and can be made. The caller gets it signed, records it and sends it. */
+  async next(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | undefined> {
+    const { move, problem } = this.plan(order, feeRate);
+    if (move) return move;
     this.#moveCheckHeight = scannedHeight(this.#context.records);
-    await report(this.#context, "move", move?.problem);
+    await report(this.#context, "move", problem);
     return undefined;
   }
 
@@ -73,22 +64,22 @@ export class VaultMover {
     return this.#vaults.at(-1) as Vault;
   }
 
-  /** Resolves with the move, or with the problem that delays it, or with undefined if none is needed. */
-  async #plan(order: VaultCoinOrder, feeRate: number): Promise<VaultMove | { problem: string } | undefined> {
+  /** The move, or the problem that delays it, or neither if none is needed. */
+  plan(order: VaultCoinOrder, feeRate: number): { readonly move?: VaultMove; readonly problem?: string } {
     const { records, wallet, maxInputs } = this.#context;
     const vaultScript = activeScript(records, wallet.script);
     const isFirstMove = !areEqual(vaultScript, this.#target.script);
-    if (!isFirstMove && order.unmoved.length === 0) return undefined;
+    if (!isFirstMove && order.unmoved.length === 0) return {};
     const firstWithdrawal = vaultWith(this.#vaults, vaultScript)?.quorum ? 0n : firstUnstartedWithdrawal(records);
     const waitUntil = `the coins wait to move to ${this.#target.address} until`;
     if (firstWithdrawal === undefined)
       return { problem: `${waitUntil} the withdrawals that the sequencers' key has begun to pay have ended` };
     const move = planVaultMove({ ...order, vaults: this.#vaults, vaultScript, feeRate, maxInputs, firstWithdrawal });
-    const donation = "a deposit for the address of the withdrawal contract";
+    const donation = `a deposit to ${vaultWith(this.#vaults, vaultScript)?.address} for the address of the withdrawal contract`;
     if (!move) return { problem: `${waitUntil} ${donation} pays for that` };
     const { held, owed } = totalsIn(records);
     const shortfall = (isFirstMove ? FEE_MARGIN * move.totalFee : move.fee) - (held - owed);
-    if (shortfall <= 0n) return move;
+    if (shortfall <= 0n) return { move };
     return { problem: `${waitUntil} ${donation} brings ${btc(shortfall * WEI_PER_SATOSHI)} for the fees` };
   }
 

@@ -29,11 +29,13 @@ export interface Quorum {
 
 /** All that signers are told of a transaction. They plan it themselves. */
 export interface SigningProposal {
-  readonly kind: "payout" | "merge" | "move" | "forward";
+  readonly kind: "payout" | "merge" | "move" | "child" | "forward";
   /** The withdrawals that it pays, or the one for which it consolidates coins. */
   readonly numbers: readonly number[];
   /** The late deposit that it forwards, as `ID:INDEX`. */
   readonly coin?: string;
+  /** For a child that pays for a payout (`child-proposal.ts`). */
+  readonly child?: string;
   readonly feeRate: number;
 }
 

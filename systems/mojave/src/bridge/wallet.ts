@@ -52,16 +52,23 @@ export function keySigner(sequencersKey: Bytes): (hash: Bytes) => Bytes {
   return (hash) => schnorr.sign(hash, tweaked, NO_RANDOMNESS);
 }
 
-export const withWitnesses = (transaction: UnsignedTransaction, witnesses: Bytes[][]): Bytes =>
-  RawTx.encode({ ...fieldsOf(transaction), segwitFlag: true, witnesses });
+/** Inputs beyond the witnesses stay unsigned. */
+export function withWitnesses(transaction: UnsignedTransaction, witnesses: Bytes[][]): Bytes {
+  const fields = fieldsOf(transaction);
+  return RawTx.encode({
+    ...fields,
+    segwitFlag: true,
+    witnesses: fields.inputs.map((_, index) => witnesses[index] ?? []),
+  });
+}
 
 /** The unsigned transaction. Witnesses don't change the txid, so it has its final one. */
 export const withoutSignatures = (transaction: UnsignedTransaction): BitcoinTransaction =>
   readTransaction(RawTx.encode({ ...fieldsOf(transaction), segwitFlag: false, witnesses: undefined }));
 
-export function fieldsOf({ coins, outputs, tag }: UnsignedTransaction) {
-  const { lockTime, sequence } = tagFields(tag);
-  const inputs = coins.map(({ outpoint }, position) => {
+export function fieldsOf({ coins, sponsors = [], outputs, tag }: UnsignedTransaction) {
+  const { lockTime, sequence } = tag ? tagFields(tag) : { lockTime: 0, sequence: REPLACEABLE };
+  const inputs = [...coins, ...sponsors].map(({ outpoint }, position) => {
     const { txid, index } = parseOutpoint(outpoint);
     const inputSequence = position === 0 ? sequence : REPLACEABLE;
     return { txid: Buffer.from(txid, "hex"), index, finalScriptSig: EMPTY, sequence: inputSequence };
@@ -79,14 +86,15 @@ export function signatureHashes(
   firstScript: Bytes,
 ): (index: number, leafHash?: Bytes) => Bytes {
   const { version, inputs, outputs, lockTime } = fieldsOf(transaction);
+  const spent = [...transaction.coins, ...(transaction.sponsors ?? [])];
   const commonPrefix = Buffer.concat([
     // The epoch and the hash type.
     Uint8Array.of(0, 0),
     littleEndian(version, 4),
     littleEndian(lockTime, 4),
     sha256(inputs.flatMap(({ txid, index }) => [txid.toReversed(), littleEndian(index, 4)])),
-    sha256(transaction.coins.map(({ satoshis }) => littleEndian(satoshis, 8))),
-    sha256(transaction.coins.flatMap(({ script = firstScript }) => [Uint8Array.of(script.length), script])),
+    sha256(spent.map(({ satoshis }) => littleEndian(satoshis, 8))),
+    sha256(spent.flatMap(({ script = firstScript }) => [Uint8Array.of(script.length), script])),
     sha256(inputs.map(({ sequence }) => littleEndian(sequence, 4))),
     sha256(outputs.map((output) => RawOutput.encode(output))),
   ]);

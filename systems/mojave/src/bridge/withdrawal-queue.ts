@@ -20,6 +20,8 @@ export type Obstacle = "address" | "fee" | "coins";
 export interface DueRecord {
   /** Whether a transaction was ever signed for it. That may still be confirmed, so the coins can't be returned. */
   readonly wasSigned?: boolean;
+  /** Whether it has ever waited for lower fees. Its age then says nothing about the bridge. */
+  readonly wasDeferred?: boolean;
   readonly obstacle?: Obstacle | undefined;
 }
 
@@ -32,8 +34,8 @@ export type WithdrawalOutcome =
 export function withdrawalIn(records: Records, number: bigint): IndexedWithdrawal | undefined {
   const found = records.get(recordNames.withdrawal(number));
   if (!found) return undefined;
-  const fields = decodeRlp(found) as [Address, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes];
-  const [from, satoshis, to, script, height, time, hash] = fields;
+  const fields = decodeRlp(found) as [Address, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes?];
+  const [from, satoshis, to, script, height, time, hash, maxFee] = fields;
   return {
     number,
     from,
@@ -43,12 +45,13 @@ export function withdrawalIn(records: Records, number: bigint): IndexedWithdrawa
     height: toInteger(height),
     time: Number(toInteger(time)),
     hash: toHex(hash),
+    ...(maxFee && { maxFee: toInteger(maxFee) }),
   };
 }
 
 export function addWithdrawal(draft: Draft, withdrawal: IndexedWithdrawal): void {
-  const { number, from, satoshis, to, script, height, time, hash } = withdrawal;
-  const fields = [from, satoshis, Buffer.from(to), script, height, time, fromHex(hash)];
+  const { number, from, satoshis, to, script, height, time, hash, maxFee } = withdrawal;
+  const fields = [from, satoshis, Buffer.from(to), script, height, time, fromHex(hash), ...(maxFee ? [maxFee] : [])];
   draft.set(recordNames.withdrawal(number), encodeRlp(fields));
   // An earlier version may have ended it, or signed a payout for it.
   if (!outcomeOf(draft, number)) putDue(draft, number, { wasSigned: number < legacyCursorIn(draft).number });

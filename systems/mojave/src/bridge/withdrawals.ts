@@ -11,6 +11,7 @@ import {
   toWord,
 } from "@coracle/evm";
 import { bitcoinWithdrawals } from "./contract.ts";
+import { splitFeeLimit } from "./fee-limit.ts";
 
 export const WITHDRAWALS_ADDRESS: Address = fromHex("0x00000000000000000000000000000000000b17c0");
 
@@ -21,6 +22,8 @@ export interface Withdrawal {
   readonly satoshis: bigint;
   /** The Bitcoin address as the sender typed it. */
   readonly to: string;
+  /** The limit of its fees in satoshis, if the sender has named one after the address. */
+  readonly maxFee?: bigint | undefined;
 }
 
 const WORD = 32;
@@ -32,8 +35,8 @@ export const withWithdrawals = (genesis: Genesis): Genesis => ({
   alloc: { ...genesis.alloc, [toHex(WITHDRAWALS_ADDRESS)]: { balance: "0x0", code: bitcoinWithdrawals.code } },
 });
 
-/** The withdrawals in a block, in order. */
-export function withdrawalsIn(receipts: readonly Receipt[]): readonly Withdrawal[] {
+/** The withdrawals in a block, in order. Before the rule `withdrawal-fee-limit`, a limit makes an address invalid. */
+export function withdrawalsIn(receipts: readonly Receipt[], hasFeeLimits: boolean): readonly Withdrawal[] {
   const logs = receipts.flatMap(({ logs }) => logs);
   return logs
     .filter(({ address, topics }) => areEqual(address, WITHDRAWALS_ADDRESS) && areEqual(topics[0] as Uint8Array, topic))
@@ -41,11 +44,12 @@ export function withdrawalsIn(receipts: readonly Receipt[]): readonly Withdrawal
       const [, number, from] = topics as [Uint8Array, Uint8Array, Uint8Array];
       // The data contains the amount, the offset of the text, its length, and the text.
       const length = Number(toInteger(data.subarray(2 * WORD, 3 * WORD)));
+      const to = Buffer.from(data.subarray(3 * WORD, 3 * WORD + length)).toString("utf8");
       return {
         number: toInteger(number),
         from: from.slice(12),
         satoshis: toInteger(data.subarray(0, WORD)),
-        to: Buffer.from(data.subarray(3 * WORD, 3 * WORD + length)).toString("utf8"),
+        ...(hasFeeLimits ? splitFeeLimit(to) : { to }),
       };
     });
 }

@@ -9,6 +9,8 @@
 
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";
+import { canHaveChild, planChild } from "../bridge/child.ts";
+import { decodeChild } from "../bridge/child-proposal.ts";
 import { sumOf } from "../bridge/coins.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/plan.ts";
@@ -40,6 +42,7 @@ const DECISIONS: Record<SigningProposal["kind"], (input: DecisionInput, proposal
   payout: forWithdrawals,
   merge: forWithdrawals,
   move: forMove,
+  child: forChild,
   forward: forLateDeposit,
 };
 
@@ -99,6 +102,17 @@ function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {
   if (!move) return "the coins are in the last vault of its CUSTODY";
   const rest = sumOf(coins) + sumOf(unmoved) - move.fee;
   return liabilities.owed > rest ? `after the move, ${shortfallText(liabilities, rest)}` : move;
+}
+
+/** The fee is not the signers' concern: none of it is the vault's. */
+function forChild({ coins: [head], vault, vaults }: DecisionInput, { child = "" }: SigningProposal): Decision {
+  const proposal = decodeChild(child);
+  if (!proposal || proposal.sponsors.length === 0) return "a child needs a parent, and coins that pay its fee";
+  const { parent, sponsors, change } = proposal;
+  if ([...sponsors, change].some(({ script }) => vaultWith(vaults, script)))
+    return "a child's fee is not the vault's to pay";
+  if (!canHaveChild(parent, head?.outpoint, vault)) return "the parent is not the vault's next transaction";
+  return planChild(parent, proposal);
 }
 
 function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", feeRate }: SigningProposal): Decision {

@@ -36,7 +36,7 @@ export const printable = (text: unknown, maxLength = 500): string =>
 /** The hash that a signer signs to accept a vault. The tag keeps it from being the hash of any transaction. */
 export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
 
-const KINDS: readonly unknown[] = ["payout", "merge", "move", "forward"] satisfies SigningProposal["kind"][];
+const KINDS: readonly unknown[] = ["payout", "merge", "move", "child", "forward"] satisfies SigningProposal["kind"][];
 
 const matches = (value: unknown, pattern: RegExp): value is string => typeof value === "string" && pattern.test(value);
 
@@ -47,7 +47,7 @@ const areAscending = (numbers: unknown): numbers is number[] =>
 
 /** Throws `invalid`. */
 export function parseRequest(value: unknown): SignRequest {
-  const { kind, address, numbers, coin, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
+  const { kind, address, numbers, coin, child, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
   if (kind === "accept" && matches(address, /^\w{1,90}$/)) return { kind, address };
   const isRate = typeof feeRate === "number" && feeRate > 0 && Number.isFinite(feeRate);
   const isCoin = coin === undefined || matches(coin, /^[0-9a-f]{64}:\d{1,9}$/);
@@ -56,5 +56,12 @@ export function parseRequest(value: unknown): SignRequest {
       "invalid",
       `A request to sign needs a kind, at most ${MAX_PAYMENTS} ascending numbers, a feeRate and a txid.`,
     );
-  return { kind: kind as SigningProposal["kind"], numbers, feeRate, txid, ...(coin !== undefined && { coin }) };
+  return {
+    kind: kind as SigningProposal["kind"],
+    numbers,
+    feeRate,
+    txid,
+    ...(coin !== undefined && { coin }),
+    ...(typeof child === "string" && { child }),
+  };
 }

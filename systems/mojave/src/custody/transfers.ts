@@ -4,6 +4,7 @@ import type { YieldNow } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
+import { isActive } from "../rules/rules.ts";
 
 export interface SettledMint {
   readonly number: bigint;
@@ -69,7 +70,7 @@ class ChainTransfers implements SettledTransfers {
     // Mints are in the block's `withdrawals` (EIP-4895), with their kind as `validatorIndex`. Real withdrawals are logs.
     const mints = areEqual(withdrawalsRoot, EMPTY_ROOT) ? [] : (required(reader.block(hash)).withdrawals ?? []);
     const withdrawals = mayContain(logsBloom, WITHDRAWALS_ADDRESS)
-      ? withdrawalsIn(required(reader.receipts(hash)))
+      ? withdrawalsIn(required(reader.receipts(hash)), isActive(reader, "withdrawal-fee-limit", height))
       : [];
     for (const { index, validatorIndex, address, amount } of mints)
       this.mints.push({ number: index, origin: validatorIndex, to: Uint8Array.from(address), gwei: amount });

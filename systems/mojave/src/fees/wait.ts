@@ -4,8 +4,8 @@
  */
 
 export interface Wait {
-  /** What all versions of the transaction spend. */
-  readonly spends: string;
+  /** The same for all versions of the transaction. */
+  readonly id: string;
   /** Bitcoin's heights at the first bid, and when the bid was last reviewed. */
   readonly since: number;
   readonly reviewedAt: number;
@@ -16,9 +16,9 @@ export const CONFIRMATION_TARGET = 3;
 /** A transaction that has missed this many blocks fails `health`. */
 export const OVERDUE_BLOCKS = 12;
 
-/** Continues the wait for the same coin, or begins one. The height falls if a test chain is reset. */
-export const waitFor = (before: Wait | undefined, spends: string, height: number): Wait =>
-  before?.spends === spends && before.since <= height ? before : { spends, since: height, reviewedAt: height };
+/** Continues the wait for the same transaction, or begins one. The height falls if a test chain is reset. */
+export const waitFor = (before: Wait | undefined, id: string, height: number): Wait =>
+  before?.id === id && before.since <= height ? before : { id, since: height, reviewedAt: height };
 
 export const isBumpDue = ({ since, reviewedAt }: Wait, height: number): boolean =>
   height - since >= CONFIRMATION_TARGET && height !== reviewedAt;

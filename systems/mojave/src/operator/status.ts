@@ -1,7 +1,7 @@
 /** A sequencer's status: for people, `coracle status mojave`, and programs that decide whether to replace it. */
 import type { BridgeHealth } from "@coracle/bridge";
 import { toChecksumAddress, toHex } from "@coracle/evm";
-import { bridgeHealth } from "../bridge/health.ts";
+import { bridgeHealth, deferredWithdrawals, overdueWithdrawal } from "../bridge/health.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { accountsIn } from "../leader/rotation.ts";
@@ -68,7 +68,9 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const pause = records.get(recordNames.pause);
   const unsettled = records.get(recordNames.settlementProblem);
   const throttled = records.get(recordNames.throttled);
-  const bridge = bridgeHealth({ records, rollup: rollupOf(node.chain) });
+  const view = { records, rollup: rollupOf(node.chain) };
+  const bridge = bridgeHealth(view);
+  const overdue = overdueWithdrawal(view, Date.now());
   const failed = failures().flatMap(({ task, reason }) => (task === "bridge" ? [reason] : []));
   const { head, headHash } = node.chain;
   const { unknownRule } = node.chain.forks;
@@ -94,11 +96,14 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     committed: lastCommitted(records),
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
-    bridge: { ...bridge, problems: [...bridge.problems, ...failed] },
+    bridge: { ...bridge, problems: [...bridge.problems, ...overdue, ...failed] },
     accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
     storeId: textIn(records, recordNames.storeId),
     payouts: Number(lastNumber(records, "payout")),
-    warnings: hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : [],
+    warnings: [
+      ...(hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : []),
+      ...deferredWithdrawals(records),
+    ],
     problems: [
       ...(unknownRule ? [unknownRule.message] : []),
       ...(outdatedKey ? [outdatedKey] : []),
@@ -110,6 +115,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
       ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
       ...(throttled ? [Buffer.from(throttled).toString()] : []),
       ...bridge.problems,
+      ...overdue,
       ...failures().map(({ task, reason }) => `${task}: ${reason}`),
     ],
   };

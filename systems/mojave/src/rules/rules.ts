@@ -5,6 +5,7 @@ import type { ChainReader, OnChainRules } from "@coracle/evm";
 export const RULES = {
   prague: "Ethereum's Prague hardfork",
   osaka: "Ethereum's Osaka hardfork, which includes Prague",
+  "withdrawal-fee-limit": "a withdrawal to ADDRESS?maxfee=SATOSHIS pays at most that in fees on Bitcoin",
 } as const;
 
 /** A rule of mojave itself. A new rollup has all of them from block 1, and the hardfork that its genesis names. */

@@ -20,7 +20,8 @@ export interface ServerOptions {
 }
 
 const LIMITS = {
-  maxBodyBytes: 16 << 10,
+  // The request for a child has its parent, with up to 200 inputs and 101 outputs.
+  maxBodyBytes: 48 << 10,
   backlogBytes: 4 << 20,
   batchRequestLimit: 4,
   maxOpenConnections: 32,

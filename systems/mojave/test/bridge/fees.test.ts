@@ -3,8 +3,8 @@ import { readTransaction } from "../../src/bitcoin/block.ts";
 import { pendingPayouts } from "../../src/bridge/payout.ts";
 import { it } from "./fixture.js";
 
-/** After this many blocks, three have left a payout out and have their confirmations. */
-const LATE = 5;
+/** After this many blocks, the fee is raised. */
+const LATE = 3;
 const pendingIn = (fixture) => pendingPayouts(fixture.term.records)[0];
 
 /** Lets blocks pass that take no transaction. */
@@ -17,17 +17,19 @@ async function send(fixture, satoshis) {
 }
 
 describe("a withdrawal too small for Bitcoin's current fee rate", () => {
-  it("gets gradual fee bumps, lets a larger one go first, and is paid once fees fall", async ({ fixture }) => {
+  it("keeps its fee, lets a larger one go first, and is paid once fees fall", async ({ fixture }) => {
     await fixture.succeed({ maxFeeRate: 200 });
     await send(fixture, 10_000n);
     fixture.bitcoin.fee = 100;
     await missBlocks(fixture);
-    expect(pendingIn(fixture)).toMatchObject({ numbers: [0n], feeRate: 3 });
+    expect(pendingIn(fixture)).toMatchObject({ numbers: [0n], feeRate: 2 });
     fixture.withdraw(300_000n);
     await missBlocks(fixture);
     expect(pendingIn(fixture)).toMatchObject({ numbers: [1n], feeRate: 100 });
     await fixture.mine();
-    expect(fixture.transfers("0")).toMatchObject([{ state: "waiting", waitsFor: "lower fees on Bitcoin" }]);
+    expect(fixture.transfers("0")).toMatchObject([
+      { state: "waiting", waitsFor: "lower fees on Bitcoin: it pays at most 2500 satoshis" },
+    ]);
     fixture.bitcoin.fee = 2;
     await fixture.payAll();
     expect(fixture.paid).toEqual([300_000 - 155 * 100, 10_000 - 155 * 2]);
@@ -41,7 +43,7 @@ describe("the fee of a payout", () => {
       fixture.bitcoin.mine(1, 0);
       await fixture.succeed();
     }
-    expect(pendingIn(fixture).feeRate).toBe(3);
+    expect(pendingIn(fixture).feeRate).toBe(3.5);
   });
 
   it("is not bumped once the payout is in a block", async ({ fixture }) => {
@@ -60,11 +62,9 @@ describe("the fee of a payout", () => {
     await fixture.nextRound();
     fixture.bitcoin.fee = 2;
     await fixture.restore(backup);
-    expect(fixture.status.problem).toContain("insufficient fee");
-    await missBlocks(fixture);
     await missBlocks(fixture);
     await fixture.payAll();
-    expect(fixture.paid).toEqual([200_000 - Math.ceil(155 * 4.5)]);
+    expect(fixture.paid).toEqual([200_000 - Math.ceil(155 * 3.5)]);
     expect(fixture.status.problems).toEqual([]);
   });
 });

@@ -31,7 +31,7 @@ it("the status reports a withdrawal that is stuck behind one that waits for lowe
   expect(
     bridgeHealth({ records: fixture.term.records, rollup: rollupOf(chain), settled: chain.head.number }),
   ).toMatchObject({
-    oldest: { id: "0" },
+    oldest: { id: "1" },
     problems: [expect.stringContaining("1 waits for more coins")],
   });
 });

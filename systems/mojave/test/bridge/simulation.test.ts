@@ -62,12 +62,12 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ],
     [
       "refunds a withdrawal whose payout it has signed",
-      "bridge/payer",
+      "bridge/payout-records",
       "due?.wasSigned || consolidationFees > 0n",
       "false",
       420,
     ],
-    ["never abandons a payout that can't be confirmed", "bridge/payer", "(isLate && !hasCoins)", "false"],
+    ["never abandons a payout that can't be confirmed", "bridge/payout-step", "(isLate && !hasCoins)", "false"],
     ["ignores the limit on a transaction's inputs", "bridge/plan", "soloSelection.inputs > request.maxInputs", "false"],
     [
       "begins to read Bitcoin at its tip, and so misses deposits",
@@ -76,15 +76,10 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "return 1e9 ??",
       20,
     ],
-    [
-      "lets a small withdrawal hold up others",
-      "bridge/payer",
-      "(await this.#replaceWithOthers(payout, targetRate)) ??",
-      "",
-    ],
+    ["lets a small withdrawal hold up others", "bridge/replacements", "[same, wayFor(all)]", "[same]"],
     [
       "waits for ever for a payout that a restore has erased",
-      "bridge/payer",
+      "bridge/payout-coins",
       "coins.indexOf(spent) < required",
       "false",
     ],

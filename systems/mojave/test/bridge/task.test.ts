@@ -133,7 +133,7 @@ describe("withdrawals", () => {
       await fixture.nextRound();
       rates.push(decodePayout(fixture.term.records.get("payout/000000000000001")).feeRate);
     }
-    expect(rates).toEqual([2, 2, 3, 4.5, MAX_FEE_RATE, MAX_FEE_RATE]);
+    expect(rates).toEqual([2, 3.5, ...Array(4).fill(MAX_FEE_RATE)]);
     expect(fixture.bitcoin.waiting).toHaveLength(1);
     await fixture.mine();
     expect(fixture.paid).toEqual([400_000 - 155 * MAX_FEE_RATE]);
