@@ -77,6 +77,9 @@ spec:
       ports:
         - { port: 30303 }
         - { port: 30305 }
+    # The signers, for `mojave-node claim` and `takeover`.
+    - ports:
+        - { port: 3911 }
     # Bitcoin, for the nodes' own checks and for `mojave-node verify-l1`.
     - ports:
         - { port: 18443 }
@@ -104,7 +107,7 @@ spec:
         - { port: 9595 }
 {{- if .Values.signer.enabled }}
 ---
-# Only sequencers may reach the signers, which connect to nothing but a Bitcoin node.
+# Anybody may reach the signers' exit port, and only sequencers the other. Signers connect to nothing but a Bitcoin node.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -120,6 +123,7 @@ spec:
       ports:
         - { port: 3910 }
     - ports:
+        - { port: 3911 }
         - { port: 9595 }
   egress:
     - ports:

@@ -49,11 +49,13 @@ spec:
             {{- include "common.identityEnv" (list "POD_NAME") | nindent 12 }}
             - { name: SIGNER_DATADIR, value: /data/mojave/signer }
             - { name: SIGNER_KEY_FILE, value: /keys/signer.key }
+            - { name: SIGNER_EXIT_PORT, value: "3911" }
             {{- include "mojave.bitcoinEnv" $c | nindent 12 }}
             {{- include "mojave.tokenEnv" $ | nindent 12 }}
             {{- include "common.componentEnv" (list $c) | nindent 12 }}
           ports:
             - { name: signer, containerPort: 3910 }
+            - { name: exit, containerPort: 3911 }
             - { name: health, containerPort: 9595 }
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
@@ -97,6 +99,7 @@ spec:
   selector: {{ toJson $c.selector }}
   ports:
     - { name: signer, port: 3910, targetPort: signer }
+    - { name: exit, port: 3911, targetPort: exit }
 ---
 {{ include "common.componentBudget" (list $c "mojave-signer") }}
 {{- end }}

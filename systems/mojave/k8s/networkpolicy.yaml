@@ -81,6 +81,9 @@ spec:
       ports:
         - { port: 30303 }
         - { port: 30305 }
+    # The signers, for `mojave-node claim` and `takeover`.
+    - ports:
+        - { port: 3911 }
     # Bitcoin, for the nodes' own checks and for `mojave-node verify-l1`.
     - ports:
         - { port: 18443 }

@@ -18,7 +18,7 @@ spec:
     - ports:
         - { port: 9595 }
 ---
-# Only sequencers may reach the signers, which connect to nothing but a Bitcoin node.
+# Anybody may reach the signers' exit port, and only sequencers the other. Signers connect to nothing but a Bitcoin node.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -36,6 +36,7 @@ spec:
       ports:
         - { port: 3910 }
     - ports:
+        - { port: 3911 }
         - { port: 9595 }
   egress:
     - ports:

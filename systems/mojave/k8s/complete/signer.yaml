@@ -76,6 +76,7 @@ spec:
                 fieldRef: { fieldPath: metadata.name }
             - { name: SIGNER_DATADIR, value: /data/mojave/signer }
             - { name: SIGNER_KEY_FILE, value: /keys/signer.key }
+            - { name: SIGNER_EXIT_PORT, value: "3911" }
             - { name: BITCOIN_URL, value: "http://bitcoin:18443" }
             - { name: BITCOIN_USER, value: mojave }
             - name: BITCOIN_PASSWORD
@@ -86,6 +87,7 @@ spec:
                 secretKeyRef: { name: mojave-signer-token, key: token, optional: true }
           ports:
             - { name: signer, containerPort: 3910 }
+            - { name: exit, containerPort: 3911 }
             - { name: health, containerPort: 9595 }
           readinessProbe:
             httpGet: { path: /healthz/ready, port: health }
@@ -139,3 +141,4 @@ spec:
   selector: { app: mojave-signer }
   ports:
     - { name: signer, port: 3910, targetPort: signer }
+    - { name: exit, port: 3911, targetPort: exit }

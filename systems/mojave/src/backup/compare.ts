@@ -2,12 +2,15 @@
  * Compares a backup with the rollup's commitments on Bitcoin. A withdrawal is paid only after its block is committed. So
  * a restored chain that has all committed blocks has every paid withdrawal, and one that lacks some may pay twice.
  */
+
 import { type Address, areEqual, type Hash, toChecksumAddress } from "@coracle/evm";
 import { type Bitcoin, TEST_CHAINS } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { heightAt } from "../bitcoin/follow.ts";
-import { accountAt, extendsHistory, generationOf } from "../leader/key-history.ts";
+import { vaultLookup } from "../custody/vault-lookup.ts";
+import { accountAt, extendsHistory, generationOf, hasSuccessor } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
+import { activationIn } from "../records/activation.ts";
 import { lastNumber } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type CommitterLedger, heightOf } from "../settlement/ledger.ts";
@@ -70,7 +73,7 @@ export async function findCommitments(node: Bitcoin, backup: ComparedBackup): Pr
   const known = ledger?.minedTransactions
     .slice(0, -1)
     .findLast(({ height, upload }) => !upload && height <= heightOf(ledger) - FINAL_DEPTH);
-  const rollup = { chainId, sequencer: firstAccount };
+  const rollup = { chainId, sequencer: firstAccount, vaultBefore: vaultLookup(bitcoin, () => activationIn(records)) };
   const reader = known
     ? CommitmentReader.after(bitcoin, rollup, known)
     : new CommitmentReader(bitcoin, rollup, fromHeight);
@@ -122,7 +125,13 @@ function blocksObstacle(
   );
 }
 
-function keyObstacle({ keyHistory }: CommitmentReader, { records }: ComparedBackup, given: readonly Address[]) {
+function keyObstacle(
+  { keyHistory, pendingTakeover }: CommitmentReader,
+  { records }: ComparedBackup,
+  given: readonly Address[],
+) {
+  if (pendingTakeover && !hasSuccessor(keyHistoryIn(records), pendingTakeover))
+    return `Signers have named new sequencers since this backup. Run mojave-sequencer rebuild with the key of ${toChecksumAddress(pendingTakeover.account)}.`;
   if (!keyHistory || extendsHistory(keyHistoryIn(records), keyHistory)) return undefined;
   const account = accountAt(keyHistory);
   if (given.some((each) => areEqual(each, account))) return undefined;

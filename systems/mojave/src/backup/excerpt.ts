@@ -8,6 +8,7 @@ export const BITCOIN_RECORDS: readonly string[] = [
   recordNames.bitcoinChain,
   recordNames.bridgeLocator,
   recordNames.keyHistory,
+  recordNames.activation,
 ];
 
 export const excerptOf = (values: ReadonlyMap<string, Bytes>): Records => ({

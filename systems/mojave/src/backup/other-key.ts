@@ -2,7 +2,7 @@
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { recordsDirIn } from "../integrity/stores.ts";
-import { MAX_ROTATIONS } from "../leader/key-history.ts";
+import { MAX_GENERATION } from "../leader/key-history.ts";
 import { keyAt } from "../leader/rotation.ts";
 import { recordNames } from "../records/names.ts";
 import { openRecords } from "../records/store.ts";
@@ -16,7 +16,7 @@ export async function mayHaveOtherKey(old: string, restored: string): Promise<bo
   const file = join(recordsDirIn(old), "data.mdb");
   if (!existsSync(file)) return false;
   const records = openRecords(recordsDirIn(restored), { isReadOnly: true });
-  const keys = Array.from({ length: MAX_ROTATIONS + 1 }, (_, generation) => keyAt(records, generation));
+  const keys = Array.from({ length: MAX_GENERATION + 1 }, (_, generation) => keyAt(records, generation));
   await records.close();
   // The file is searched and not opened as a database: it may be damaged, which is often why a backup is restored.
   return hasOtherThan(file, keys).catch(() => true);

@@ -11,9 +11,12 @@ export const GET_TRANSFERS = "moj_getTransfers";
 const UNAVAILABLE = -32002;
 
 /** Throws the errors of JSON-RPC. */
-export function getTransfers(view: BridgeView, id: unknown): readonly Transfer[] {
+export const getTransfers = (view: BridgeView, id: unknown): readonly Transfer[] =>
+  withRpcErrors(() => findTransfers(view, id));
+
+export function withRpcErrors<Answer>(answer: () => Answer): Answer {
   try {
-    return findTransfers(view, id);
+    return answer();
   } catch (error) {
     if (codeOf(error) === "usage") throw invalidParameters(messageOf(error));
     throw codeOf(error) === "unreachable" ? new RpcError(UNAVAILABLE, messageOf(error)) : error;

@@ -36,6 +36,11 @@ export const names = {
   /** The sum of donations that cover unbacked mints (`COVER_ACCOUNT`). */
   covered: "covered",
   payment: (script: string, outpoint: string) => `payment/${script}/${outpoint}`,
+  /** A deposit by its transaction, only to show it (`checks/transfers.ts`). */
+  deposit: (txid: string) => `deposit/${txid}`,
+  /** The takeovers, by the rollup's first account (`checks/takeovers.ts`). */
+  successors: (first: string) => `successor/${first}/`,
+  successor: (first: string, number: number) => `successor/${first}/${padded(number)}`,
   undo: (height: number) => `undo/${padded(height)}`,
   /** Marks a deposit key (stored as "kind") or a script whose mints and Bitcoin's sums must be compared again. */
   recheck: (keyType: "kind" | "script", name: string) => `doubtful/${keyType}/${name}`,
@@ -46,6 +51,13 @@ export interface Payment {
   readonly gwei: string;
   readonly first: string;
   readonly last: string;
+}
+
+export interface StoredDeposit {
+  readonly to: string;
+  readonly gwei: string;
+  /** The sum for its deposit key, up to and including it. */
+  readonly total: string;
 }
 
 export const PREFIX = "check/";

@@ -2,6 +2,7 @@
  * Indexes the deposits, bridge payments and forced transactions in Bitcoin's confirmed blocks, so that `checker.ts` can
  * validate the rollup's blocks against them.
  */
+
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import {
@@ -22,7 +23,8 @@ import { addForced, findForced, undoForced } from "../forced/queue.ts";
 import type { Activation } from "../records/activation.ts";
 import { GWEI_PER_SATOSHI } from "../records/mints.ts";
 import type { Records } from "../records/records.ts";
-import { addTo, type CheckerStore, depositKeyOf, names, type Payment, rechecksAfter } from "./accounting.ts";
+import { addTo, amountIn, type CheckerStore, depositKeyOf, names, type Payment, rechecksAfter } from "./accounting.ts";
+import { addTakeovers } from "./takeovers.ts";
 
 export interface ReadOptions {
   readonly store: CheckerStore;
@@ -70,7 +72,7 @@ async function applyUpdate({ store, activation, chainId, yieldNow }: ReadOptions
   const draft = new Draft(store);
   if (step.undoneAbove !== undefined) await undoAbove(draft, step.undoneAbove, yieldNow);
   for (const block of step.blocks) {
-    await applyBlock(draft, block, activation, yieldNow);
+    await applyBlock(draft, block, { activation, chainId, yieldNow });
     // Nothing may yield from here to the write: a block of the rollup could name one of these meanwhile.
     if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, yieldNow));
   }
@@ -82,11 +84,11 @@ async function applyUpdate({ store, activation, chainId, yieldNow }: ReadOptions
 async function applyBlock(
   outer: Draft,
   block: BitcoinBlock,
-  activation: Activation,
-  yieldNow: YieldNow,
+  { activation, chainId, yieldNow }: Pick<ReadOptions, "activation" | "chainId" | "yieldNow">,
 ): Promise<void> {
   const draft = new Draft(outer);
   let vaultScript = depositScript(draft, activation);
+  addTakeovers(draft, block, chainId, vaultScript);
   await visitBlock(block, yieldNow, (transaction) => {
     vaultScript = applyTransaction(draft, transaction, vaultScript, block.height >= activation.from);
   });
@@ -125,10 +127,13 @@ function applyTransaction(
   return vaultScript;
 }
 
-function addDeposit(draft: Draft, { outputs }: BitcoinTransaction, gwei: bigint): void {
+function addDeposit(draft: Draft, { id, outputs }: BitcoinTransaction, gwei: bigint): void {
   const to = accountIn(outputs);
-  if (to) addTo(draft, names.deposited(depositKeyOf(to, gwei)), gwei);
-  if (to && isCover(outputs)) addTo(draft, names.covered, gwei);
+  if (!to) return;
+  const sum = names.deposited(depositKeyOf(to, gwei));
+  addTo(draft, sum, gwei);
+  draft.set(names.deposit(id), encodeJson({ to: toHex(to), gwei, total: amountIn(draft, sum) }));
+  if (isCover(outputs)) addTo(draft, names.covered, gwei);
 }
 
 function addPayments(draft: Draft, transaction: BitcoinTransaction, spent: readonly Coin[], vaultScript: Bytes): void {

@@ -341,6 +341,11 @@ export class Checker {
     return this.#failure === READING_BITCOIN ? "first-read" : "active";
   }
 
+  /** The oldest forced transaction that the chain lacks, if it is overdue. */
+  get overdue(): ForcedTransaction | undefined {
+    return this.#overdueForced();
+  }
+
   /** Why `admit` rejected the last block, if it did. */
   get lastRejection(): BlockRejectedError | undefined {
     return this.#lastRejection;

@@ -1,7 +1,7 @@
 /** Adds the rollup's mints and withdrawals to the sums in `accounting.ts`. Refuses nothing: `deficitOf` judges. */
 import { areEqual, type Bytes, fromInteger, type Withdrawal as Mint, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
-import type { Withdrawal } from "../bridge/withdrawals.ts";
+import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { type Activation, activationIn, appendActivationPiece } from "../records/activation.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { numberOf } from "../records/names.ts";
@@ -17,10 +17,12 @@ export interface MintRules {
   readonly scriptOf: (address: string, chain: string) => Bytes | undefined;
 }
 
-interface StoredWithdrawal {
+export interface StoredWithdrawal {
   readonly from: string;
   readonly gwei: string;
   readonly to: string;
+  /** Of its block. Earlier versions did not store it. */
+  readonly height?: string;
   readonly isReturned?: boolean;
 }
 
@@ -90,9 +92,13 @@ function applyRefund(
   draft.set(names.recheck("script", script), PRESENT);
 }
 
-export function applyWithdrawal(draft: Draft, rules: MintRules, { number, from, satoshis, to }: Withdrawal): void {
+export function applyWithdrawal(
+  draft: Draft,
+  rules: MintRules,
+  { number, from, satoshis, to, height }: IncludedWithdrawal,
+): void {
   const withdrawal = { from: Buffer.from(from).toString("hex"), gwei: String(satoshis * GWEI_PER_SATOSHI), to };
-  draft.set(names.withdrawal(number), encodeJson(withdrawal));
+  draft.set(names.withdrawal(number), encodeJson({ ...withdrawal, height }));
   const activation = activationIn(draft);
   if (activation) addWithdrawn(draft, rules, activation, withdrawal);
 }

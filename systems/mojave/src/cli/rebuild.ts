@@ -15,7 +15,8 @@ const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.
 
 The sequencers' private key is not on Bitcoin. It comes from PRIVATE_KEY or PRIVATE_KEY_FILE, or from a backup of any age. If it was
-rotated, the newest is needed. The work needs as much room in TMPDIR as a sequencer's folder.
+rotated, or signers have named another (mojave-node takeover), the newest is needed.
+The work needs as much room in TMPDIR as a sequencer's folder.
 
   mojave-sequencer rebuild --bitcoin.url URL > rollup`;
 
@@ -27,6 +28,10 @@ const OPTIONS = {
   backup: setting.string({
     placeholder: "<file>",
     help: "an earlier backup, for its key and its blocks; only later blocks are rebuilt",
+  }),
+  lastCommitment: setting.string({
+    placeholder: "<txid>",
+    help: "after a takeover: leave out the commitments after this one, because they are invalid",
   }),
 };
 
@@ -50,6 +55,7 @@ async function run(settings: Settings): Promise<void> {
   try {
     const chunks = rebuildBackup({
       ...{ dir, network, key, fromHeight: settings.fromHeight, bitcoin: connectBitcoin(address) },
+      lastCommitment: settings.lastCommitment,
       firstReveal: settings.firstReveal,
       backup: settings.backup === undefined ? undefined : read(settings.backup),
       log: (text) => process.stderr.write(`${text}\n`),

@@ -77,13 +77,20 @@ async function replaceKey({ keyFile }: SignerSettings): Promise<string> {
 }
 
 async function status(settings: SignerSettings): Promise<string> {
-  const { key, height, vault, problem } = await fetchStatus(settings);
+  const { key, height, vault, problem, lastCommitment: last, censorship } = await fetchStatus(settings);
   const reason = problem ?? (vault?.isMember ? undefined : "its key is not one of the vault's");
   if (reason !== undefined) process.exitCode = 1;
   return [
     `key        ${key}`,
     ...(vault ? [`vault      ${vault.address}, with ${vault.held} satoshis`] : []),
     ...(vault ? [`blocks     ${vault.bitcoinHeight} of Bitcoin, ${height} of the rollup`] : []),
+    ...(last
+      ? [
+          `commitment ${last.txid}`,
+          `takeover   ${last.blocksUntilTakeover > 0 ? `not for ${last.blocksUntilTakeover} more blocks of Bitcoin` : "the sequencers' time is up"}`,
+        ]
+      : []),
+    ...(censorship ? [`warning    ${censorship}`] : []),
     reason === undefined ? "can sign" : `problem    ${reason}`,
   ].join("\n");
 }

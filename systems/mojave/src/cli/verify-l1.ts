@@ -42,12 +42,15 @@ export const verifyCommand = (): Command =>
       const settings = command.optsWithGlobals<Settings>();
       const address = requireBitcoinAddress(settings);
       // Load these modules only here. A node that merely starts does not need the code that signs for Bitcoin.
-      const [{ connectBitcoin }, { verifyCommitments }] = await Promise.all([
+      const [{ connectBitcoin }, { verifyCommitments }, { vaultLookup }] = await Promise.all([
         import("../bitcoin/client.ts"),
         import("../settlement/verify.ts"),
+        import("../custody/vault-lookup.ts"),
       ]);
+      const bitcoin = connectBitcoin(address);
       const result = await verifyCommitments({
-        bitcoin: connectBitcoin(address),
+        bitcoin,
+        vaultBefore: vaultLookup(bitcoin),
         node: rollupNode(settings.node),
         sequencer: sequencerAccount(settings["sequencer.address"]),
         fromHeight: settings.fromHeight,

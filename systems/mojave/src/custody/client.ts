@@ -16,6 +16,10 @@ export interface SignerStatus {
   readonly height?: number;
   /** Undefined until it has read Bitcoin, and if its `CUSTODY` lacks the vault. */
   readonly vault?: VaultStatus;
+  /** The commitment with the newest block that it has verified, and when it would sign a takeover. */
+  readonly lastCommitment?: { readonly txid: string; readonly blocksUntilTakeover: number };
+  /** Set while a forced transaction is overdue. It then pays only what was settled before. */
+  readonly censorship?: string;
   /** Why it would sign no payout now. */
   readonly problem?: string;
 }

@@ -10,8 +10,8 @@ import { MojaveError, messageOf } from "../errors.ts";
 import type { VaultInput } from "./inputs.ts";
 import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";
 
-export interface CollectOptions {
-  readonly signers: readonly RemoteSigner[];
+export interface CollectOptions<Request = SignRequest> {
+  readonly signers: readonly RemoteSigner<Request>[];
   readonly timeoutMs: number;
   readonly yieldNow: YieldNow;
   readonly signal: AbortSignal;
@@ -24,9 +24,9 @@ const MAX_REASON_LENGTH = 200;
 const RETRY_MS = 1_000;
 
 /** Rejects with `refused`, and each signer's reason, if too few sign in time. */
-export async function collect(
-  options: CollectOptions,
-  request: SignRequest,
+export async function collect<Request>(
+  options: CollectOptions<Request>,
+  request: Request,
   inputs: readonly VaultInput[],
 ): Promise<Signatures> {
   const { signers, timeoutMs } = options;
@@ -41,7 +41,7 @@ export async function collect(
   const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
   const unanswered = new Set(signers);
   // Retry a signer that refused, since it may only lag, for as long as another has not answered.
-  const requestFrom = async (signer: RemoteSigner) => {
+  const requestFrom = async (signer: RemoteSigner<Request>) => {
     for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
       try {
         signatures.set(...(await verifyAnswer(await signer.sign(request, signal), inputs, { ...options, signal })));
@@ -65,7 +65,11 @@ export async function collect(
   throw new MojaveError("refused", `too few signers sign (${details})`);
 }
 
-async function verifyAnswer(answer: unknown, inputs: readonly VaultInput[], { yieldNow, signal }: CollectOptions) {
+async function verifyAnswer(
+  answer: unknown,
+  inputs: readonly VaultInput[],
+  { yieldNow, signal }: CollectOptions<never>,
+) {
   const { refusal, key, signatures } = (answer ?? {}) as Record<string, unknown>;
   if (typeof refusal === "string") throw new MojaveError("refused", refusal);
   const isMember = ({ vault }: VaultInput) => vault.quorum?.keys.includes(key as string);

@@ -25,6 +25,8 @@ export interface CosignerOptions {
   readonly chain: string;
   /** Only the blocks that have enough confirmations. */
   readonly bitcoin: BlockSource;
+  /** Default: one that reads `bitcoin` from the height in `custody`. */
+  readonly reader?: VaultReader;
   readonly rollup: SettledTransfers;
   /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
@@ -62,7 +64,7 @@ export class Cosigner {
   constructor(options: CosignerOptions) {
     const { bitcoin, custody } = options;
     this.#options = options;
-    this.#reader = new VaultReader(bitcoin, custody.vaults[0].script, custody.fromHeight);
+    this.#reader = options.reader ?? new VaultReader(bitcoin, custody.vaults[0].script, custody.fromHeight);
   }
 
   /** Reads what is new on both chains. Don't call it twice at once. */
@@ -101,6 +103,11 @@ export class Cosigner {
       ...{ paid: liabilities.paid, firstWithdrawal: Number(state.firstWithdrawal) },
       isMember: vault !== undefined && this.#isMemberOf(vault),
     };
+  }
+
+  /** What its decisions rest on, as of the last `update`. */
+  get view(): SignerView {
+    return this.#view();
   }
 
   get #key(): string {

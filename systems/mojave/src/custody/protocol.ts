@@ -20,11 +20,11 @@ export type SignAnswer =
   | { readonly key: string; readonly signatures: readonly string[] }
   | { readonly refusal: string };
 
-export interface RemoteSigner {
+export interface RemoteSigner<Request = SignRequest> {
   /** For messages. */
   readonly name: string;
   /** Should resolve with a `SignAnswer`. */
-  sign(request: SignRequest, signal: AbortSignal): Promise<unknown>;
+  sign(request: Request, signal: AbortSignal): Promise<unknown>;
 }
 
 /** Makes a signer's text safe for logs and terminals. */

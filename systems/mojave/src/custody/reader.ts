@@ -1,9 +1,11 @@
 /**
  * A multisig signer's index of the bridge's coins, deposits and payouts. It is read from Bitcoin alone, and kept in
- * memory. A vault is one of the bridge's addresses, and a move a transfer from one to the next.
+ * memory and in a journal. A vault is one of the bridge's addresses, and a move a transfer from one to the next.
  */
+
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockLocator, type BlockSource, blockByBlock, startLocator } from "../bitcoin/follow.ts";
 import { type Coin, sumOf } from "../bridge/coins.ts";
 import { accountIn, receivedIn } from "../bridge/deposits.ts";
@@ -12,6 +14,7 @@ import { type Payment, paymentsIn } from "../bridge/payments.ts";
 import { type PayoutTag, payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import type { LateDeposit } from "../bridge/vault-moves.ts";
 import { extendsPayoutChain, isAt } from "../bridge/vaults.ts";
+import type { Journal } from "../records/journal.ts";
 
 export interface Deposit {
   readonly id: string;
@@ -94,6 +97,13 @@ export class VaultState {
   }
 }
 
+interface AppliedTransaction {
+  readonly transaction: BitcoinTransaction;
+  readonly height: number;
+  /** The script that takes deposits after it. */
+  readonly vaultScript: Bytes;
+}
+
 export class VaultReader {
   /** It is updated synchronously for each block, so readers never see part of a block. */
   state: VaultState;
@@ -102,14 +112,24 @@ export class VaultReader {
   readonly #bitcoin: BlockSource;
   readonly #fromHeight: number;
   #locator: BlockLocator | undefined;
-  /** The transactions that have changed the state. They are replayed to rebuild it after a reorganisation. */
-  #applied: { readonly transaction: BitcoinTransaction; readonly height: number }[] = [];
+  /** The transactions that have changed the state. They are replayed at a start, and after a reorganisation. */
+  #applied: AppliedTransaction[] = [];
+  readonly #journal: Journal<AppliedTransaction, BlockLocator> | undefined;
 
   /** `first` is the script with which the bridge began. */
-  constructor(bitcoin: BlockSource, first: Bytes, fromHeight: number) {
+  constructor(
+    bitcoin: BlockSource,
+    first: Bytes,
+    fromHeight: number,
+    journal?: Journal<AppliedTransaction, BlockLocator>,
+  ) {
     this.state = new VaultState(first);
     this.#bitcoin = bitcoin;
     this.#fromHeight = fromHeight;
+    this.#journal = journal;
+    const saved = journal?.load();
+    this.#locator = saved?.position;
+    if (saved) this.#replay(saved.entries);
   }
 
   /** Of the last block that was read. */
@@ -121,14 +141,25 @@ export class VaultReader {
   async update(): Promise<void> {
     this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
     for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
-      if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
+      if (undoneAbove !== undefined) this.#replay(this.#applied.filter(({ height }) => height <= undoneAbove));
       for (const block of blocks) if (block.height >= this.#fromHeight) this.#applyBlock(block);
       this.#locator = locator;
+      this.#journal?.save(this.#applied, locator);
     }
   }
 
-  #undoAbove(height: number): void {
-    this.#applied = this.#applied.filter((applied) => applied.height <= height);
+  /** Reads up to the tip, and resolves with the script that took deposits before the block at this height. */
+  async vaultBefore(height: number): Promise<Bytes> {
+    await this.update();
+    if ((this.height ?? 0) < height - 1)
+      throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height - 1}.`);
+    return (
+      this.#applied.findLast((applied) => applied.height < height)?.vaultScript ?? (this.state.scripts[0] as Bytes)
+    );
+  }
+
+  #replay(transactions: AppliedTransaction[]): void {
+    this.#applied = transactions;
     this.state = new VaultState(this.state.scripts[0] as Bytes);
     for (const applied of this.#applied) this.state.applyTransaction(applied.transaction, applied.height);
     this.version++;
@@ -140,7 +171,7 @@ export class VaultReader {
     const [, ...transactions] = eachTransaction(block);
     for (const transaction of transactions) {
       if (!this.state.applyTransaction(transaction, height)) continue;
-      this.#applied.push({ transaction: withoutWitnesses(transaction), height });
+      this.#applied.push({ transaction: withoutWitnesses(transaction), height, vaultScript: this.state.vaultScript });
       this.version++;
     }
   }

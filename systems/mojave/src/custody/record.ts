@@ -2,11 +2,14 @@
  * Stores the setting CUSTODY, which says who holds the bridge's coins, in the sequencers' replicated database. So they
  * agree on it, and never fall back to their own key.
  */
+
 import { toHex } from "@coracle/evm";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
 import { rotatedScripts, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
+import { successorsIn } from "../leader/key-history.ts";
+import { keyHistoryIn } from "../leader/rotation.ts";
 import { activationIn } from "../records/activation.ts";
 import { bitcoinChainName, recordNames, textIn } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
@@ -70,7 +73,9 @@ function requireMatchesHistory(records: Records, text: string, chain: string): v
       "config",
       `CUSTODY is another rollup's: this one's bridge began with the script ${announced}. Set the text that you kept with the signers' keys, or none if there were no signers.`,
     );
-  if (!vaults[0].quorum && vaults[0].address !== keyAddress)
+  // Sequencers that signers have named may lack the first key. The coins had left it by then.
+  const isSuccessor = announced !== undefined && successorsIn(keyHistoryIn(records)).length > 0;
+  if (!isSuccessor && !vaults[0].quorum && vaults[0].address !== keyAddress)
     throw new MojaveError("config", `The address in CUSTODY must be that of the sequencers' key, ${keyAddress}.`);
   if (!rotatedScripts(records).every((script) => vaultWith(vaults, script)))
     throw new MojaveError(

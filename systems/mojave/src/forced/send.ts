@@ -2,7 +2,7 @@
 import type { Bytes } from "@coracle/evm";
 import { p2tr, TAPROOT_UNSPENDABLE_KEY, Transaction } from "@scure/btc-signer";
 import { pubSchnorr, randomPrivateKeyBytes } from "@scure/btc-signer/utils.js";
-import { REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
+import { type BitcoinOutput, REPLACEABLE, readTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import type { Call } from "../bitcoin/rpc.ts";
@@ -30,15 +30,22 @@ export interface SentForced {
 const CHANGE = 1_000n;
 const SATOSHIS_PER_BTC = 1e8;
 
+export const sendForced = (options: SendOptions, raw: Bytes): Promise<SentForced> =>
+  sendEnvelope(options, (key) => forcedScript(raw, key));
+
 /**
  * Signs both transactions before it sends either, because only the reveal can spend the commit's output: its key is
  * used once and forgotten. Rejects with `BitcoinError`, or `refused`.
  */
-export async function sendForced({ bitcoin, call, feeRate }: SendOptions, raw: Bytes): Promise<SentForced> {
+export async function sendEnvelope(
+  { bitcoin, call, feeRate }: SendOptions,
+  scriptFor: (key: Bytes) => Bytes,
+  firstOutput?: BitcoinOutput,
+): Promise<SentForced> {
   const network = networkOf((await bitcoin.tip()).chain);
   const rate = Math.ceil(feeRate ?? (await bitcoin.feeRate(3)));
   const key = randomPrivateKeyBytes();
-  const script = forcedScript(raw, pubSchnorr(key));
+  const script = scriptFor(pubSchnorr(key));
   const output = p2tr(TAPROOT_UNSPENDABLE_KEY, { script }, network, true);
   const change = scriptOf((await call("getrawchangeaddress", [])) as string, network);
   if (!change) throw new MojaveError("refused", "The wallet's address is not one of this chain. Nothing was sent.");
@@ -52,17 +59,19 @@ export async function sendForced({ bitcoin, call, feeRate }: SendOptions, raw: B
       witnessUtxo,
       tapLeafScript: output.tapLeafScript ?? [],
     });
+    if (firstOutput) transaction.addOutput({ script: firstOutput.script, amount: firstOutput.value });
     transaction.addOutput({ script: change, amount: CHANGE });
     transaction.sign(key);
     transaction.finalize();
     return transaction;
   };
+  const kept = CHANGE + (firstOutput?.value ?? 0n);
   // Sign a reveal of a dummy output, only to measure its size.
-  const revealFee = BigInt(rate * reveal("00".repeat(32), 0, CHANGE).vsize);
-  const commit = await signPayment(call, output.address, CHANGE + revealFee, rate);
+  const revealFee = BigInt(rate * reveal("00".repeat(32), 0, kept).vsize);
+  const commit = await signPayment(call, output.address, kept + revealFee, rate);
   const { id, outputs } = readTransaction(commit.bytes);
   const index = outputs.findIndex(({ script }) => Buffer.from(script).equals(output.script));
-  const signedReveal = reveal(id, index, CHANGE + revealFee);
+  const signedReveal = reveal(id, index, kept + revealFee);
   await sendPair(bitcoin, commit.bytes, signedReveal.toBytes(true, true));
   return { commit: id, reveal: signedReveal.id, fee: commit.fee + revealFee };
 }
@@ -79,7 +88,7 @@ async function sendPair(bitcoin: Bitcoin, commit: Bytes, reveal: Bytes): Promise
   const unfinishedError = (reason: string, cause?: unknown) => {
     const [commitHex, revealHex] = [commit, reveal].map((bytes) => Buffer.from(bytes).toString("hex"));
     const advice = `Its fees may be paid already. Send these two with sendrawtransaction, in this order:\n${commitHex}\n${revealHex}`;
-    return new MojaveError("refused", `The forced transaction may not be on Bitcoin: ${reason}. ${advice}`, { cause });
+    return new MojaveError("refused", `The transaction may not be on Bitcoin: ${reason}. ${advice}`, { cause });
   };
   const send = (bytes: Bytes) =>
     bitcoin.send(bytes).catch((error) => Promise.reject(unfinishedError(messageOf(error), error)));

@@ -18,6 +18,7 @@ import { nextMintNumber, unusedMintNumber } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { addForced, findForced, undoForced } from "./queue.ts";
+import { noteTakeovers, recordReplacement } from "./takeovers.ts";
 
 export interface ReadContext extends Pick<Term, "records" | "record"> {
   readonly bitcoin: BlockSource;
@@ -42,6 +43,7 @@ export async function readForced({ records, record, bitcoin, chainId, yieldNow }
   if (step.undoneAbove !== undefined) await undoForced(draft, step.undoneAbove, yieldNow);
   for (const block of step.blocks)
     if (block.height >= activation.from) addForced(draft, block, await findForced(block, chainId, yieldNow));
+  noteTakeovers(draft, step, chainId);
   await record([...draft.drainChanges(), [recordNames.forcedLocator, encodeLocator(step.locator)]]);
   return true;
 }
@@ -62,6 +64,7 @@ export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000): Lea
     try {
       for (; !signal.aborted; await pause(everyMs, signal)) {
         while (await readForced(context));
+        await recordReplacement(term);
         onWorking?.();
       }
     } catch (error) {

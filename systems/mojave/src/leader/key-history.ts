@@ -6,6 +6,9 @@
  *
  * After a rotation, every seal of a block or a commitment ends with these bytes. So whoever knows the first account can
  * verify any seal, without the blocks before it.
+ *
+ * A takeover (`settlement/takeover.ts`) has, in place of the signature, its id (32) | its number (32) | 0xff. Anybody can
+ * write that. So whoever verifies a seal must also compare the last of `successorsIn` with Bitcoin.
  */
 import {
   type Address,
@@ -25,6 +28,15 @@ export interface KeyRotation {
   readonly account: Address;
   /** From this block on, the account is the miner, and no earlier one may seal. */
   readonly firstHeight: bigint;
+  /** Set if signers have named the account, and not the account before it. */
+  readonly takeover?: Successor;
+}
+
+/** The account that a takeover names, with that takeover's number and id. */
+export interface Successor {
+  readonly account: Address;
+  readonly number: number;
+  readonly id: Hash;
 }
 
 export interface KeyHistory {
@@ -36,6 +48,10 @@ export interface KeyHistory {
 
 /** Each adds 93 bytes to every later seal. */
 export const MAX_ROTATIONS = 32;
+/** Takeovers may go beyond `MAX_ROTATIONS`, so that a thief of the key can't use up their room. */
+export const MAX_GENERATION = 64;
+/** Where a signature has its parity. */
+const TAKEOVER_MARK = 0xff;
 const ACCOUNT_BYTES = 20;
 const HEIGHT_BYTES = 8;
 const ROTATION_BYTES = ACCOUNT_BYTES + HEIGHT_BYTES + SIGNATURE_BYTES;
@@ -47,6 +63,16 @@ export const generationOf = (keyHistory: KeyHistory | undefined): number => keyH
 export const accountAt = ({ first, rotations }: KeyHistory, height?: bigint): Address =>
   rotations.findLast(({ firstHeight }) => firstHeight <= (height ?? firstHeight))?.account ?? first;
 
+/** Oldest first. */
+export const successorsIn = (keyHistory: KeyHistory | undefined): readonly Successor[] =>
+  keyHistory?.rotations.flatMap(({ takeover }) => takeover ?? []) ?? [];
+
+export const isSameSuccessor = (a: Successor, b: Successor | undefined): boolean =>
+  a.number === b?.number && areEqual(a.id, b.id) && areEqual(a.account, b.account);
+
+export const hasSuccessor = (keyHistory: KeyHistory | undefined, successor: Successor): boolean =>
+  successorsIn(keyHistory).some((each) => isSameSuccessor(each, successor));
+
 /** Whether `later` has all rotations of `earlier`. */
 export const extendsHistory = (later: KeyHistory | undefined, earlier: KeyHistory | undefined): boolean =>
   !earlier || (later !== undefined && areEqual(later.encoded.subarray(0, earlier.encoded.length), earlier.encoded));
@@ -57,8 +83,8 @@ export const extendsHistory = (later: KeyHistory | undefined, earlier: KeyHistor
  */
 export function maySeal(keyHistory: KeyHistory | undefined, height: bigint, known: KeyHistory | undefined): boolean {
   if (extendsHistory(keyHistory, known)) return true;
-  const next = known?.rotations[generationOf(keyHistory)];
-  return next !== undefined && extendsHistory(known, keyHistory) && height < next.firstHeight;
+  const later = known?.rotations.slice(generationOf(keyHistory)) ?? [];
+  return extendsHistory(known, keyHistory) && later.every(({ firstHeight }) => height < firstHeight);
 }
 
 /** The hash that a rotation's signature covers: a domain tag, the chain's id and all bytes before the signature. */
@@ -78,13 +104,31 @@ export function withRotation(
   return { first, rotations: [...(before?.rotations ?? []), next], encoded };
 }
 
+export function withTakeover(
+  before: KeyHistory | undefined,
+  { first, account, id, number }: Successor & { readonly first: Address },
+  firstHeight: bigint,
+): KeyHistory {
+  const height = toWord(firstHeight).subarray(-HEIGHT_BYTES);
+  return decodeKeyHistory(
+    concat(before?.encoded ?? first, account, height, id, toWord(number), Uint8Array.of(TAKEOVER_MARK)),
+  );
+}
+
 /** Decodes without verifying, so use it only for this process's own database. */
 export function decodeKeyHistory(bytes: Bytes): KeyHistory {
   const encoded = Uint8Array.from(bytes);
   const rotations: KeyRotation[] = [];
   for (let at = ACCOUNT_BYTES; at < encoded.length; at += ROTATION_BYTES) {
     const height = encoded.subarray(at + ACCOUNT_BYTES, at + ACCOUNT_BYTES + HEIGHT_BYTES);
-    rotations.push({ account: encoded.slice(at, at + ACCOUNT_BYTES), firstHeight: toInteger(height) });
+    const account = encoded.slice(at, at + ACCOUNT_BYTES);
+    const proof = encoded.subarray(at + ACCOUNT_BYTES + HEIGHT_BYTES, at + ROTATION_BYTES);
+    const takeover = proof.at(-1) === TAKEOVER_MARK && {
+      account,
+      id: proof.slice(0, 32),
+      number: Number(toInteger(proof.subarray(32, 64))),
+    };
+    rotations.push({ account, firstHeight: toInteger(height), ...(takeover && { takeover }) });
   }
   return { first: encoded.slice(0, ACCOUNT_BYTES), rotations, encoded };
 }
@@ -92,19 +136,21 @@ export function decodeKeyHistory(bytes: Bytes): KeyHistory {
 /** A cache: nearly all seals have the same key history as the previous one. */
 let lastVerified: { readonly chainId: bigint; readonly keyHistory: KeyHistory } | undefined;
 
-/** Undefined unless each rotation is signed by the account before it. */
+/** Undefined unless each rotation is signed by the account before it, or claims a takeover. */
 function verifiedKeyHistory(bytes: Bytes, chainId: bigint): KeyHistory | undefined {
   if (lastVerified?.chainId === chainId && areEqual(lastVerified.keyHistory.encoded, bytes))
     return lastVerified.keyHistory;
   const count = (bytes.length - ACCOUNT_BYTES) / ROTATION_BYTES;
-  if (!Number.isInteger(count) || count < 1 || count > MAX_ROTATIONS) return undefined;
+  if (!Number.isInteger(count) || count < 1 || count > MAX_GENERATION) return undefined;
   const keyHistory = decodeKeyHistory(bytes);
   let before: KeyRotation = { account: keyHistory.first, firstHeight: 1n };
   for (const [index, next] of keyHistory.rotations.entries()) {
     const end = ACCOUNT_BYTES + (index + 1) * ROTATION_BYTES;
     const hash = rotationHash(chainId, bytes.subarray(0, end - SIGNATURE_BYTES));
-    const signer = signerOf(hash, bytes.subarray(end - SIGNATURE_BYTES, end));
-    if (!signer || !areEqual(signer, before.account) || next.firstHeight < before.firstHeight) return undefined;
+    if (!next.takeover) {
+      const signer = index < MAX_ROTATIONS && signerOf(hash, bytes.subarray(end - SIGNATURE_BYTES, end));
+      if (!signer || !areEqual(signer, before.account) || next.firstHeight < before.firstHeight) return undefined;
+    }
     before = next;
   }
   lastVerified = { chainId, keyHistory };

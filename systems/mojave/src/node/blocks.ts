@@ -27,7 +27,7 @@ import { type BlockOptions, rememberKeyHistory, requireSealer, SEALER } from "./
 export class SealedChain {
   readonly #chain: Chain;
   readonly #records: RecordStore;
-  readonly #pinnedSealer: Address | undefined;
+  readonly #options: BlockOptions;
   readonly #lookahead = new Lookahead({
     head: () => ({ height: this.#chain.head.number, hash: this.#chain.headHash }),
     requireSeal: (number, hash, seal) => void this.#requireSealer(number, hash, seal),
@@ -36,10 +36,10 @@ export class SealedChain {
   /** Set it to check the blocks against Bitcoin too. */
   checker: Checker | undefined;
 
-  constructor({ chain, records, sealer }: BlockOptions) {
-    this.#chain = chain;
-    this.#records = records;
-    this.#pinnedSealer = sealer;
+  constructor(options: BlockOptions) {
+    this.#chain = options.chain;
+    this.#records = options.records;
+    this.#options = options;
     this.resume();
   }
 
@@ -64,7 +64,7 @@ export class SealedChain {
   }
 
   get sealer(): Address | undefined {
-    return this.#pinnedSealer ?? this.#records.get(SEALER);
+    return this.#options.sealer ?? this.#records.get(SEALER);
   }
 
   /** Whether there is a block at this height, with which `add` would compare another. */
@@ -112,12 +112,7 @@ export class SealedChain {
   }
 
   #requireSealer(number: bigint, hash: Hash, seal: Bytes): Sealer {
-    return requireSealer(
-      { chain: this.#chain, records: this.#records, sealer: this.#pinnedSealer },
-      number,
-      hash,
-      seal,
-    );
+    return requireSealer(this.#options, number, hash, seal);
   }
 
   #execute(number: bigint, encoded: Bytes, highest: bigint): void {

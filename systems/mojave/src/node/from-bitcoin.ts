@@ -1,17 +1,23 @@
 /** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
+
 import { pause } from "@coracle/base/async";
 import { type Address, areEqual, type Chain, type ChainNode, EMPTY, toChecksumAddress } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
+import { checkerStoreIn } from "../checks/accounting.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";
 import { resumeChecker } from "../checks/resume.ts";
+import { vaultLookup } from "../custody/vault-lookup.ts";
 import { BlockRejectedError, ConflictingChainError, MojaveError, messageOf } from "../errors.ts";
 import { derive } from "../rebuild/derive.ts";
+import { activationIn } from "../records/activation.ts";
+import { Journal } from "../records/journal.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
-import { CommitmentReader, type MinedCommitment, withoutReplaced } from "../settlement/reader.ts";
+import { CommitmentReader, type MinedCommitment, type VaultLookup, withoutReplaced } from "../settlement/reader.ts";
+import { type RollupProgress, rollupProgress } from "./progress.ts";
 import { SEALER } from "./sealers.ts";
 
 export interface BitcoinFollowerOptions {
@@ -28,6 +34,10 @@ export interface BitcoinFollowerOptions {
   readonly records: RecordStore;
   /** The sequencers' account. Undefined: the one that this folder has, or else the first with this genesis on Bitcoin. */
   readonly sealer: Address | undefined;
+  /** Default: by the activation message. */
+  readonly vaultBefore?: VaultLookup;
+  /** What the answers of `vaultBefore` depend on. Bitcoin is read again if these change. */
+  readonly vaultSettings?: readonly unknown[];
   readonly checks?: CheckSettings;
   readonly logger: Logger;
 }
@@ -42,6 +52,10 @@ export class BitcoinFollower {
   lag: string | undefined = "it is reading Bitcoin's blocks";
   /** Set once it runs. */
   checker: Checker | undefined;
+  /** As of the last round. Undefined while its Bitcoin node fails. */
+  progress: RollupProgress | undefined;
+  /** If `lag` is only an overdue forced transaction: the last block that was committed before its deadline. */
+  #beforeCensorship: bigint | undefined;
   readonly #options: BitcoinFollowerOptions;
   readonly #listeners = new Set<() => void>();
   /** The last Bitcoin block whose commitments were executed or found unusable, and the resulting `lag`. */
@@ -49,6 +63,20 @@ export class BitcoinFollower {
 
   constructor(options: BitcoinFollowerOptions) {
     this.#options = options;
+  }
+
+  /** Why no withdrawal may be paid. */
+  get payoutLag(): string | undefined {
+    const { forks, head } = this.#options.node.chain;
+    return forks.upgradeNeededAt(head.number + 1n) ?? (this.#beforeCensorship === undefined ? this.lag : undefined);
+  }
+
+  /** The last block whose withdrawals may be paid. Censors gain nothing from later blocks, and users keep their exit. */
+  get payableHeight(): bigint {
+    const { finalized } = finalityOf(this.#options.node.chain);
+    return this.#beforeCensorship !== undefined && this.#beforeCensorship < finalized
+      ? this.#beforeCensorship
+      : finalized;
   }
 
   /** Calls the listener whenever `safe` and `finalized` may have changed. */
@@ -65,7 +93,20 @@ export class BitcoinFollower {
     const bitcoin = confirmed(this.#options.bitcoin.until(signal), confirmations);
     const sequencer = this.#options.sealer ?? records.get(SEALER);
     const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer, firstReveal };
-    const reader = new CommitmentReader(bitcoin, rollup, fromHeight);
+    const { vaultBefore = vaultLookup(bitcoin, () => activationIn(checkerStoreIn(records))) } = this.#options;
+    const settings = [
+      this.#options.sealer,
+      fromHeight,
+      firstReveal,
+      confirmations,
+      ...(this.#options.vaultSettings ?? []),
+    ];
+    const reader = new CommitmentReader(
+      bitcoin,
+      { ...rollup, vaultBefore },
+      fromHeight,
+      new Journal(records, "commitments", settings),
+    );
     const checker = await resumeChecker(
       { ...this.#options.checks, bitcoin: this.#options.bitcoin, node, records },
       signal,
@@ -84,13 +125,29 @@ export class BitcoinFollower {
       return this.#lastProcessed.lag;
     };
     for (; !signal.aborted; await pause(pollMs, signal)) {
+      let isBitcoinRead = true;
       const lag = await round().catch((error: unknown) => {
+        isBitcoinRead = error instanceof BlockRejectedError;
         if (isTransient(error) || signal.aborted) return messageOf(error);
         throw error;
       });
       if (lag !== undefined && lag !== this.lag && !signal.aborted) logger.warn("not following", { reason: lag });
       this.lag = lag;
+      const isCurrent = isBitcoinRead && checker.failure === undefined;
+      this.progress = isCurrent ? rollupProgress(reader, node.chain, checker.overdue?.height) : undefined;
+      this.#beforeCensorship = isCurrent ? this.#heightBeforeCensorship(reader, checker) : undefined;
     }
+  }
+
+  #heightBeforeCensorship(reader: CommitmentReader, { overdue, rejection, lastRejection, status }: Checker) {
+    const isOnlyFault = !rejection && (!lastRejection || lastRejection.forcedId) && this.lag === status.reason;
+    if (!overdue || !isOnlyFault) return undefined;
+    const { commitments } = withoutReplaced(reader.commitments());
+    const deadline = overdue.due + (status.confirmations ?? 1);
+    return verifiedHeight(
+      this.#options.node.chain,
+      commitments.filter(({ height }) => height < deadline),
+    );
   }
 
   #setFinalized(height: bigint): void {
@@ -123,7 +180,7 @@ export class BitcoinFollower {
     await derive({ bitcoin, node, checker, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });
-    // Report lag, which stops signers, while any forced transaction is overdue: a censor could keep a backlog for ever.
+    // Report lag while any forced transaction is overdue: a censor could keep a backlog for ever.
     const { state, reason } = checker.status;
     return state === "off" ? undefined : reason;
   }

@@ -21,7 +21,9 @@ import { type InitialSyncOptions, initialSync } from "./initial-sync.ts";
 import { lagOf } from "./lag.ts";
 import { followFinality, followWaiting, MinimumTip } from "./polling.ts";
 import { type Profile, RECENT_STATES, restoreTrust } from "./profile.ts";
+import { missedTakeover } from "./sealers.ts";
 import { type Source, Sources } from "./sources.ts";
+import { transferMethods } from "./transfers.ts";
 
 export interface NodeOptions extends DamageOptions, Pick<InitialSyncOptions, "manyBlocks"> {
   readonly dir: string;
@@ -44,6 +46,8 @@ export interface NodeOptions extends DamageOptions, Pick<InitialSyncOptions, "ma
     | undefined;
   /** The sequencers' account. Undefined: the account that sealed the first block is remembered. */
   readonly sealer?: Address | undefined;
+  /** See `BlockOptions.successor`. */
+  readonly successor?: Address | undefined;
   /** How many of the newest blocks to keep. Default: all. */
   readonly retainedBlocks?: number | undefined;
   /** Whether to keep the states of all these blocks. Default: an archive stays one, so that none is lost by mistake. */
@@ -151,7 +155,9 @@ export class MojaveNode {
     const upgradeNeeded = forks.upgradeNeededAt(head.number + 1n);
     if (upgradeNeeded) return upgradeNeeded;
     if (this.#fromBitcoin) return this.#fromBitcoin.lag;
-    const { checker } = this.#blocks;
+    const { checker, sealer } = this.#blocks;
+    const takeover = checker && missedTakeover(this.#records, sealer);
+    if (takeover) return takeover;
     const rejection = checker?.rejection ?? checker?.lastRejection;
     if (rejection?.code === "invalid") return rejection.message;
     // A block may wait for a moment, while this node asks Bitcoin.
@@ -217,6 +223,7 @@ export class MojaveNode {
     return {
       ...service,
       pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },
+      extension: transferMethods(this.stores, () => this.#fromBitcoin?.checker ?? this.#blocks.checker),
       mirroredPool: this.node.pool,
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
       subscribe: (listener) => {

@@ -8,7 +8,7 @@ import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { exitingOnSignal, monitorData, ROLLUP_GROUP } from "../integrity/monitor.ts";
 import { chainDirIn } from "../integrity/stores.ts";
 import { readNetwork } from "../network/network.ts";
-import { sequencerAccount } from "../options/account.ts";
+import { sequencerAccount, successorAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
@@ -26,6 +26,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const { name, inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const { datadir: dir } = settings;
   const sealer = sequencerAccount(settings["sequencer.address"]);
+  const successor = successorAccount(settings);
   const network = await readNetwork(settings.network);
   const checks = { isRequired: settings.requireChecks, testCoins: network.testCoins };
   const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, { sealer, checks, logger }) : undefined;
@@ -41,7 +42,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   // A node that follows Bitcoin is far behind the others, and compares its blocks with the commitments.
   const group = fromBitcoin ? name : ROLLUP_GROUP;
   const monitor = monitorData({ source: guard, quarantine: guard.quarantine, group, health, logger });
-  const options = { network, bootnodes, fromBitcoin, openChecker, sealer, retainedBlocks, isArchive };
+  const options = { network, bootnodes, fromBitcoin, openChecker, sealer, successor, retainedBlocks, isArchive };
   const hasSource = fromBitcoin ? onBitcoin(settings) : amongFeeds(bootnodes, network);
   const node = await exitingOnSignal(guard.open(options, hasSource));
   if (!fromBitcoin) await savePeers(dir, peers);

@@ -60,6 +60,11 @@ export const NODE_OPTIONS = {
     env: "SEQUENCER_ADDRESS",
     help: "the account that signs blocks (default: the signer of the first received block)",
   }),
+  "sequencer.successor": setting.string({
+    placeholder: "<account>",
+    env: "SEQUENCER_SUCCESSOR",
+    help: "the account that signers have named in a takeover, for a node that can't see that on Bitcoin",
+  }),
   "http.addr": setting.custom({
     ...ADDRESS,
     env: "ETHREX_HTTP_ADDR",

@@ -1,4 +1,5 @@
 /** Rebuilds a rollup from Bitcoin as an ordinary backup. Once restored, sequencers go on after the last commitment. */
+
 import { addressOfKey, type Bytes, ChainNode, openChain, toChecksumAddress } from "@coracle/evm";
 import { writeBackup } from "../backup/copy.ts";
 import { readHead } from "../backup/header.ts";
@@ -8,6 +9,7 @@ import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { totalsIn } from "../bridge/draft.ts";
 import { adoptMints } from "../bridge/rebuilt-mints.ts";
 import { Checker } from "../checks/checker.ts";
+import { vaultLookup } from "../custody/vault-lookup.ts";
 import type { BlockData } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
 import { forcedQueueChanges } from "../forced/queue.ts";
@@ -17,6 +19,7 @@ import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import { sealBlock } from "../leader/seal.ts";
 import type { Term } from "../leader/task.ts";
 import type { Network } from "../network/network.ts";
+import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
 import { policyChange, policyIn } from "../records/policy.ts";
 import type { RecordChange, RecordStore } from "../records/records.ts";
@@ -27,12 +30,13 @@ import { SequencerState } from "../sequencer/state.ts";
 import { floorChange } from "../sequencer/version-floor.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
 import { type CommitterLedger, decodeLedger, encodeLedger, follow } from "../settlement/ledger.ts";
-import { type CommitmentReader, type MinedCommitment, openReader, withoutReplaced } from "../settlement/reader.ts";
+import { type CommitmentReader, type MinedCommitment, openReader } from "../settlement/reader.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
-import { adoptKeyHistory } from "./keys.ts";
+import { adoptKeyHistory, adoptTakeover } from "./keys.ts";
 import { throttled } from "./progress.ts";
+import { commitmentsUpTo, explainBadCommitment, requireTakeoverFinal } from "./takeover.ts";
 
 /** Maximum number of passes over Bitcoin. Dead sequencers have left only a few commitments still to be mined. */
 const MAX_ROUNDS = 3;
@@ -50,6 +54,8 @@ export interface RebuildOptions {
   readonly key?: Bytes | undefined;
   /** An earlier backup. Only the blocks after it are rebuilt. */
   readonly backup?: AsyncIterable<Bytes> | undefined;
+  /** After a takeover: the txid of the last commitment to keep. The new sequencers replace the later ones. */
+  readonly lastCommitment?: string | undefined;
   /** Called with progress messages. */
   readonly log?: (text: string) => void;
 }
@@ -120,15 +126,23 @@ async function catchUp(
   node: ChainNode,
   records: RecordStore,
 ): Promise<CommitterLedger> {
-  const { bitcoin, network, fromHeight = 0, firstReveal, log, checker } = options;
+  const { bitcoin, network, fromHeight = 0, firstReveal, lastCommitment, log, checker } = options;
   const { chain } = node;
   const keys = { records, key: records.get(recordNames.key) as Bytes };
   const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(keys.key);
-  const reader = await openReader(bitcoin, { chainId: network.chainId, sequencer, firstReveal }, fromHeight);
+  const vaultBefore = vaultLookup(bitcoin, () => activationIn(records));
+  const reader = await openReader(
+    bitcoin,
+    { chainId: network.chainId, sequencer, firstReveal, vaultBefore },
+    fromHeight,
+  );
   const readCommitments = async () => {
     await reader.update();
-    adoptKeyHistory(records, reader.keyHistory, options.key);
-    return withoutReplaced(reader.commitments()).commitments;
+    const found = commitmentsUpTo(reader, lastCommitment);
+    const [takeover, last] = [reader.pendingTakeover, found.at(-1)];
+    if (takeover && last) adoptTakeover(records, takeover, last, options.key);
+    else adoptKeyHistory(records, reader.keyHistory, options.key);
+    return found;
   };
   const startHeight = chain.head.number;
   const report = throttled(log);
@@ -151,8 +165,11 @@ async function catchUp(
         `Bitcoin has no commitment of ${toChecksumAddress(sequencer)} for chain ${network.chainId}. Check the key, --network and --from-height.`,
       );
     const { number, last: height } = last.batch;
-    await derive({ bitcoin, node, added, checker, allowsOverdue: true }, commitments);
-    if (height <= startHeight)
+    await derive({ bitcoin, node, added, checker, allowsOverdue: true }, commitments).catch((error) =>
+      Promise.reject(explainBadCommitment(error, reader, chain)),
+    );
+    if (reader.pendingTakeover) requireTakeoverFinal(reader, records, height, chain.head.number);
+    else if (height <= startHeight)
       throw new MojaveError(
         "refused",
         `The backup has all blocks that are on Bitcoin, up to ${height}. Restore it as it is.`,
@@ -161,7 +178,14 @@ async function catchUp(
       throw new MojaveError("refused", `A reorg has undone the commitments after block ${height}. Run this again.`);
     log?.(`blocks ${startHeight + 1n} to ${height} have the hashes on Bitcoin; looking for the committer's coins`);
     records.write(batchChanges(records, commitments));
-    const ledger = await ledgerOf(bitcoin, keys, reader, number, fromHeight);
+    const ledger = await ledgerOf(bitcoin, keys, reader, fromHeight);
+    // Commitments that were left out may have replaced earlier ones. The committer then makes those again.
+    const end = ledger.minedTransactions.at(-1);
+    if (lastCommitment ? end?.txid !== reader.lastTxid : end?.batch !== number)
+      throw new MojaveError(
+        "missing",
+        `The committer's coins don't lead to batch ${number}. Run this again, with a --from-height before the committer got its first coins.`,
+      );
     commitments = await readCommitments();
     if (commitments.at(-1)?.txid === last.txid) return ledger;
     log?.("Bitcoin's last commitment has changed meanwhile");
@@ -206,7 +230,6 @@ async function ledgerOf(
   bitcoin: Bitcoin,
   keys: Pick<Term, "key" | "records">,
   reader: CommitmentReader,
-  lastBatch: bigint,
   fromHeight: number,
 ) {
   const { records } = keys;
@@ -218,17 +241,17 @@ async function ledgerOf(
     : { chain, confirmations: DEFAULT_CONFIRMATIONS, locator, coins: [], minedTransactions: [] };
   // The commitment chain begins in the wallet of the first key, which the operator may no longer have.
   const wallet = walletOf(keys, chain);
-  const wallets = [...(wallet.former ?? []), wallet].map((each, index) => each?.script ?? reader.wallets[index]);
-  const ledgerContext = { wallets, hasBatch: (batch: Batch) => hasBatch(records, batch) };
+  const wallets = [...(wallet.former ?? []), wallet].map((each, index) => each?.script ?? reader.walletAt(index));
+  const ledgerContext = {
+    wallets,
+    keyHistory: keyHistoryIn(records),
+    hasBatch: (batch: Batch) => hasBatch(records, batch),
+  };
   for (;;) {
     const step = await nextBlocks(bitcoin, ledger.locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
     ledger = follow(ledger, step, ledgerContext);
   }
   const coins = ledger.coins.filter(({ generation }) => findWallet(wallet, generation));
-  if (ledger.minedTransactions.at(-1)?.batch === lastBatch) return { ...ledger, coins };
-  throw new MojaveError(
-    "missing",
-    `The committer's coins don't lead to batch ${lastBatch}. Run this again, with a --from-height before the committer got its first coins.`,
-  );
+  return { ...ledger, coins };
 }

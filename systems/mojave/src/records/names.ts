@@ -45,6 +45,10 @@ export const recordNames = {
   forcedSlot: numbered("forced-slot"),
   /** How far Bitcoin was searched for forced transactions. */
   forcedLocator: "forced-trail",
+  /** The takeovers in Bitcoin's block at this height, whether they count or not (`forced/takeovers.ts`). */
+  takeover: numbered("takeover"),
+  /** Why these sequencers have stopped, in UTF-8. Exists only while a takeover names others. */
+  replaced: "replaced",
   /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`settlement/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
   /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */

@@ -6,6 +6,7 @@ export const RULES = {
   prague: "Ethereum's Prague hardfork",
   osaka: "Ethereum's Osaka hardfork, which includes Prague",
   "withdrawal-fee-limit": "a withdrawal to ADDRESS?maxfee=SATOSHIS pays at most that in fees on Bitcoin",
+  takeover: "signers may name new sequencers, once the old ones have failed for a day",
 } as const;
 
 /** A rule of mojave itself. A new rollup has all of them from block 1, and the hardfork that its genesis names. */

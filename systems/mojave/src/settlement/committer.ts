@@ -59,6 +59,8 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       const bitcoin = onSameChain(options.bitcoin, term);
       let submitter: CommitmentSubmitter | undefined;
       const round = async (): Promise<string | undefined> => {
+        const replaced = textIn(term.records, recordNames.replaced);
+        if (replaced) return replaced;
         if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
           submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), { confirmations, maxFeeRate });

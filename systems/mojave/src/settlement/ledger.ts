@@ -4,6 +4,7 @@
  * only one such "commitment chain", whoever signed it and however often. Taproot commits and reveals alternate on it. A
  * span is the run of batches that one commitment covers. A generation counts the rotations of the sequencers' key.
  */
+
 import { areEqual, type Bytes, decodeRlp, EMPTY, encodeRlp, toInteger } from "@coracle/evm";
 import type { Batch } from "../batch/batch.ts";
 import {
@@ -16,9 +17,11 @@ import {
 } from "../bitcoin/block.ts";
 import { type BlockLocator, type ChainUpdate, decodeLocator, encodeLocator } from "../bitcoin/follow.ts";
 import { MIN_COIN } from "../fees/funding.ts";
+import { isSameSuccessor, type KeyHistory } from "../leader/key-history.ts";
 import { commitmentIn } from "./commitment.ts";
 import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
 import { leafIn } from "./sign.ts";
+import { takeoverIn } from "./takeover.ts";
 
 export interface Coin extends Outpoint {
   readonly value: bigint;
@@ -40,6 +43,8 @@ export interface MinedTransaction extends CommitmentProgress {
   readonly leaf?: Bytes | undefined;
   /** The total fees so far. */
   readonly fees: bigint;
+  /** The number of the last takeover so far, if there is one. */
+  readonly takeovers?: number;
 }
 
 export interface CommitterLedger {
@@ -71,6 +76,8 @@ export const usableCoins = ({ coins }: CommitterLedger, after: CommitmentProgres
 export interface LedgerContext {
   /** The scripts that pay the committer, by generation. Undefined if one is not known. */
   readonly wallets: readonly (Bytes | undefined)[];
+  /** The commitment chain goes on from each takeover that it names. */
+  readonly keyHistory?: KeyHistory | undefined;
   /** False for a batch that the rollup has lost by restoring an old backup. Its number is then committed again. */
   readonly hasBatch: (batch: Batch) => boolean;
 }
@@ -120,7 +127,8 @@ function withTransaction(
   const { id, inputs, outputs } = transaction;
   const spends = (coin: Coin) => !coin.spentAt && inputs.some((input) => isSameOutpoint(input, coin));
   const spent = ledger.coins.filter(spends);
-  const mined = nextMined(ledger, transaction, spent, height, context);
+  const mined =
+    ownTakeover(ledger, transaction, height, context) ?? nextMined(ledger, transaction, spent, height, context);
   const receivedCoins = outputs.flatMap(({ value, script }, index) => {
     const generation = context.wallets.findIndex((wallet) => wallet && areEqual(script, wallet));
     const coin = { txid: id, index, value, height, isCoinbase: position === 0, spentAt: 0, generation };
@@ -136,6 +144,22 @@ function withTransaction(
     ],
     minedTransactions: mined ? [...ledger.minedTransactions, mined] : ledger.minedTransactions,
   };
+}
+
+/** The transaction as the commitment chain's new end, if it is the takeover that has named one of this rollup's keys. */
+function ownTakeover(
+  { minedTransactions }: CommitterLedger,
+  transaction: BitcoinTransaction,
+  height: number,
+  { keyHistory }: LedgerContext,
+): MinedTransaction | undefined {
+  const [last, [output]] = [minedTransactions.at(-1), transaction.outputs];
+  const found = keyHistory && takeoverIn(transaction, height);
+  if (!found || !last || !output || found.number <= (last.takeovers ?? 0)) return undefined;
+  const generation = keyHistory.rotations.findIndex(({ takeover }) => isSameSuccessor(found, takeover)) + 1;
+  if (generation === 0) return undefined;
+  const end = { txid: found.txid, height, value: output.value, script: found.wallet, fees: last.fees };
+  return { ...progressOf(last), ...end, upload: undefined, generation, takeovers: found.number };
 }
 
 /** The transaction as the next on the commitment chain, or undefined. The first must spend the committer's coins. */
@@ -165,6 +189,7 @@ function nextMined(
     script: Uint8Array.from(output.script),
     leaf: leafIn(outputs),
     fees: (last?.fees ?? 0n) + inputSum - outputSum,
+    ...(last?.takeovers && { takeovers: last.takeovers }),
   };
 }
 
@@ -219,23 +244,27 @@ const minedFields = ({
   hasData,
   upload,
   generation,
+  takeovers,
 }: MinedTransaction) => [
   ...[txidBytes(txid), height, value, script, batch, fees, leaf ?? EMPTY, spanReveals ?? 0, hasData ? 1 : 0],
   ...(upload ? [upload.id, upload.last, upload.count, upload.done] : []),
-  ...(generation ? [generation] : []),
+  ...(generation || takeovers ? [generation ?? 0] : []),
+  ...(takeovers ? [takeovers] : []),
 ];
 
 const toNumber = (value: Bytes) => Number(toInteger(value));
 
-/** Decodes the fields after the sixth: three fixed ones, four of an upload if any, and the generation unless 0. */
+/** Decodes the fields after the sixth: three fixed ones, four of an upload if any, and generation and takeovers unless 0. */
 function spanFields([leaf = EMPTY, spanReveals = EMPTY, hasData = EMPTY, ...rest]: readonly Bytes[]) {
   const [id, last, count, done] = rest;
+  const [generation = EMPTY, takeovers] = rest.slice(done ? 4 : 0);
   return {
     leaf: leaf.length > 0 ? leaf : undefined,
     spanReveals: toNumber(spanReveals),
     hasData: hasData.length > 0,
     upload: id && last && count && done && { id, last: toInteger(last), count: toNumber(count), done: toNumber(done) },
-    generation: toNumber(rest[done ? 4 : 0] ?? EMPTY),
+    generation: toNumber(generation),
+    ...(takeovers && { takeovers: toNumber(takeovers) }),
   };
 }
 

@@ -3,8 +3,10 @@
  *
  * The commitment chain begins with the earliest reveal that the sequencers have sealed for the rollup's first batch.
  * After that, each transaction must spend the first output of the previous one. Anything else that looks like a
- * commitment is ignored. So is one by a key that an earlier reveal has replaced.
+ * commitment is ignored. So is one by a key that an earlier reveal has replaced. A takeover
+ * (`takeover.ts`) spends nothing of the chain, and becomes its end.
  */
+
 import { type Address, areEqual, type Bytes, EMPTY, type Hash, keccak256 } from "@coracle/evm";
 import {
   type BitcoinBlock,
@@ -14,13 +16,23 @@ import {
   wireTxid,
 } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
-import { type BlockLocator, type BlockSource, nextBlocks, startLocator } from "../bitcoin/follow.ts";
+import { type BlockLocator, type BlockSource, blockByBlock, nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { MAX_PAYLOAD_BYTES } from "../data/payload.ts";
 import { MojaveError } from "../errors.ts";
-import { accountAt, extendsHistory, generationOf, type KeyHistory } from "../leader/key-history.ts";
+import {
+  accountAt,
+  extendsHistory,
+  generationOf,
+  hasSuccessor,
+  isSameSuccessor,
+  type KeyHistory,
+  successorsIn,
+} from "../leader/key-history.ts";
+import type { Journal } from "../records/journal.ts";
 import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commitment.ts";
-import { isSameOutpoint } from "./ledger.ts";
+import { isSameOutpoint, type MinedTransaction } from "./ledger.ts";
 import { type PartialCommitment, withReveal } from "./progress.ts";
+import { type MinedTakeover, takeoversIn, takesOver } from "./takeover.ts";
 
 export interface TransactionLocation extends BlockRef {
   readonly txid: string;
@@ -39,12 +51,23 @@ export interface RollupIdentity {
   readonly genesisHash?: Hash;
   /** The txid that begins the commitment chain. Needed only if a miner has put a copy of that reveal before it. */
   readonly firstReveal?: string | undefined;
+  /** Without it, no takeover counts. */
+  readonly vaultBefore?: VaultLookup | undefined;
 }
+
+/** The script that took deposits before the block at this height. Undefined if the rollup has announced none. */
+export type VaultLookup = (height: number, commitments: readonly MinedCommitment[]) => Promise<Bytes | undefined>;
 
 interface ChainedTransaction extends TransactionLocation {
   readonly commitment: FoundCommitment | undefined;
   /** The key history of the last commitment so far. */
   readonly keyHistory: KeyHistory | undefined;
+  /** The number of the last takeover so far; 0 if there is none. */
+  readonly takeovers: number;
+  /** That takeover, until its account has revealed anything. */
+  readonly pendingTakeover?: MinedTakeover | undefined;
+  /** The script that a reveal pays to. */
+  readonly wallet?: Bytes | undefined;
 }
 
 /** Keeps a few hundred bytes for each commitment, and none of the data. */
@@ -54,19 +77,31 @@ export class CommitmentReader {
   readonly #fromHeight: number;
   #locator: BlockLocator | undefined;
   #transactions: ChainedTransaction[] = [];
-  /** The scripts that reveals have paid to, by the number of rotations before them. */
-  readonly wallets: (Bytes | undefined)[] = [];
+  readonly #journal: Journal<ChainedTransaction, BlockLocator> | undefined;
 
-  constructor(bitcoin: BlockSource, rollup: RollupIdentity, fromHeight = 0) {
+  /** With a journal, it goes on where the last reader has stopped. */
+  constructor(
+    bitcoin: BlockSource,
+    rollup: RollupIdentity,
+    fromHeight = 0,
+    journal?: Journal<ChainedTransaction, BlockLocator>,
+  ) {
     this.#bitcoin = bitcoin;
     this.#rollup = rollup;
     this.#fromHeight = fromHeight;
+    this.#journal = journal;
+    const saved = journal?.load();
+    if (saved) [this.#transactions, this.#locator] = [saved.entries, saved.position];
   }
 
   /** A reader that skips all up to a known transaction of the commitment chain. That must be too deep for a reorg. */
-  static after(bitcoin: BlockSource, rollup: RollupIdentity, { txid, height }: Omit<TransactionLocation, "hash">) {
+  static after(
+    bitcoin: BlockSource,
+    rollup: RollupIdentity,
+    { txid, height, takeovers = 0 }: Pick<MinedTransaction, "txid" | "height" | "takeovers">,
+  ) {
     const reader = new CommitmentReader(bitcoin, rollup, height);
-    reader.#transactions.push({ txid, height, hash: "", commitment: undefined, keyHistory: undefined });
+    reader.#transactions.push({ txid, height, hash: "", commitment: undefined, keyHistory: undefined, takeovers });
     return reader;
   }
 
@@ -78,14 +113,32 @@ export class CommitmentReader {
   /** Reads up to Bitcoin's tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
     this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for (;;) {
-      const { undoneAbove, blocks, locator } = await nextBlocks(this.#bitcoin, this.#locator);
-      if (blocks.length === 0 && undoneAbove === undefined) return;
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
+      const [block] = blocks;
+      // This may fail, so it comes before any change.
+      const takeovers = block ? await this.#signedTakeovers(block) : [];
       if (undoneAbove !== undefined)
         this.#transactions = this.#transactions.filter(({ height }) => height <= undoneAbove);
-      for (const block of blocks) this.#scanBlock(block);
+      if (block) this.#scanBlock(block, takeovers);
       this.#locator = locator;
+      this.#journal?.save(this.#transactions, locator);
     }
+  }
+
+  /** The script that reveals have paid to after this many rotations. */
+  walletAt(generation: number): Bytes | undefined {
+    return this.#transactions.findLast(({ wallet, keyHistory }) => wallet && generationOf(keyHistory) === generation)
+      ?.wallet;
+  }
+
+  /** The last takeover that counts. */
+  get lastTakeover(): MinedTakeover | undefined {
+    return this.#transactions.findLast(({ pendingTakeover }) => pendingTakeover)?.pendingTakeover;
+  }
+
+  /** The same, but only until the new sequencers have revealed anything. `keyHistory` lacks it until then. */
+  get pendingTakeover(): MinedTakeover | undefined {
+    return this.#transactions.at(-1)?.pendingTakeover;
   }
 
   get lastBlock(): BlockRef | undefined {
@@ -114,10 +167,31 @@ export class CommitmentReader {
     return complete;
   }
 
-  #scanBlock(block: BitcoinBlock): void {
-    const last = this.#transactions.at(-1);
-    if (containsBytes(block, last ? wireTxid(last.txid) : PROTOCOL_ID))
-      for (const transaction of eachTransaction(block)) this.#extend(transaction, block);
+  get #firstAccount(): Address | undefined {
+    return this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
+  }
+
+  /** The block's takeovers that this rollup's vault has signed. */
+  async #signedTakeovers(block: BitcoinBlock): Promise<readonly MinedTakeover[]> {
+    const first = this.#firstAccount;
+    const found = takeoversIn(block, this.#rollup.chainId).filter((each) => first && areEqual(each.first, first));
+    if (found.length === 0) return found;
+    const vaultScript = await this.#rollup.vaultBefore?.(block.height, this.commitments());
+    return found.filter((each) => takesOver(each, { first, vaultScript, lastNumber: 0 }));
+  }
+
+  #scanBlock(block: BitcoinBlock, takeovers: readonly MinedTakeover[]): void {
+    const { lastTxid } = this;
+    if (takeovers.length === 0 && !containsBytes(block, lastTxid ? wireTxid(lastTxid) : PROTOCOL_ID)) return;
+    for (const transaction of eachTransaction(block)) {
+      const [last, takeover] = [this.#transactions.at(-1), takeovers.find(({ txid }) => txid === transaction.id)];
+      if (last && takeover && takeover.number > last.takeovers)
+        this.#transactions.push({
+          ...{ txid: takeover.txid, height: block.height, hash: block.hash, commitment: undefined },
+          ...{ keyHistory: last.keyHistory, takeovers: takeover.number, pendingTakeover: takeover },
+        });
+      else this.#extend(transaction, block);
+    }
   }
 
   #extend({ id: txid, inputs: [input], outputs: [output] }: BitcoinTransaction, { height, hash }: BlockRef): void {
@@ -127,13 +201,29 @@ export class CommitmentReader {
     const found = commitmentIn(input.witness);
     const commitment = found && this.#isOurs(found) ? withoutData(found) : undefined;
     if (!last && !(commitment && spanOf(commitment).after === 0n)) return;
-    this.#transactions.push({ txid, height, hash, commitment, keyHistory: commitment?.keyHistory ?? last?.keyHistory });
-    if (commitment && output) this.wallets[generationOf(commitment.keyHistory)] = Uint8Array.from(output.script);
+    this.#transactions.push({
+      ...{ txid, height, hash, commitment },
+      keyHistory: commitment?.keyHistory ?? last?.keyHistory,
+      takeovers: last?.takeovers ?? 0,
+      pendingTakeover: commitment ? undefined : last?.pendingTakeover,
+      wallet: commitment && output && Uint8Array.from(output.script),
+    });
+  }
+
+  /** After a takeover, its account chooses which earlier rotations to keep: a thief may have added some. */
+  #mayCommit(keyHistory: KeyHistory | undefined): boolean {
+    const { takeovers = 0, pendingTakeover, keyHistory: known } = this.#transactions.at(-1) ?? {};
+    const claimed = successorsIn(keyHistory).at(-1);
+    if (pendingTakeover) return isSameSuccessor(pendingTakeover, claimed);
+    if (!extendsHistory(keyHistory, known)) return false;
+    if (takeovers === 0) return claimed === undefined;
+    // Only a reader that has skipped the takeover knows no history.
+    return claimed?.number === takeovers && (!known || hasSuccessor(known, claimed));
   }
 
   #isOurs({ chainId, sequencer, span, keyHistory }: FoundCommitment): boolean {
-    const firstAccount = this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
-    if (chainId !== this.#rollup.chainId || !extendsHistory(keyHistory, this.keyHistory)) return false;
+    const firstAccount = this.#firstAccount;
+    if (chainId !== this.#rollup.chainId || !this.#mayCommit(keyHistory)) return false;
     if (firstAccount) return areEqual(sequencer, firstAccount);
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
@@ -156,12 +246,16 @@ export async function readCommitments(
 
 /**
  * The first account of the rollup in which this one has succeeded another; undefined if there is none. Only the account's
- * own seal counts, since anybody can name it as a successor.
+ * own signature counts, since anybody can name it as a successor.
  */
 async function firstAccountOf(bitcoin: BlockSource, chainId: bigint, account: Address, fromHeight = 0) {
   for (let locator = await startLocator(bitcoin, fromHeight); ; ) {
     const step = await nextBlocks(bitcoin, locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) return undefined;
+    const named = step.blocks
+      .flatMap((block) => takeoversIn(block, chainId))
+      .find((each) => areEqual(each.account, account));
+    if (named) return named.first;
     for (const block of step.blocks.filter((each) => containsBytes(each, PROTOCOL_ID)))
       for (const { inputs } of eachTransaction(block)) {
         const found = commitmentIn(inputs[0]?.witness ?? []);

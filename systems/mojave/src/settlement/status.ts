@@ -128,8 +128,10 @@ export async function knowsLastCommitment(records: Records, bitcoin: Pick<Bitcoi
   return false;
 }
 
-/** Detects a rotation that a restore has lost. The key that it replaced may be compromised, and must sign nothing. */
+/** Detects a takeover, or a rotation that a restore has lost. The key that it replaced must sign nothing. */
 export function missedRotation(records: Records): string | undefined {
+  const replaced = textIn(records, recordNames.replaced);
+  if (replaced) return replaced;
   const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
   if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
   return "Bitcoin has a rotation that this rollup lacks, so the old key signs no block. Put the new key into the Secret sequencer-secrets, and restore the backup again.";

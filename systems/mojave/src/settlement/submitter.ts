@@ -88,7 +88,11 @@ export class CommitmentSubmitter {
     this.#options = options;
     this.#planner = new CommitmentPlanner(term, wallet, options.maxPartBytes);
     const wallets = [...(wallet.former ?? []), wallet].map((each) => each?.script);
-    this.#ledgerContext = { wallets, hasBatch: (batch) => hasBatch(term.records, batch) };
+    this.#ledgerContext = {
+      wallets,
+      keyHistory: keyHistoryIn(term.records),
+      hasBatch: (batch) => hasBatch(term.records, batch),
+    };
   }
 
   /** Whether its wallet is that of the sequencers' newest key. Otherwise it signs nothing more. */

@@ -3,7 +3,7 @@ import { type Address, fromHex, toHex } from "@coracle/evm";
 import { decodeProof, proverOf } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { spanOf } from "./commitment.ts";
-import { type MinedCommitment, openReader, withoutReplaced } from "./reader.ts";
+import { type MinedCommitment, openReader, type VaultLookup, withoutReplaced } from "./reader.ts";
 
 /** A block in the form that Ethereum's JSON-RPC returns. */
 export interface NodeBlock {
@@ -53,15 +53,16 @@ export interface VerifyOptions {
   readonly fromHeight?: number | undefined;
   /** See `RollupIdentity.firstReveal`. */
   readonly firstReveal?: string | undefined;
+  readonly vaultBefore?: VaultLookup;
 }
 
 export async function verifyCommitments(options: VerifyOptions): Promise<Verification> {
-  const { bitcoin, node, fromHeight, firstReveal } = options;
+  const { bitcoin, node, fromHeight, firstReveal, vaultBefore } = options;
   const chainId = await node.chainId();
   const sequencer =
     options.sequencer ?? fromHex((await node.block(await node.firstHeight()))?.miner ?? toHex(ZERO_ADDRESS));
   const finalized = await node.finalized();
-  const rollup = { chainId, sequencer, firstReveal };
+  const rollup = { chainId, sequencer, firstReveal, vaultBefore };
   const { commitments, replaced } = withoutReplaced((await openReader(bitcoin, rollup, fromHeight)).commitments());
   const provers = new Map(commitments.map(proverIn).map((account) => [toHex(account), account]));
   const firstHeight = await node.firstHeight();

@@ -10,12 +10,12 @@ import { MojaveError } from "../errors.ts";
 import { haltOnDamagedKey, KeyGuard, monitorData } from "../integrity/monitor.ts";
 import { readNetwork } from "../network/network.ts";
 import type { NodeGuard } from "../node/guard.ts";
-import { sequencerAccount } from "../options/account.ts";
+import { sequencerAccount, successorAccount } from "../options/account.ts";
 import { readSecret } from "../options/token.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { isNeverExported, readOrCreateKey, type SignerKey, scrubKey } from "./key.ts";
 import { registerSignerMetrics } from "./metrics.ts";
-import { serveSigner } from "./server.ts";
+import { serveExit, serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
 
 const NO_CUSTODY = "CUSTODY is not set, so it signs nothing";
@@ -70,6 +70,13 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
       key: key.publicKey,
     });
   };
+  let exitListener: Listener | undefined;
+  const serveEverybody = async () => {
+    const port = settings["exit.port"];
+    if (!signer || port === undefined) return;
+    exitListener = await serveExit(signer.exitService(damage), { host: listening.host, port });
+    logger.info("takes requests without the token", { port: exitListener.port });
+  };
   const phases: readonly Phase[] = [
     { name: "health", stop: () => health.stop() },
     { name: "guard", stop: () => guard?.stop() },
@@ -77,6 +84,7 @@ export async function runSigner(settings: SignerSettings): Promise<void> {
     { name: "bitcoin", start: (pod) => signer && pod.supervise("bitcoin", (signal) => signer.run(signal)) },
     { name: "scrubber", start: () => monitor.start(), stop: () => monitor.stop() },
     { name: "requests", start: serve, stop: () => listener?.close() },
+    { name: "exit", start: serveEverybody, stop: () => exitListener?.close() },
   ];
   await runPod({ logger, health, graceMs: GRACE_MS, phases });
 }
@@ -95,6 +103,7 @@ async function signerOf(member: string, settings: SignerSettings, key: SignerKey
     ...{ guard, key, custody, fromHeight, firstReveal, logger },
     network: await readNetwork(settings.network),
     sealer: sequencerAccount(settings["sequencer.address"]),
+    successor: successorAccount(settings),
     bitcoin: connectBitcoin(address),
     confirmations: settings["bitcoin.confirmations"],
     maxFeeRate: settings["bitcoin.maxFeeRate"],
@@ -119,7 +128,7 @@ const neverExported = (name: string): string =>
 
 /** `coracle status` shows the problems of every pod's `bridge`. */
 function summaryOf(name: string, status: SignerStatus, lacksCopy: boolean): object {
-  const { custody, problem } = status;
+  const { custody, problem = status.censorship } = status;
   const hasProblem = custody !== undefined && problem !== undefined;
   return {
     role: "signer",

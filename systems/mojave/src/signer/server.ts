@@ -4,6 +4,7 @@ import { invalidParameters, type Listener, RpcError, serveMethods } from "@corac
 import { type SignerStatus, STATUS_METHOD } from "../custody/client.ts";
 import { parseRequest, SIGN_METHOD, type SignAnswer, type SignRequest } from "../custody/protocol.ts";
 import { codeOf, messageOf } from "../errors.ts";
+import { EXIT_METHODS, type ExitService } from "../exit/protocol.ts";
 import { tokenGuard } from "../options/token.ts";
 import { KNOWN_RULES_METHOD, ON_CHAIN_RULES } from "../rules/rules.ts";
 
@@ -40,7 +41,7 @@ export function serveSigner(signing: SignerService, { host, port, token }: Serve
   const answer = (method: string, params: unknown) => {
     const run = METHODS.get(method);
     if (run) return run(signing, params);
-    throw new RpcError(METHOD_NOT_FOUND, `the method ${method.slice(0, 100)} does not exist/is not available`);
+    throw unknownMethod(method);
   };
   // Any host name is accepted, since sequencers use the names of their network. Without a token, a port on loopback
   // takes only its own names: a web page could otherwise reach it by a name of the page's site.
@@ -48,6 +49,21 @@ export function serveSigner(signing: SignerService, { host, port, token }: Serve
   const access = { hosts: ["*"], ...(token !== undefined && { guard: tokenGuard("SIGNER_TOKEN", token) }) };
   return serveMethods(answer, { host, port, limits: LIMITS, ...(!isLocal && { access }) });
 }
+
+/** The port for everybody. It is apart from the sequencers', so that strangers can't use up their connections. */
+export function serveExit(service: ExitService, { host, port }: Omit<ServerOptions, "token">): Promise<Listener> {
+  const answer = (method: string, params: unknown) => {
+    const name = (Object.keys(EXIT_METHODS) as (keyof ExitService)[]).find((each) => EXIT_METHODS[each] === method);
+    if (!name) throw unknownMethod(method);
+    const [first, second] = Array.isArray(params) ? params : [];
+    return service[name](first, second);
+  };
+  const limits = { ...LIMITS, maxBodyBytes: 4 << 10, batchRequestLimit: 1, httpTimeoutMs: 30_000 };
+  return serveMethods(answer, { host, port, limits, access: { hosts: ["*"] } });
+}
+
+const unknownMethod = (method: string) =>
+  new RpcError(METHOD_NOT_FOUND, `the method ${method.slice(0, 100)} does not exist/is not available`);
 
 function requestIn(params: unknown): SignRequest {
   try {

@@ -26,6 +26,11 @@ export const SIGNER_OPTIONS = {
     env: "SEQUENCER_ADDRESS",
     help: "the account that signs blocks; required on Bitcoin's main network (default: that of the first rollup on Bitcoin)",
   }),
+  "sequencer.successor": setting.string({
+    placeholder: "<account>",
+    env: "SEQUENCER_SUCCESSOR",
+    help: "the account whose takeover it signs, once the sequencers have failed for 144 blocks of Bitcoin (default: none)",
+  }),
   ...BITCOIN_OPTIONS,
   fromHeight: {
     ...FROM_HEIGHT.fromHeight,
@@ -61,6 +66,11 @@ export const SIGNER_OPTIONS = {
     help: "address where sequencers ask for signatures (default: 127.0.0.1; in Kubernetes, all)",
   }),
   "signer.port": setting.integer({ ...PORT, help: "port where sequencers ask for signatures", default: 3910 }),
+  "exit.port": setting.integer({
+    ...PORT,
+    env: "SIGNER_EXIT_PORT",
+    help: "port at --signer.addr for mojave-node claim and takeover, which needs no token (default: none; the manifests set 3911)",
+  }),
   ...HEALTH_OPTIONS,
   ...LOG_LEVEL,
   ...NO_DAEMON,

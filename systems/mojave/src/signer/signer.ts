@@ -4,19 +4,26 @@ import { setImmediate } from "node:timers/promises";
 import { pause } from "@coracle/base/async";
 import type { Address } from "@coracle/evm";
 import { createSerialQueue, type Logger } from "@coracle/pod";
+import { withBlockCache } from "../bitcoin/block-cache.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
+import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed } from "../bitcoin/follow.ts";
 import type { SignerStatus, VaultStatus } from "../custody/client.ts";
 import { Cosigner } from "../custody/cosigner.ts";
 import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
+import { VaultReader } from "../custody/reader.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { settledTransfers } from "../custody/transfers.ts";
 import { MojaveError } from "../errors.ts";
+import { blocksUntilTakeover } from "../exit/grounds.ts";
+import type { ExitService } from "../exit/protocol.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
 import type { NodeGuard } from "../node/guard.ts";
 import type { MojaveNode } from "../node/open.ts";
+import { Journal } from "../records/journal.ts";
 import { finalityOf } from "../settlement/finality.ts";
+import { type ExitContext, exitService, type WithContext } from "./exit.ts";
 import type { SignerKey } from "./key.ts";
 
 export interface SignerOptions {
@@ -32,6 +39,10 @@ export interface SignerOptions {
   readonly firstReveal: string | undefined;
   /** The sequencers' account; see `BitcoinFollowerOptions`. */
   readonly sealer: Address | undefined;
+  /** The account whose takeover its operator agrees to. */
+  readonly successor?: Address | undefined;
+  /** How often it asks Bitcoin. Default: 5 s. */
+  readonly pollMs?: number;
   readonly maxFeeRate: number;
   /** Whether test coins may be withdrawn on the main network too. */
   readonly allowsUnbacked: boolean;
@@ -43,6 +54,7 @@ const POLL_MS = 5_000;
 const FIRST_POLL_MS = 1_000;
 /** A leader has one request at a time. A second may be from the leader before it, or one that it has given up. */
 const MAX_PENDING = 4;
+const MAX_PENDING_EXITS = 16;
 const READING_BITCOIN = "it is reading Bitcoin's blocks";
 const GENESIS_COINS =
   "The genesis has coins, which could be withdrawn as the depositors' bitcoin. To sign for them, set BRIDGE_ALLOW_UNBACKED=true.";
@@ -52,6 +64,8 @@ export class Signer {
   /** A mutex for reading and signing, so that a decision sees one state. */
   readonly #serially = createSerialQueue();
   #node: MojaveNode | undefined;
+  #follower: BitcoinFollower | undefined;
+  #exitContext: ExitContext | undefined;
   #cosigner: Cosigner | undefined;
   /** Brings the cosigner up to date with both chains. Call it only inside the serial queue. */
   #read: (() => Promise<unknown>) | undefined;
@@ -62,23 +76,28 @@ export class Signer {
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(options: SignerOptions) {
-    this.#options = options;
+    this.#options = { ...options, bitcoin: withBlockCache(options.bitcoin) };
   }
 
   /** Why it does not know all that is on Bitcoin. Undefined if it does, even if that is nothing yet. */
   get lag(): string | undefined {
-    const lag = this.#node?.lag;
+    const lag = this.#follower?.payoutLag;
     return this.#failure ?? (lag === NO_COMMITMENT ? undefined : lag);
   }
 
   status(): SignerStatus {
     const { key, custody } = this.#options;
-    const problem = this.lag ?? problemOf(this.#vault, this.#node?.lag);
+    const { lag, payoutLag, progress } = this.#follower ?? {};
+    const problem = this.lag ?? problemOf(this.#vault, payoutLag);
     return {
       key: key.publicKey,
       custody,
       ...(this.#node && { height: Number(finalityOf(this.#node.node.chain).finalized) }),
       ...(this.#vault && { vault: this.#vault }),
+      ...(progress && {
+        lastCommitment: { txid: progress.lastValid.txid, blocksUntilTakeover: blocksUntilTakeover(progress) },
+      }),
+      ...(lag !== undefined && payoutLag === undefined && { censorship: lag }),
       ...(problem !== undefined && { problem }),
     };
   }
@@ -92,6 +111,33 @@ export class Signer {
       this.#pending--;
     }
   }
+
+  /** Its requests have a queue of their own, so the leader waits for one at most. `damage` says why none is answered. */
+  exitService(damage: () => string | undefined = () => undefined): ExitService {
+    const oneByOne = createSerialQueue();
+    let pending = 0;
+    return exitService(async (work) => {
+      if (pending >= MAX_PENDING_EXITS) return { refusal: "it has too many requests" };
+      pending++;
+      const answer = await oneByOne(() => this.#serially(() => this.#withExitContext(work))).finally(() => pending--);
+      const refusal = damage();
+      return refusal === undefined ? answer : { refusal };
+    });
+  }
+
+  readonly #withExitContext: WithContext = async (work) => {
+    if (this.#failure === undefined) await this.#read?.();
+    // The details may name the Bitcoin node, which is not for strangers.
+    const notReady = { refusal: `${READING_BITCOIN}, or its Bitcoin node fails` };
+    if (this.#failure !== undefined || !this.#exitContext) return notReady;
+    if (!this.#follower?.progress) return this.#follower?.lag === NO_COMMITMENT ? { refusal: NO_COMMITMENT } : notReady;
+    try {
+      return await work(this.#exitContext);
+    } catch (error) {
+      if (!(error instanceof MojaveError)) throw error;
+      return error instanceof BitcoinError ? notReady : { refusal: error.message };
+    }
+  };
 
   /** Follows Bitcoin until the signal aborts. Rejects with `config`, or if this signer fails, as with a full disk. */
   run(signal: AbortSignal): Promise<void> {
@@ -111,7 +157,7 @@ export class Signer {
     // Read again: the last read may be seconds old, and after a refusal the leader waits as long before it retries.
     if (this.#failure === undefined) await this.#read?.();
     // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
-    const lag = this.#failure ?? this.#node?.lag;
+    const lag = this.#failure ?? this.#follower?.payoutLag;
     return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING_BITCOIN };
   }
 
@@ -125,13 +171,19 @@ export class Signer {
     const fromHeight = this.#options.fromHeight ?? custody.fromHeight;
     // A rollup that began with a vault must be validated against Bitcoin from the start, or sequencers could opt out.
     const checks = { testCoins: network.testCoins, isRequired: custody.vaults[0].quorum !== undefined };
-    const following = { ...this.#options, fromHeight, checks };
+    // Appending a vault to CUSTODY changes nothing that was read.
+    const vaultSettings = [custody.vaults[0].address, custody.fromHeight, confirmations];
+    const vaultBefore = (height: number): Promise<Uint8Array> => this.#serially(() => reader.vaultBefore(height));
+    const following = { ...this.#options, fromHeight, checks, vaultBefore, vaultSettings };
     const node = await guard.open(
       {
         network,
         sealer,
         bootnodes: [],
-        fromBitcoin: (node, records) => new BitcoinFollower({ ...following, node, records }),
+        fromBitcoin: (node, records) => {
+          this.#follower = new BitcoinFollower({ ...following, node, records });
+          return this.#follower;
+        },
       },
       () =>
         this.#options.bitcoin
@@ -141,14 +193,25 @@ export class Signer {
       signal,
     );
     this.#node = node;
-    const derived = node.node.chain;
+    const { chain: derived, records } = node.stores;
+    const follower = this.#follower as BitcoinFollower;
+    const bitcoin = this.#options.bitcoin.until(signal);
+    const blocks = confirmed(bitcoin, confirmations);
+    const reader = new VaultReader(
+      blocks,
+      custody.vaults[0].script,
+      custody.fromHeight,
+      new Journal(records, "vault", vaultSettings),
+    );
     const cosigner = new Cosigner({
       ...{ key: key.privateKey, custody, chain, maxFeeRate, allowsUnbacked },
-      bitcoin: confirmed(this.#options.bitcoin.until(signal), confirmations),
-      rollup: settledTransfers(derived, () => finalityOf(derived).finalized),
+      bitcoin: blocks,
+      reader,
+      rollup: settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", [])),
       yieldNow: () => setImmediate(undefined, { signal }),
     });
     this.#cosigner = cosigner;
+    this.#exitContext = { ...this.#options, bitcoin, cosigner, follower, chain: derived };
     await Promise.all([node.run(signal), this.#follow(cosigner, signal), guard.watch(() => !this.lag, signal)]);
   }
 
@@ -170,7 +233,7 @@ export class Signer {
       this.#failure = undefined;
     };
     this.#read = () => this.#attempt(read, signal);
-    for (; !signal.aborted; await pause(POLL_MS, signal)) await this.#serially(this.#read);
+    for (; !signal.aborted; await pause(this.#options.pollMs ?? POLL_MS, signal)) await this.#serially(this.#read);
   }
 
   /** Resolves with undefined after a failure that may pass, which the status then shows. */

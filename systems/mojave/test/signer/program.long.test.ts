@@ -1,9 +1,12 @@
 /** Custody with real programs. The tests run at the same time, since they mostly wait for programs that poll. */
-import { toHex } from "@coracle/evm";
+
+import { addressOfKey, toHex } from "@coracle/evm";
 import { it } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { connectSigner } from "../../src/custody/client.ts";
 import { custodyText, parseCustody } from "../../src/custody/setting.ts";
+import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
+import { KEY } from "../support/rollup.ts";
 import { START_HEIGHT, startPrograms } from "./programs.ts";
 
 const LONG = { timeout: 400_000 };
@@ -109,5 +112,70 @@ it.concurrent(
     await rollup.kill("signer 1");
     expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
     expect(await status(2)).toMatchObject({ code: 0, stdout: expect.stringContaining("can sign") });
+  },
+);
+
+it.concurrent(
+  "without the sequencers and their key, a user gets a settled withdrawal and his balance out",
+  LONG,
+  async ({ expect }) => {
+    await using rollup = await startPrograms(2);
+    const { signers, bitcoin, run, mineUntil } = rollup;
+    const newKey = new Uint8Array(32).fill(21);
+    const custody = custodyText(
+      START_HEIGHT,
+      2,
+      signers.map(({ key }) => key),
+    );
+    await Promise.all([rollup.startProver(), rollup.startSequencer(custody)]);
+    await rollup.deposit(0.5);
+    const home = await rollup.withdraw();
+    await mineUntil(
+      () => rollup.ask("moj_getTransfers", "0"),
+      (found) => found?.[0]?.state === "waiting",
+    );
+    await rollup.kill("sequencer");
+    rollup.useKey(newKey);
+    await bitcoin.mine(SILENCE_BLOCKS + 2);
+    for (const n of [0, 1]) await rollup.startSigner(n, custody, toHex(addressOfKey(newKey)));
+    for (const { client } of signers)
+      await mineUntil(
+        () => client.status().catch(() => undefined),
+        (status) => status?.lastCommitment?.blocksUntilTakeover === 0 && !status.problem,
+      );
+
+    const urls = ["--signer.urls", signers.map(({ exitPort }) => `http://127.0.0.1:${exitPort}`).join()];
+    expect(await run("node", ["claim", ...urls])).toMatchObject({
+      stderr: "",
+      stdout: expect.stringContaining("pays withdrawal 0"),
+    });
+    expect(await run("node", ["takeover", ...urls])).toMatchObject({ stderr: "", code: 0 });
+    const received = await rollup.received(home);
+    expect(received).toBeCloseTo(0.1, 3);
+
+    const backup = await run("sequencer", ["rebuild", "--from-height", START_HEIGHT]);
+    expect(backup.code, backup.stderr).toBe(0);
+    expect(await run("sequencer", ["restore", "--catch-up", true], Buffer.from(backup.stdout, "latin1"))).toMatchObject(
+      { code: 0 },
+    );
+    await rollup.startSequencer(custody);
+    expect(await rollup.received(await rollup.withdraw())).toBeCloseTo(0.1, 3);
+    expect(await rollup.received(home)).toBe(received);
+    const askNode = await rollup.startNode();
+    const audit = JSON.parse((await run("sequencer", ["audit", "--json"])).stdout);
+    expect(audit).toMatchObject({ isClean: true, deposits: 1, withdrawals: 2 });
+
+    // The old sequencer comes back after all.
+    rollup.useKey(KEY);
+    await rollup.startSequencer(custody);
+    await mineUntil(
+      () => rollup.operator("settlement"),
+      (status) => status?.problem?.includes("named other sequencers"),
+    );
+    for (const id of ["0", "1"])
+      await mineUntil(
+        () => askNode("moj_getTransfers", id),
+        (found) => found?.[0]?.state === "paid",
+      );
   },
 );

@@ -34,7 +34,15 @@ export async function startPrograms(signerCount: number) {
   for (let n = 0; n < signerCount; n++) {
     const [keyFile, port, healthPort] = [join(dir, `keys/${n}`), await freePort(), await freePort()];
     const { publicKey: key } = await readOrCreateKey(keyFile);
-    signers.push({ keyFile, key, port, healthPort, client: connectSigner(`http://127.0.0.1:${port}`, TOKEN) });
+    const exitPort = await freePort();
+    signers.push({
+      keyFile,
+      key,
+      port,
+      exitPort,
+      healthPort,
+      client: connectSigner(`http://127.0.0.1:${port}`, TOKEN),
+    });
   }
   const data = join(dir, "data");
   const env = {
@@ -46,6 +54,7 @@ export async function startPrograms(signerCount: number) {
     SIGNER_TOKEN: TOKEN,
     SIGNER_URLS: signers.map(({ client }) => client.name).join(),
     TMPDIR: dir,
+    PRIVATE_KEY: toHex(KEY),
   };
   const running = new Map<string, () => Promise<unknown>>();
   const logOf = (id: string) => join(dir, `${id}.log`);
@@ -61,7 +70,7 @@ export async function startPrograms(signerCount: number) {
     const words = [programOf(name), "--no-daemon", ...argv].map(String);
     const log = openSync(logOf(id), "a");
     const child = spawn(process.execPath, words, {
-      env: { ...env, HEALTH_PORT: "0", ...more },
+      env: { ...env, HEALTH_PORT: "0", ...(name !== "sequencer" && { PRIVATE_KEY: undefined }), ...more },
       stdio: ["ignore", log, log],
     });
     closeSync(log);
@@ -73,7 +82,7 @@ export async function startPrograms(signerCount: number) {
   };
   /** Resolves with the output and the exit code, also after a failure. */
   const run = (name: string, argv: readonly unknown[], input?: Buffer) => {
-    const options = { env: { ...env, PRIVATE_KEY: toHex(KEY) }, encoding: "latin1", maxBuffer: 1 << 28 } as const;
+    const options = { env, encoding: "latin1", maxBuffer: 1 << 28 } as const;
     const done = promisify(execFile)(process.execPath, [programOf(name), ...argv].map(String), options);
     done.child.stdin.end(input);
     return done.then((output) => ({ ...output, code: 0 })).catch((failure) => failure);
@@ -105,9 +114,11 @@ export async function startPrograms(signerCount: number) {
 
   return {
     ...{ bitcoin, signers, ask, run, kill, operator, mineUntil },
-    startSigner: (n: number, custody = "") =>
+    startSigner: (n: number, custody = "", successor = "") =>
       start(`signer ${n}`, "signer", ["--signer.port", signers[n].port, "--datadir", join(data, `signer-${n}`)], {
         CUSTODY: custody,
+        SEQUENCER_SUCCESSOR: successor,
+        SIGNER_EXIT_PORT: String(signers[n].exitPort),
         SIGNER_KEY_FILE: signers[n].keyFile,
         HEALTH_PORT: String(signers[n].healthPort),
       }),
@@ -123,7 +134,20 @@ export async function startPrograms(signerCount: number) {
         "--prover.address",
         `http://127.0.0.1:${proverPort}`,
       ];
-      return start("sequencer", "sequencer", argv, { CUSTODY: custody, PRIVATE_KEY: toHex(KEY) });
+      return start("sequencer", "sequencer", argv, { CUSTODY: custody });
+    },
+    /** From now on, sequencers and commands have only this key, and a folder of its own. */
+    useKey(key: Uint8Array) {
+      env.PRIVATE_KEY = toHex(key);
+      env.ETHREX_DATADIR = join(data, key === KEY ? "sequencer" : "new-sequencer");
+    },
+    /** Starts a node that follows Bitcoin alone. Resolves with a function that asks it. */
+    async startNode() {
+      const port = await freePort();
+      const argv = ["--from-bitcoin", "--from-height", START_HEIGHT, "--http.port", port, "--authrpc.port", 0];
+      await start("node", "node", [...argv, "--datadir", join(data, "node")]);
+      const node = peerAt("node", () => ({ host: "127.0.0.1", port }));
+      return (method: string, ...params: unknown[]) => node.call(method, ...params).catch(() => undefined);
     },
     /** Leaves only Bitcoin's node, and the signers' keys. */
     async loseAllData() {

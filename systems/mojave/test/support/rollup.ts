@@ -32,7 +32,7 @@ export const NETWORK = { genesis, chainId: 1729n, testCoins: 0n };
 export type TestRollup = Awaited<ReturnType<typeof openRollup>>;
 
 /** With `isNew`, it has the records of a new rollup. Otherwise it has none. */
-export async function openRollup(isNew = true) {
+export async function openRollup(isNew = true, genesis = NETWORK.genesis) {
   const dir = mkdtempSync(join(tmpdir(), "mojave-rollup-"));
   const chain = await openChain({ dir, genesis, isTemporary: true });
   const [node, records] = [new ChainNode(chain), memoryRecords()];
@@ -51,12 +51,12 @@ export async function openRollup(isNew = true) {
       const mint = encodeMint({ origin, to: SEQUENCER, gwei: 1_000n, source });
       records.write([[recordNames.mint(unusedMintNumber(records)), mint]]);
     },
-    mine({ count = 1, seconds = 1, epoch = 1 } = {}): void {
+    mine({ count = 1, seconds = 1, epoch = 1, extraData = epochData(epoch) } = {}): void {
       for (let left = count; left > 0; left--) {
         const timestamp = chain.head.timestamp + BigInt(seconds);
         const keyHistory = keyHistoryIn(records);
         const miner = keyHistory ? accountAt(keyHistory, chain.head.number + 1n) : SEQUENCER;
-        const template = templateOf(chain.headHash, miner, epochData(epoch));
+        const template = templateOf(chain.headHash, miner, extraData);
         records.write(
           changesAfterMints(node.mine({ ...template, timestamp, withdrawals: mintsDue(records) }).block, records),
         );

@@ -1,0 +1,126 @@
+/** A signer's answers to anybody who wants coins out without the sequencers. The decisions are in `exit/`. */
+import { type Address, type Chain, fromHex, toHex } from "@coracle/evm";
+import { schnorr } from "@noble/curves/secp256k1.js";
+import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
+import type { Bitcoin } from "../bitcoin/client.ts";
+import { vaultWith } from "../bridge/vaults.ts";
+import { withoutSignatures } from "../bridge/wallet.ts";
+import type { Cosigner } from "../custody/cosigner.ts";
+import { orderOf } from "../custody/decide.ts";
+import { inputsOf } from "../custody/inputs.ts";
+import type { SignAnswer } from "../custody/protocol.ts";
+import { custodyText } from "../custody/setting.ts";
+import { MojaveError } from "../errors.ts";
+import { whyNoTakeover } from "../exit/grounds.ts";
+import { exitProposal, whyNotAtRate } from "../exit/payout.ts";
+import type { ExitInfo, ExitPlan, ExitService, Refusal } from "../exit/protocol.ts";
+import { bidAgainst } from "../fees/rate.ts";
+import { type BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
+import { isActive } from "../rules/rules.ts";
+import { decodeTerms, hasConsent, type TakeoverTerms, takeoverId } from "../settlement/takeover.ts";
+import type { SignerKey } from "./key.ts";
+
+export interface ExitContext {
+  readonly key: SignerKey;
+  readonly bitcoin: Bitcoin;
+  readonly cosigner: Cosigner;
+  readonly follower: BitcoinFollower;
+  readonly chain: Chain;
+  readonly confirmations: number;
+  readonly successor?: Address | undefined;
+}
+
+/** Runs the work while the signer's state stands still. It turns a `refused` error into a refusal. */
+export type WithContext = <Answer>(
+  work: (context: ExitContext) => Answer | Promise<Answer>,
+) => Promise<Answer | Refusal>;
+
+const CONFIRMATION_TARGET = 3;
+
+export const exitService = (withContext: WithContext): ExitService => ({
+  info: () => withContext(infoOf),
+  planPayout: () => withContext(planPayout),
+  signPayout: (feeRate, txid) => withContext((context) => signPayout(context, feeRate, txid)),
+  signTakeover: (terms, consent) => withContext((context) => signTakeover(context, terms, consent)),
+});
+
+function refuse(reason: string): never {
+  throw new MojaveError("refused", reason);
+}
+
+const orRefuse = <Value extends object>(value: Value | string): Value =>
+  typeof value === "string" ? refuse(value) : value;
+
+function rollupOf({ cosigner: { view }, follower, chain }: ExitContext) {
+  const progress = follower.progress ?? refuse(follower.lag ?? NO_COMMITMENT);
+  const quorum =
+    vaultWith(view.vaults, view.state.vaultScript)?.quorum ?? refuse("no vault of its CUSTODY has the coins");
+  return { chainId: chain.reader.chainId, progress, quorum };
+}
+
+function infoOf(context: ExitContext): ExitInfo {
+  const { chainId, progress, quorum } = rollupOf(context);
+  return {
+    chainId: String(chainId),
+    first: toHex(progress.first),
+    takeovers: progress.takeover?.number ?? 0,
+    vault: custodyText(0, quorum.threshold, quorum.keys),
+  };
+}
+
+/** The rate that this signer's node asks for the vault's next transaction, or to replace one that has missed a block. */
+async function ownRate({ bitcoin, cosigner: { view } }: ExitContext): Promise<number> {
+  const head = parseOutpoint(orderOf(view).coins[0]?.outpoint ?? refuse("the vault has no coins"));
+  const waiting = await bitcoin.mempoolSpender(head);
+  if (!waiting && (await bitcoin.isSpent(head))) refuse("the last payout waits for its confirmations");
+  const rate = bidAgainst(await bitcoin.feeMarket(CONFIRMATION_TARGET), waiting, view.maxFeeRate);
+  return rate ?? refuse(`the payout ${waiting && readTransaction(waiting.raw).id} waits for a block`);
+}
+
+function proposalAt({ cosigner, follower }: ExitContext, feeRate: number) {
+  return orRefuse(follower.payoutLag ?? exitProposal(cosigner.view, feeRate));
+}
+
+async function planPayout(context: ExitContext): Promise<ExitPlan> {
+  const { cosigner } = context;
+  const proposal = proposalAt(context, await ownRate(context));
+  const transaction = orRefuse(cosigner.decide(proposal));
+  const hashes = inputsOf(transaction, cosigner.view.vaults).map(({ hash }) => toHex(hash));
+  return { ...proposal, unsigned: toHex(withoutSignatures(transaction).bytes), hashes };
+}
+
+async function signPayout(context: ExitContext, feeRate: unknown, txid: unknown): Promise<SignAnswer> {
+  if (typeof feeRate !== "number" || typeof txid !== "string") refuse("it needs a fee rate and a txid");
+  const refusal = whyNotAtRate(feeRate, await ownRate(context));
+  return refusal ? { refusal } : context.cosigner.sign({ ...proposalAt(context, feeRate), txid });
+}
+
+function signTakeover(context: ExitContext, encoded: unknown, consent: unknown): SignAnswer {
+  const { key, follower, cosigner, chain, successor, confirmations } = context;
+  const terms = consentedTerms(encoded, consent) ?? refuse("it needs terms that the new key has signed");
+  const rollup = rollupOf(context);
+  // The rule has stopped all earlier releases. Their signers would go on paying for the old key's commitments.
+  if (!isActive(chain, "takeover", rollup.progress.lastValid.block))
+    refuse("the rollup has not switched on the rule takeover");
+  // To a signer that lacks a rule, working sequencers seem silent.
+  const upgradeNeeded = chain.forks.upgradeNeededAt(chain.head.number + 1n);
+  if (upgradeNeeded) refuse(upgradeNeeded);
+  // Other readers know the vault only by the activation message.
+  if (follower.checker?.status.depositScript !== toHex(cosigner.view.state.vaultScript))
+    refuse("the rollup's checks are off, or name another vault");
+  const refusal = whyNoTakeover({ ...rollup, successor, confirmations }, terms);
+  if (refusal) return { refusal };
+  return {
+    key: key.publicKey,
+    signatures: [Buffer.from(schnorr.sign(takeoverId(terms), key.privateKey)).toString("hex")],
+  };
+}
+
+function consentedTerms(encoded: unknown, consent: unknown): TakeoverTerms | undefined {
+  try {
+    const terms = decodeTerms(fromHex(String(encoded)));
+    return hasConsent(terms, fromHex(String(consent))) ? terms : undefined;
+  } catch {
+    return undefined;
+  }
+}

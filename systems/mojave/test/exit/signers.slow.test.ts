@@ -1,0 +1,188 @@
+/** Real signers in this process, with sequencers that fail in ways that the real ones never would. */
+
+import { addressOfKey, concat, toHex } from "@coracle/evm";
+import { silentLogger } from "@coracle/pod";
+import { until } from "@coracle/testing";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
+import { claim } from "../../src/exit/claim.ts";
+import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
+import { requestTakeover } from "../../src/exit/takeover.ts";
+import { forcedScript } from "../../src/forced/envelope.ts";
+import { ruleChangeData } from "../../src/leader/epoch.ts";
+import { withTakeover } from "../../src/leader/key-history.ts";
+import { sealBlock } from "../../src/leader/seal.ts";
+import { NodeGuard } from "../../src/node/guard.ts";
+import { rememberKeyHistory, requireSealer } from "../../src/node/sealers.ts";
+import { rebuild } from "../../src/rebuild/backup.ts";
+import { activationPieces } from "../../src/records/activation.ts";
+import { encodeMint, origins, unusedMintNumber } from "../../src/records/mints.ts";
+import { recordNames } from "../../src/records/names.ts";
+import { ruleChangeDue } from "../../src/rules/request.ts";
+import { ON_CHAIN_RULES } from "../../src/rules/rules.ts";
+import { encodeTerms } from "../../src/settlement/takeover.ts";
+import { Signer } from "../../src/signer/signer.ts";
+import { signedBy } from "../support/payments.ts";
+import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, USER_KEY, WALLET } from "../support/rollup.ts";
+import { funded, settle } from "../support/settlement.ts";
+import { tempDir } from "../support/temporary.ts";
+import { withdrawalCall } from "../support/withdraw.ts";
+import { ANY_KEY, keyOf, spend, takeoverBy, vaultOf } from "./support.ts";
+
+const [VAULT, HOME, NEW_KEY] = [vaultOf(1, 2, 3), vaultOf(5, 6), keyOf(21)];
+const WITH_RULES = {
+  ...NETWORK,
+  genesis: { ...NETWORK.genesis, config: { ...NETWORK.genesis.config, onChainRules: ON_CHAIN_RULES } },
+};
+
+/** A rollup with one settled withdrawal, and two signers. */
+async function start(network = WITH_RULES) {
+  const [bitcoin, rollup] = [funded(), await openRollup(true, network.genesis)];
+  onTestFinished(() => rollup[Symbol.asyncDispose]());
+  const activation = { chain: `regtest ${await bitcoin.hashAt(0)}`, script: toHex(VAULT.script), confirmations: 1 };
+  for (const to of activationPieces({ ...activation, start: 1, from: 1, withdrawal: 0 }))
+    rollup.records.write([
+      [
+        recordNames.mint(unusedMintNumber(rollup.records)),
+        encodeMint({ origin: origins.activation, to, gwei: 0n, source: "" }),
+      ],
+    ]);
+  bitcoin.pay([
+    { satoshis: 10n ** 8n, script: VAULT.script },
+    { satoshis: 0n, script: concat(Uint8Array.of(0x6a, 20), SEQUENCER) },
+  ]);
+  const withdraw = async (on: TestRollup = rollup, tamper = (): void => undefined) => {
+    const nonce = on.node.pool.nextNonce(addressOfKey(USER_KEY));
+    on.node.submit(signedBy(USER_KEY, { nonce, ...withdrawalCall(10n ** 17n, HOME.address) }));
+    const change = network === WITH_RULES && ruleChangeDue(on.chain, on.records);
+    on.mine(change ? { extraData: ruleChangeData(1, 0, change) } : {});
+    on.prove();
+    tamper();
+    expect(await settle(on, bitcoin)).toBeUndefined();
+    bitcoin.mine();
+  };
+  await withdraw();
+  const dirs = [tempDir(onTestFinished), tempDir(onTestFinished)];
+  const startSigner = async (index: number, custody = VAULT.custody) => {
+    const guard = await NodeGuard.create({ member: "signer", dir: dirs[index], logger: silentLogger });
+    const signer = new Signer({
+      ...{ guard, network, bitcoin, custody, key: VAULT.keys[index], successor: addressOfKey(NEW_KEY) },
+      ...{ confirmations: 1, maxFeeRate: 200, pollMs: 5, logger: silentLogger },
+    } as never);
+    const stopping = new AbortController();
+    const running = signer
+      .run(stopping.signal)
+      .then(() => signer.close())
+      .then(() => guard.stop());
+    const stop = () => Promise.all([stopping.abort(), running]).then(() => undefined);
+    onTestFinished(stop);
+    await until(() => signer.lag === undefined);
+    const service = signer.exitService();
+    return { name: `signer ${index}`, signer, service, stop, call: (method, params) => service[method](...params) };
+  };
+  const signers = [await startSigner(0), await startSigner(1)];
+  const untilLeft = (blocks: number) =>
+    until(() => signers.every(({ signer }) => signer.status().lastCommitment?.blocksUntilTakeover === blocks));
+  return { bitcoin, rollup, signers, withdraw, startSigner, untilLeft };
+}
+
+it("a stranger gets a payout once, only at the signers' own fee rate, and despite a signer that lies", async () => {
+  const { bitcoin, signers } = await start();
+  const { service } = signers[0];
+  for (const rate of [bitcoin.fee + 0.1, 0.1, Number.NaN])
+    expect(await service.signPayout(rate, "")).toEqual({ refusal: expect.stringContaining("signs only for") });
+  const flood = await Promise.all(Array.from({ length: 17 }, () => service.info()));
+  expect(flood.at(-1)).toEqual({ refusal: "it has too many requests" });
+  const plan = { ...(await service.planPayout()), feeRate: 100, numbers: [7], vault: HOME.custody };
+  expect(await claim(bitcoin, [{ name: "liar", call: async () => plan }, ...signers])).toMatchObject({
+    numbers: [0],
+    feeRate: bitcoin.fee,
+  });
+  await expect(claim(bitcoin, signers)).rejects.toThrow("waits for");
+  bitcoin.mine();
+  await expect(claim(bitcoin, signers)).rejects.toThrow("no settled withdrawal is unpaid");
+});
+
+it("a restart reads only new blocks, each once, also after a reorg and with a further vault in CUSTODY", async () => {
+  const { bitcoin, signers, withdraw, startSigner } = await start();
+  const { txid } = await claim(bitcoin, signers);
+  bitcoin.mine();
+  await until(() => signers[0].signer.status().vault.held === "90000000");
+  for (const { stop } of signers) await stop();
+  bitcoin.reorganise(1, [txid]);
+  await withdraw();
+  const fetched = vi.spyOn(bitcoin, "block");
+  const { service } = await startSigner(0, VAULT.custody + HOME.custody.slice(1));
+  expect(await service.planPayout()).toMatchObject({ numbers: [0, 1] });
+  expect(fetched).toHaveBeenCalledTimes(3);
+});
+
+it("sequencers that commit but censor can't hold up what was settled before, and lose the rollup", async () => {
+  const { bitcoin, signers, withdraw, untilLeft } = await start();
+  await spend(bitcoin, HOME.script, {
+    reveals: forcedScript(signedBy(keyOf(30), { nonce: 0n, to: SEQUENCER, maxFeePerGas: 10n ** 9n }), ANY_KEY),
+  });
+  bitcoin.mine(20);
+  await withdraw();
+  bitcoin.mine(40);
+  await withdraw();
+  bitcoin.mine(SILENCE_BLOCKS - 62);
+  await untilLeft(1);
+  expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [0, 1] });
+  await expect(requestTakeover(bitcoin, signers, NEW_KEY)).rejects.toThrow("have 1 more blocks");
+  bitcoin.mine();
+  await untilLeft(0);
+  await expect(requestTakeover(bitcoin, signers, keyOf(22))).rejects.toThrow("has not set SEQUENCER_SUCCESSOR");
+  const { terms } = await requestTakeover(bitcoin, signers, NEW_KEY);
+  for (const change of [{ expiry: 1_000 }, { number: 2 }, { threshold: 1 }, { chainId: 1n }]) {
+    const other = takeoverBy(VAULT, NEW_KEY, { ...terms, ...change }, 0);
+    expect(await signers[0].service.signTakeover(toHex(encodeTerms(other)), toHex(other.consent))).toHaveProperty(
+      "refusal",
+    );
+  }
+});
+
+it("new sequencers replace an invalid commitment, and the old key's later ones are void", async () => {
+  const { bitcoin, rollup, signers, withdraw, untilLeft } = await start();
+  await withdraw(rollup, () =>
+    rollup.records.write([[recordNames.batch(2n), encodeBatch({ ...lastBatch(rollup.records), hash: ANY_KEY })]]),
+  );
+  bitcoin.mine(SILENCE_BLOCKS - 1);
+  await untilLeft(0);
+  const { terms, scriptFor } = await requestTakeover(bitcoin, signers, NEW_KEY);
+  await spend(bitcoin, terms.wallet, { reveals: scriptFor(WALLET.publicKey) });
+  bitcoin.pay([{ satoshis: 10n ** 8n, script: terms.wallet }]);
+  await withdraw();
+  const rebuilt = async (key: Uint8Array, lastCommitment?: string) => {
+    const next = await openRollup(false, WITH_RULES.genesis);
+    onTestFinished(() => next[Symbol.asyncDispose]());
+    await rebuild({ network: WITH_RULES, bitcoin, key, lastCommitment }, next.node, next.records);
+    return next;
+  };
+  const { txid } = signers[0].signer.status().lastCommitment;
+  await expect(rebuilt(KEY)).rejects.toThrow("Signers have named new sequencers");
+  await expect(rebuilt(NEW_KEY)).rejects.toThrow(`which should be ${txid}`);
+  await withdraw(await rebuilt(NEW_KEY, txid));
+  await until(() => signers.every(({ signer }) => signer.status().height === 2 && !signer.lag));
+  expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [0, 1] });
+  expect((await rebuilt(NEW_KEY)).chain.head.number).toBe(2n);
+});
+
+it("signers sign no takeover of a rollup that has not switched the rule on", async () => {
+  const { bitcoin, signers } = await start(NETWORK as never);
+  await expect(requestTakeover(bitcoin, signers, NEW_KEY)).rejects.toThrow("has not switched on the rule");
+});
+
+it("a node believes no seal that merely claims a takeover, and after a true one no longer the old key", async () => {
+  await using rollup = await openRollup(false);
+  const node = { ...rollup, sealer: SEQUENCER };
+  const keyHistory = withTakeover(undefined, takeoverBy(VAULT, NEW_KEY), 5n);
+  const [byNew, byOld] = [
+    sealBlock(ANY_KEY, ROLLUP.chainId, NEW_KEY, keyHistory),
+    sealBlock(ANY_KEY, ROLLUP.chainId, KEY),
+  ];
+  expect(() => requireSealer(node, 5n, ANY_KEY, byNew)).toThrow("has not seen on Bitcoin");
+  rememberKeyHistory(node.records, requireSealer({ ...node, successor: addressOfKey(NEW_KEY) }, 5n, ANY_KEY, byNew));
+  expect(() => requireSealer(node, 6n, ANY_KEY, byNew)).not.toThrow();
+  expect(() => requireSealer(node, 6n, ANY_KEY, byOld)).toThrow("the sequencers are");
+});
