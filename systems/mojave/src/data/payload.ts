@@ -2,7 +2,7 @@
  * Encodes blocks for data availability on Bitcoin: only what executing them can't reproduce. That is their time, their
  * epoch, their transactions and the bridge's mints.
  *
- *     payload = version 1 | Brotli of the RLP list of the columns
+ *     payload = version | Brotli of the RLP list of the columns
  *
  * Like values are put side by side, so that they compress well although two thirds of a transfer are its signature:
  *
@@ -11,12 +11,14 @@
  * - Column 1 has two bytes for each transaction: its type, and the number of its fields.
  * - Columns 2 + 2n and 3 + 2n have the fields that are nth from the end, in RLP: the first byte of each, and the rest.
  */
+
 import { promisify } from "node:util";
 import { brotliCompress, brotliDecompress, constants } from "node:zlib";
 import {
   type Bytes,
   concat,
   decodeRlp,
+  decodeRuleChange,
   EMPTY,
   encodeRlp,
   encodeRlpList,
@@ -28,6 +30,7 @@ import {
 import { MojaveError, messageOf } from "../errors.ts";
 import type { Mint } from "../records/mints.ts";
 import { rlpReaders } from "../rlp.ts";
+import { ON_CHAIN_RULES } from "../rules/rules.ts";
 
 export interface BlockData {
   /** In seconds since 1970. */
@@ -49,6 +52,11 @@ const MAX_TRANSACTIONS = 1 << 17;
 const MAX_MINTS = 1 << 15;
 
 const VERSION = 1;
+/**
+ * The same encoding, for blocks of which one changes the rules. Release 0.1.0 must stop before it executes any of them:
+ * it compares only the last one's hash, and would have stored wrong blocks by then.
+ */
+const RULE_CHANGE_VERSION = 2;
 /** No type of transaction has more. */
 const MAX_FIELDS = 14;
 const COLUMNS = 2 + 2 * MAX_FIELDS;
@@ -60,6 +68,7 @@ const BROTLI_QUALITY = 9;
 export class PayloadWriter {
   readonly #columns = Array.from({ length: COLUMNS }, () => new Column());
   #timestamp = 0n;
+  #version = VERSION;
 
   /** Before compression. */
   get sizeBytes(): number {
@@ -70,6 +79,7 @@ export class PayloadWriter {
     const rows = mints.map(({ number, origin, to, gwei, source }) => [number, origin, to, gwei, Buffer.from(source)]);
     this.#put(0, encodeRlp([timestamp - this.#timestamp, extraData, transactions.length, rows]));
     this.#timestamp = timestamp;
+    if (decodeRuleChange(extraData, ON_CHAIN_RULES.extraDataOffset)) this.#version = RULE_CHANGE_VERSION;
     for (const encoded of transactions) this.#addTransaction(encoded);
   }
 
@@ -80,7 +90,7 @@ export class PayloadWriter {
       [constants.BROTLI_PARAM_QUALITY]: BROTLI_QUALITY,
       [constants.BROTLI_PARAM_SIZE_HINT]: columns.length,
     };
-    return concat(Uint8Array.of(VERSION), await promisify(brotliCompress)(columns, { params }));
+    return concat(Uint8Array.of(this.#version), await promisify(brotliCompress)(columns, { params }));
   }
 
   #addTransaction(encoded: Bytes): void {
@@ -120,7 +130,7 @@ class Column {
 /** Rejects with `invalid`. Whether the transactions are valid shows when they are executed. */
 export async function decodePayload(payload: Bytes): Promise<readonly BlockData[]> {
   try {
-    if (payload[0] !== VERSION) throw malformed("it is of a newer version");
+    if (payload[0] !== VERSION && payload[0] !== RULE_CHANGE_VERSION) throw malformed("it is of a newer version");
     const raw = await promisify(brotliDecompress)(payload.subarray(1), { maxOutputLength: MAX_PAYLOAD_BYTES });
     const columns = listOf(decodeRlp(new Uint8Array(raw), { maxDepth: 1, maxItems: COLUMNS + 1 }), COLUMNS);
     return readBlocks(columns.map(bytesOf));

@@ -3,6 +3,7 @@ import { concat, encodeRlp, keccak256, toInteger, toWord } from "@coracle/evm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BlockData, decodePayload, MAX_PAYLOAD_BYTES, PayloadWriter } from "../../src/data/payload.ts";
+import { ruleChangeData } from "../../src/leader/epoch.ts";
 import { commitmentScript } from "../../src/settlement/commitment.ts";
 import { MAX_PART_BYTES } from "../../src/settlement/plan.ts";
 import { signCommit, signReveal } from "../../src/settlement/sign.ts";
@@ -66,7 +67,7 @@ describe("the block data published on Bitcoin", () => {
     ["claims a transaction that it lacks", () => columns(row(1)), "cut short"],
     ["claims a huge field", () => columns(row(1), Buffer.of(2, 1), Buffer.of(0xbf), Buffer.alloc(8, 255)), "cut short"],
     ["has bytes left over", () => columns(row(0), Buffer.of(2, 0)), "belong to no block"],
-    ["is of a newer version", () => Uint8Array.of(2), "newer version"],
+    ["is of a newer version", () => Uint8Array.of(3), "newer version"],
   ])("is refused if it %s", async (_, payload, reason) => {
     await expect(decodePayload(payload())).rejects.toThrow(reason);
   });
@@ -94,4 +95,14 @@ describe("the block data published on Bitcoin", () => {
     const pair = [signCommit([coin], post, WALLET, BigInt), signReveal(coin, post, WALLET, BigInt)];
     expect(pair.reduce((sum, { raw }) => sum + raw.length, 0) / 1000).toBeLessThan(100);
   });
+});
+
+it("only a payload with a change of rules has the version at which release 0.1.0 stops", async () => {
+  const writer = new PayloadWriter();
+  const block = { timestamp: 1n, extraData: Uint8Array.of(1), transactions: [], mints: [] };
+  writer.add(block);
+  expect((await writer.finish())[0]).toBe(1);
+  writer.add({ ...block, extraData: ruleChangeData(1, 0, { mask: 1n, height: 9n }) });
+  const payload = await writer.finish();
+  expect([payload[0], (await decodePayload(payload)).length]).toEqual([2, 2]);
 });
