@@ -3,7 +3,7 @@ import { areEqual, EvmError, planCancel, planSchedule, type RuleChange, rulesTab
 import type { Command } from "commander";
 import { ContractClient, inputOf } from "../bridge/contract-client.ts";
 import { connectEthereum, type EthereumNode } from "../bridge/ethereum-node.ts";
-import { MezoError } from "../errors.ts";
+import { MezoError, messageOf } from "../errors.ts";
 import type { RulesReport, ValidatorSignal } from "../node/rule-signals.ts";
 import { RULE_NAMES, RULES } from "../precompiles/rules.ts";
 import { upgrade } from "../precompiles/upgrade.ts";
@@ -64,7 +64,14 @@ const withNode = <T>({ node: address }: Options, work: (node: EthereumNode) => P
   });
 
 const reportOf = (node: EthereumNode) =>
-  node.request("mezo_rules", [], AbortSignal.timeout(TIMEOUT_MS)) as Promise<RulesReport>;
+  node.request("mezo_rules", [], AbortSignal.timeout(TIMEOUT_MS)).catch((cause: unknown) => {
+    if (!messageOf(cause).includes("does not exist")) throw cause;
+    throw new MezoError(
+      "config",
+      "This node does not serve mezo_rules. Upgrade it, and add mezo to json-rpc.api in its app.toml.",
+      { cause },
+    );
+  }) as Promise<RulesReport>;
 
 async function send(
   context: CommandContext,
