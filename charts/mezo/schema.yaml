@@ -4,6 +4,7 @@ ethereum: component
 initResources: resources
 validator.replicaCount: { type: integer, minimum: 0, maximum: 1 }
 ethereum.replicaCount: { type: integer, minimum: 0, maximum: 1 }
+sidecar.perValidator: { type: boolean }
 validatorCount: { type: integer, minimum: 1, maximum: 100 }
 validatorOverrides:
   propertyNames: { pattern: "^node-[0-9]+$" }

@@ -44,9 +44,11 @@ rpc:
     annotations: {}
     tls: []
 
-# Follows the bridge's contract on Ethereum.
+# Follows the bridge's contract on Ethereum. Without the test Ethereum, each validator reads deposits from a sidecar of its
+# own, so that no single provider can mint. `perValidator` overrides that.
 sidecar:
   # Has ethereum-node-address, and may have network, bridge-address, mnemonic and max-fee-gwei. It is in no backup.
+  # Validator N's own sidecar needs ethereum-node-address-N.
   # Default: the one that was created with the chain.
   existingSecret: ""
   replicaCount: 1

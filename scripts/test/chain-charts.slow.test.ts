@@ -145,6 +145,22 @@ describe.runIf(program("helm"))("the Helm chart of", () => {
     expect(Object.keys(found["Service ethereum"].spec)).toEqual(["type", "selector", "ports"]);
   });
 
+  it("mezo on a real Ethereum gives each validator a sidecar with its own provider, and no mnemonic", async () => {
+    const found = await rendered("mezo", "ethereum.enabled=false,testChain.create=false,validatorCount=2");
+    const valuesOf = (name) => variablesOf(found[name]).map((each) => each.value ?? each.valueFrom.secretKeyRef?.key);
+    for (const id of [0, 1]) {
+      const name = `ethereum-sidecar-${id}`;
+      expect(valuesOf(`StatefulSet mezo-node-${id}`)).toEqual(
+        expect.arrayContaining([`${name}:7500`, "ethereum-sidecar:7500"]),
+      );
+      expect(valuesOf(`Deployment ${name}`)).toContain(`ethereum-node-address-${id}`);
+      expect(valuesOf(`Deployment ${name}`)).not.toContain("mnemonic");
+      expect(found[`Service ${name}`].spec.selector).toEqual({ app: "mezo", type: "deposit-sidecar", id: String(id) });
+    }
+    const { podSelector } = found["NetworkPolicy deposit-sidecar"].spec;
+    expect(found["NetworkPolicy mezo-node"].spec.egress[1].to).toContainEqual({ podSelector });
+  });
+
   it("mojave reaches the user's Bitcoin node, and waits for the user's key", async () => {
     const found = await rendered(
       "mojave",

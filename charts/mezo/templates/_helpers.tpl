@@ -17,3 +17,8 @@ but not what is given under `validator`, since --reuse-values passes that chart'
 {{- end }}
 {{- toJson $values }}
 {{- end }}
+
+{{/* Not empty if each validator reads deposits from a sidecar of its own. */}}
+{{- define "mezo.hasOwnSidecars" -}}
+{{- if dig "perValidator" (not .Values.ethereum.enabled) .Values.sidecar }}true{{ end }}
+{{- end }}

@@ -1,5 +1,7 @@
 {{- include "common.init" . }}
 {{- if .Values.networkPolicy.enabled }}
+{{- $sidecars := list "ethereum-sidecar" }}
+{{- if include "mezo.hasOwnSidecars" $ }}{{ $sidecars = append $sidecars "deposit-sidecar" }}{{ end }}
 ---
 # Validators accept other nodes of the chain, and JSON-RPC clients, from anywhere.
 apiVersion: networking.k8s.io/v1
@@ -22,21 +24,24 @@ spec:
     - ports:
         - { port: 26656 }
     - to:
+        {{- range $sidecars }}
         - podSelector:
-            matchLabels: { app: {{ include "common.name" (list $ "mezo") }}, type: ethereum-sidecar }
+            matchLabels: { app: {{ include "common.name" (list $ "mezo") }}, type: {{ . }} }
+        {{- end }}
       ports:
         - { port: 7500 }
     {{- include "common.dnsEgress" $ | nindent 4 }}
     {{- include "common.list" .Values.networkPolicy.extraEgress | nindent 4 }}
+{{- range $sidecars }}
 ---
-# Only validators may reach the sidecar. It connects to an Ethereum node, which may be anywhere.
+# Only validators may reach a sidecar. It connects to an Ethereum node, which may be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "common.metadata" (dict "root" $ "name" "ethereum-sidecar" "app" "mezo") | nindent 2 }}
+  {{- include "common.metadata" (dict "root" $ "name" . "app" "mezo") | nindent 2 }}
 spec:
   podSelector:
-    matchLabels: { app: {{ include "common.name" (list $ "mezo") }}, type: ethereum-sidecar }
+    matchLabels: { app: {{ include "common.name" (list $ "mezo") }}, type: {{ . }} }
   policyTypes: ["Ingress", "Egress"]
   ingress:
     - from:
@@ -48,6 +53,7 @@ spec:
         - { port: 8080 }
   egress:
     - {}
+{{- end }}
 {{- if .Values.ethereum.enabled }}
 ---
 # The test Ethereum opens no connections.

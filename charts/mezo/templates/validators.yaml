@@ -6,6 +6,12 @@
 {{- $c := dict "root" $ "values" $values "app" "mezo" "command" "mezod" "repository" "coracle/mezo"
   "selector" (dict "type" "node") "labels" (dict "id" (toString $id)) "annotations" (dict "kubectl.kubernetes.io/default-container" "mezo-node") }}
 {{- include "common.component" $c }}
+{{- $settings := dict }}
+{{- if include "mezo.hasOwnSidecars" $ }}
+  {{- $sidecar := include "common.name" (list $ "ethereum-sidecar") }}
+  {{- $settings = dict "MEZOD_ETHEREUM_SIDECAR_CLIENT_SERVER_ADDRESS" (printf "%s-%d:7500" $sidecar $id)
+    "MEZOD_ETHEREUM_SIDECAR_CLIENT_PAYOUT_SERVER_ADDRESS" (print $sidecar ":7500") }}
+{{- end }}
 {{- $selector := merge dict $c.selector $c.labels }}
 ---
 {{ include "common.renamingNote" $ }}
@@ -51,7 +57,7 @@ spec:
           args: [start, --home, /mnt/.mezod, --moniker, {{ $moniker }}]
           env:
             - { name: MEZOD_HOME, value: /mnt/.mezod }
-            {{- include "common.componentEnv" (list $c) | nindent 12 }}
+            {{- include "common.componentEnv" (list $c $settings) | nindent 12 }}
           ports:
             - { name: p2p, containerPort: 26656 }
             - { name: rpc, containerPort: 26657 }
