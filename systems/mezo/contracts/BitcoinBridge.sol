@@ -34,6 +34,7 @@ contract BitcoinBridge {
 
     error AmountBelowMinTBTCAmount();
     error RecipientIsZeroAddress();
+    error RecipientHasNoKey();
     error TBTCTokenIsZeroAddress();
     error TransferFailed();
     error ValidatorAlreadyExists(address validator);
@@ -95,6 +96,7 @@ contract BitcoinBridge {
     function bridgeTBTC(uint256 amount, address recipient) external {
         if (amount < minTBTCAmount) revert AmountBelowMinTBTCAmount();
         if (recipient == address(0)) revert RecipientIsZeroAddress();
+        if (hasNoKey(recipient)) revert RecipientHasNoKey();
         // The number is taken before the token is called: a token that calls back in can't get the same one.
         uint256 sequenceNumber = ++sequence;
         if (!tbtcToken.transferFrom(msg.sender, address(this), amount)) revert TransferFailed();
@@ -136,6 +138,13 @@ contract BitcoinBridge {
         requireEnough(signers);
         validatorsAsOf = asOf;
         emit HandedOver(next, asOf);
+    }
+
+    /// Addresses from which nobody could spend on the validators' chain: Ethereum's precompiles, that chain's own, and
+    /// the two that a depositor has at hand.
+    function hasNoKey(address account) private view returns (bool) {
+        uint160 prefix = uint160(account) >> 16;
+        return prefix == 0 || prefix == 0x7b7c << 128 || account == address(this) || account == address(tbtcToken);
     }
 
     function appoint(address[] memory next) private {

@@ -87,6 +87,11 @@ it.runIf(program("kubectl") && hasS3Server)(
         if (!command.endsWith("# fails")) return;
         expect(output).toContain("short of 0.5 BTC");
         await expect(withdraw()).rejects.toThrow("withdrawals are paused");
+        expect((await coracle.sh("coracle cover mezo")).stdout).toContain(`${TEST_BRIDGE.toLowerCase()} ${HALF} `);
+        const toContract = [btc.address, HALF, 0n, Buffer.from(TEST_BRIDGE.slice(2), "hex")] as const;
+        await expect
+          .poll(() => client.view(assetsBridge, "bridgeOut", ...toContract).catch(String), SOON)
+          .toContain("would be lost");
         const { send } = await openSender(ethereum, signal);
         await send([{ to: TEST_TOKEN, data: encodeCall("transfer(address,uint256)", TEST_BRIDGE, HALF) }]);
         await expect.poll(() => tbtcOf(TEST_BRIDGE), SOON).toBe(4n * HALF);

@@ -2,12 +2,14 @@
  * `mezod audit`: reconciles the bridge's transfers and balances on both chains. It trusts no conclusion of the
  * validator or of its sidecar, the process that reads Ethereum.
  */
+
 import { type AuditReport, audit, btc, type Difference, type Entry } from "@coracle/bridge";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import { differenceOf, type EthereumIdentity, readIdentity } from "../bridge/identity.ts";
 import { NETWORKS } from "../bridge/networks.ts";
 import { settledName } from "../bridge/settled.ts";
 import { MezoError } from "../errors.ts";
+import { coverOf } from "./cover.ts";
 import { EthereumSide } from "./ethereum-side.ts";
 import { readCredits, readTotals, readWithdrawals, type Totals } from "./mezo-side.ts";
 
@@ -42,7 +44,8 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     to: `0x${recipient}`,
     amount,
   }));
-  const paid = await ethereumSide.payouts(withdrawals, locks.at(-1)?.block);
+  // A cancellation pays nothing, so its withdrawal is owed until it is settled.
+  const paid = (await ethereumSide.payouts(withdrawals, locks.at(-1)?.block)).filter(({ amount }) => amount > 0n);
   const foundCredits = await readCredits(mezo, totals, maxBlocks, signal);
 
   const foundIds = new Set(foundCredits.map(({ id }) => id));
@@ -75,15 +78,19 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     lost.length > 0 &&
       `${lost.length} payouts of ${btc(sumOf(lost))} in all, whose withdrawals a restore has lost; what nobody has covered of them is a shortfall`,
     settled.length > 0 &&
-      `whether the operator has paid what bridge.settled-withdrawals lists: ${settled.map(({ id }) => id).join(", ")}`,
+      `whether the operator has paid what the chain or bridge.settled-withdrawals lists: ${settled.map(({ id }) => id).join(", ")}`,
     isOld && `what came after Ethereum's block ${number}, of ${new Date(time * 1000).toISOString()}`,
     ethereumSide.sequence < totals.lastDeposit &&
       "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
   ].filter((note) => note !== false);
-  return { ...report, isClean: report.isClean && differences.length === 0, differences, unchecked };
+  const cover = coverOf({ ...report, differences }, identity, sumOf(lost));
+  return { ...report, ...cover, isClean: report.isClean && differences.length === 0, differences, unchecked };
 }
 
-async function identityOf({ ethereum, bridge, signal }: AuditOptions, totals: Totals): Promise<EthereumIdentity> {
+export async function identityOf(
+  { ethereum, bridge, signal }: AuditOptions,
+  totals: Totals,
+): Promise<EthereumIdentity> {
   const address = bridge ?? totals.ethereum?.bridge;
   if (address === undefined)
     throw new MezoError("config", "The node has not met its Ethereum yet. Name the contract with --bridge-address.");

@@ -2,12 +2,13 @@
  * Reads the bridge's deposits ("locks") and payouts from Ethereum, up to a finalized block. The logs are checked for
  * completeness against the contract's state, so a node that lags or has pruned old logs makes this fail.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
-import { fromHex, keccak256, toHex, toQuantity } from "@coracle/evm";
+import { fromHex, keccak256, toHex } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
 import { ContractClient } from "../bridge/contract-client.ts";
-import { type BlockHead, readHead, readSequence, readTokenBalance, stalenessOf } from "../bridge/contract-state.ts";
+import { type BlockHead, readHead, readSequence, reservesQuery, stalenessOf } from "../bridge/contract-state.ts";
 import type { EthereumNode } from "../bridge/ethereum-node.ts";
 import type { LockedEvent } from "../bridge/events.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
@@ -15,6 +16,7 @@ import { LockSearch } from "../bridge/lock-search.ts";
 import { LogRanges } from "../bridge/log-ranges.ts";
 import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED } from "../bridge/logs.ts";
 import { networkOf } from "../bridge/networks.ts";
+import { PrunedStates, type StateQuery } from "../bridge/pruned-states.ts";
 import { MezoError } from "../errors.ts";
 
 const BATCH_SIZE = 10_000;
@@ -35,14 +37,22 @@ export interface EthereumSideOptions {
 export class EthereumSide {
   readonly #options: EthereumSideOptions;
   readonly #block: number;
+  readonly #states: PrunedStates;
   readonly head: BlockHead;
   readonly tbtcBalance: bigint;
   /** The sequence number of the contract's newest deposit. */
   readonly sequence: bigint;
 
-  private constructor(options: EthereumSideOptions, head: BlockHead, tbtcBalance: bigint, sequence: bigint) {
+  private constructor(
+    options: EthereumSideOptions,
+    states: PrunedStates,
+    head: BlockHead,
+    tbtcBalance: bigint,
+    sequence: bigint,
+  ) {
     this.#options = options;
     this.#block = head.number;
+    this.#states = states;
     this.head = head;
     this.tbtcBalance = tbtcBalance;
     this.sequence = sequence;
@@ -51,16 +61,17 @@ export class EthereumSide {
   /** Reads the state at once, since nodes soon prune it. `minted` is the sequence number of the last minted deposit. */
   static async open(options: EthereumSideOptions, minted: bigint): Promise<EthereumSide> {
     const { node, identity, signal } = options;
+    const states = new PrunedStates(node);
     return retrying(options, async () => {
       const head = await finalHead(options);
-      const tbtcBalance = await readTokenBalance(node, identity, head.number, signal);
-      const sequence = await readSequence(node, identity.bridge, head.number, signal);
+      const query = reservesQuery(node, identity, signal);
+      const { sequence, tbtcBalance } = await states.read(identity, head.number, query, signal);
       if (sequence < minted && (await isLagging(options, minted)))
         throw new MezoError(
           "unreachable",
           `The Ethereum node lags behind: it has ${sequence} final deposits, and ${minted} were minted. Try again, or use another node.`,
         );
-      return new EthereumSide(options, head, tbtcBalance, sequence);
+      return new EthereumSide(options, states, head, tbtcBalance, sequence);
     });
   }
 
@@ -125,10 +136,13 @@ export class EthereumSide {
   }
 
   async #isPaid(id: string, block: number): Promise<boolean> {
-    const { node, identity } = this.#options;
-    const client = new ContractClient(node, toQuantity(block));
-    const call = () => client.view(bitcoinBridge(identity.bridge), "confirmedUnlocks", BigInt(id));
-    return (await retrying(this.#options, call))[0];
+    const { node, identity, signal } = this.#options;
+    const [contract, number] = [bitcoinBridge(identity.bridge), BigInt(id)];
+    const query: StateQuery<boolean> = {
+      read: async (name) => (await new ContractClient(node, name).view(contract, "confirmedUnlocks", number))[0],
+      undo: (isPaid, { paid }) => isPaid && !paid.has(number),
+    };
+    return retrying(this.#options, () => this.#states.read(identity, block, query, signal));
   }
 
   #ranges(topic: string): LogRanges {

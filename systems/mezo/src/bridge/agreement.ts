@@ -6,7 +6,7 @@
  * and all others. So neither the few that run the bridge nor the many others can mint alone.
  */
 import type { Lock } from "./client.ts";
-import { decodeExtension, MAX_LOCKS } from "./extension.ts";
+import { decodeExtension, factsIn, MAX_LOCKS } from "./extension.ts";
 
 export interface Voter {
   readonly publicKey: string;
@@ -50,6 +50,19 @@ export function agreedLocks(
     agreed.push(lock);
   }
   return agreed;
+}
+
+/** Returns the facts about the contract that more than two thirds of all validators report. */
+export function agreedFacts({ voters, extensions }: Votes): Uint8Array | undefined {
+  const reporters = new Map<string, Set<string>>();
+  for (const { validator, data } of extensions) {
+    const facts = factsIn(data);
+    if (!facts) continue;
+    const name = Buffer.from(facts).toString("hex");
+    reporters.set(name, (reporters.get(name) ?? new Set<string>()).add(validator.publicKey));
+  }
+  const agreed = [...reporters].find(([, keys]) => hasTwoThirds(voters, ({ publicKey }) => keys.has(publicKey)));
+  return agreed && Buffer.from(agreed[0], "hex");
 }
 
 /** Whether more than two thirds of a group agree. True for an empty group. */

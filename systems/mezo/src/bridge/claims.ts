@@ -73,7 +73,7 @@ export function progressOf(claim: PayoutClaim, { signers, sentIn, problem }: Pay
     return {
       state: "stuck",
       waitsFor:
-        "the operator, who must pay it and list it in bridge.settled-withdrawals: the contract has paid its number to another withdrawal, which the chain has lost in a restore",
+        "the operator, who must pay it (mezod settle-withdrawal): it was cancelled, or the contract has paid its number to another withdrawal, which the chain has lost in a restore",
     };
   }
   // The sequence number was paid, but the log that says to whom has not been found yet.

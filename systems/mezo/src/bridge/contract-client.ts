@@ -1,4 +1,5 @@
 /** Calls precompiles and contracts over a node's JSON-RPC, and sends transactions to them. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { type Address, concat, fromHex, signTransaction, toHex } from "@coracle/evm";
 import { createSerialQueue } from "@coracle/pod";
@@ -8,6 +9,7 @@ import { decodeValues, encodeValues, type ValuesOf } from "../precompiles/abi.ts
 import { type Interface, type Precompile, selectorOf } from "../precompiles/precompile.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { quantityOf } from "./logs.ts";
+import type { BlockName } from "./pruned-states.ts";
 
 const POLL_MS = 200;
 const TIMEOUT_MS = 60_000;
@@ -16,13 +18,13 @@ type Contract<M extends Interface> = Pick<Precompile<M>, "address" | "methods">;
 
 export class ContractClient {
   readonly #node: EthereumNode;
-  readonly #block: string;
+  readonly #block: BlockName;
   readonly #signal = new AbortController().signal;
   /** Two transactions that are made at the same time would get the same nonce. */
   readonly #serially = createSerialQueue();
 
   /** `block` selects the state that `view` reads, such as `finalized`. */
-  constructor(node: EthereumNode, block = "latest") {
+  constructor(node: EthereumNode, block: BlockName = "latest") {
     this.#node = node;
     this.#block = block;
   }

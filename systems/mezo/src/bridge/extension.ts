@@ -1,6 +1,6 @@
 /**
  * A validator's vote extension: the locks (deposits on Ethereum) that it knows and the chain has not minted yet.
- * Encoded as RLP, like Ethereum's blocks.
+ * Encoded as RLP, like Ethereum's blocks. A vote without locks may carry facts about the contract instead.
  */
 import { decodeRlp, EvmError, encodeRlp, toInteger } from "@coracle/evm";
 import type { Lock } from "./client.ts";
@@ -36,6 +36,14 @@ export function decodeExtension(extension: Uint8Array): readonly Lock[] | undefi
     throw error;
   }
 }
+
+/** No list of RLP begins with this byte, so facts never count as locks. */
+const FACTS_PREFIX = 1;
+
+export const factsExtension = (facts: Uint8Array): Uint8Array => Uint8Array.of(FACTS_PREFIX, ...facts);
+
+export const factsIn = (extension: Uint8Array): Uint8Array | undefined =>
+  extension[0] === FACTS_PREFIX ? extension.subarray(1) : undefined;
 
 function readLock(item: unknown): Lock | undefined {
   const parts: readonly unknown[] = Array.isArray(item) ? item : [];

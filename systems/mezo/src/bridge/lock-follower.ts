@@ -5,10 +5,11 @@
  * Each `step` advances three searches: for locks that became final after this process started (newer), for those from
  * before (older: 30 days back, further on request), and for those that are not final yet (confirming).
  */
+
 import { pause } from "@coracle/base/async";
 import type { Logger } from "@coracle/pod";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
-import { readHead, readSequence, readTokenBalance, stalenessOf } from "./contract-state.ts";
+import { readHead, readSequence, reservesQuery, stalenessOf } from "./contract-state.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { type LockedEvent, LockedEvents } from "./events.ts";
 import { differenceOf, type EthereumIdentity, readChainId, readGenesisHash, readIdentity } from "./identity.ts";
@@ -16,6 +17,7 @@ import { LockSearch } from "./lock-search.ts";
 import { LogRanges } from "./log-ranges.ts";
 import { ASSETS_LOCKED } from "./logs.ts";
 import { NETWORKS, type Network } from "./networks.ts";
+import { PrunedStates } from "./pruned-states.ts";
 
 export interface LockFollowerOptions {
   readonly node: EthereumNode;
@@ -50,6 +52,7 @@ export class LockFollower {
   readonly #ranges: LogRanges;
   /** Separate, so that a provider that refuses old blocks does not shrink the ranges for new ones. */
   readonly #olderRanges: LogRanges;
+  readonly #states: PrunedStates;
   #identity: EthereumIdentity | undefined;
   #identityMismatch: string | undefined;
   #final: FinalState | undefined;
@@ -74,6 +77,7 @@ export class LockFollower {
   constructor(options: LockFollowerOptions) {
     this.#options = options;
     this.events = options.events ?? new LockedEvents();
+    this.#states = new PrunedStates(options.node);
     const filter = { address: options.bridge, topics: [ASSETS_LOCKED] };
     this.#ranges = new LogRanges(options.node, filter, options.batchSize);
     this.#olderRanges = new LogRanges(options.node, filter, options.batchSize);
@@ -203,12 +207,11 @@ export class LockFollower {
 
   async #readFinal(identity: EthereumIdentity, block: number, signal: AbortSignal): Promise<void> {
     if (block <= (this.#final?.block ?? -1)) return;
-    const { node, bridge } = this.#options;
-    const sequence = await readSequence(node, bridge, block, signal);
+    const query = reservesQuery(this.#options.node, identity, signal);
+    const { sequence, tbtcBalance } = await this.#states.read(identity, block, query, signal);
     const before = this.#final?.sequence ?? 0n;
     if (sequence < before)
       throw new MezoError("invalid", `The Ethereum node counts ${sequence} final locks, after it counted ${before}.`);
-    const tbtcBalance = await readTokenBalance(node, identity, block, signal);
     // Keep the values only if the node is still on the same chain.
     await this.#identify(signal);
     this.#final = { block, sequence, tbtcBalance };
@@ -221,7 +224,12 @@ export class LockFollower {
       const { sequence, block } = this.#final;
       this.#newerSearch ??= { search: this.#createSearch(sequence, this.events.last?.block ?? 0, block), found: [] };
       const { search, found } = this.#newerSearch;
-      for (const event of await this.#nextVerifiedLocks(search, this.#newestSequence + 1n, signal)) found.push(event);
+      const next = await this.#nextVerifiedLocks(search, this.#newestSequence + 1n, signal).catch((error: unknown) => {
+        // If the count was computed from logs that lacked one, that lock is in a later block than this search covers.
+        if (codeOf(error) === "invalid" && found.length === 0) this.#newerSearch = undefined;
+        throw error;
+      });
+      for (const event of next) found.push(event);
       if (search.nextSequence > this.#newestSequence) continue;
       this.#newerSearch = undefined;
       const events = this.events.add(found);

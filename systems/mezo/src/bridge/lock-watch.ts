@@ -2,6 +2,7 @@
  * Prefetches the next locks (deposits on Ethereum) from the sidecar in the background, so that a vote never waits for
  * it. If the sidecar is slow or unavailable, the vote only lacks its locks.
  */
+
 import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
 import { fromHex } from "@coracle/evm";
@@ -9,12 +10,15 @@ import { messageOf } from "../errors.ts";
 import type { Lock, SidecarClient } from "./client.ts";
 import type { DepositReport, DepositSource } from "./deposits.ts";
 import { MAX_LOCKS } from "./extension.ts";
+import type { HistoryCheck } from "./history-check.ts";
 import type { IdentityPin } from "./identity-pin.ts";
 
 export interface LockWatchOptions {
   readonly sidecar: Pick<SidecarClient, "locksFrom"> & Partial<Pick<DepositSource, "report">>;
   /** Default: any Ethereum is accepted. */
   readonly identityPin?: Pick<IdentityPin, "load" | "check">;
+  /** Default: the chain is not compared with the payouts on Ethereum. */
+  readonly history?: Pick<HistoryCheck, "check" | "problem"> | undefined;
   /** Returns the sequence number of the last lock that the chain has minted. */
   readonly lastMinted: () => bigint;
   readonly logger: BftLogger;
@@ -49,13 +53,14 @@ export class LockWatch {
     return this.#report;
   }
 
-  /** Rejects unless the sidecar follows this chain's Ethereum at this moment. */
+  /** Rejects unless the sidecar follows this chain's Ethereum at this moment, and the chain lacks none of its payouts. */
   async requireOwnEthereum(): Promise<void> {
     await this.#checkedReport(0);
   }
 
   /** Returns the known locks after number `lastMinted`, at most as many as a vote may contain. */
   after(lastMinted: bigint): readonly Lock[] {
+    if (this.#options.history?.problem) return [];
     const first = this.#prefetched.findIndex(({ sequence }) => sequence === lastMinted + 1n);
     return first < 0 ? [] : this.#prefetched.slice(first, first + MAX_LOCKS);
   }
@@ -107,6 +112,7 @@ export class LockWatch {
     const lastMinted = this.#options.lastMinted();
     const report = await sidecar.report?.(lastMinted + 1n, limit);
     if (report) await identityPin?.check(report.identity, BigInt(report.sequence), lastMinted);
+    if (report) await this.#options.history?.check(report);
     return report;
   }
 }

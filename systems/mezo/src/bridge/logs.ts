@@ -8,6 +8,8 @@ const topicOf = (signature: string): string => `0x${hex.encode(keccak_256(Buffer
 
 export const ASSETS_LOCKED = topicOf("AssetsLocked(uint256,address,uint256)");
 export const ASSETS_UNLOCK_CONFIRMED = topicOf("AssetsUnlockConfirmed(uint256,bytes,address,uint256,uint8)");
+export const HANDED_OVER = topicOf("HandedOver(address[],uint256)");
+export const TRANSFER = topicOf("Transfer(address,address,uint256)");
 
 const WORD = /^0x[0-9a-f]{64}$/;
 const QUANTITY = /^0x[0-9a-f]{1,13}$/;

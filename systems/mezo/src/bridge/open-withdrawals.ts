@@ -18,6 +18,9 @@ export interface Withdrawals {
   get(index: bigint): Withdrawal;
   /** Returns when it was made, in ISO 8601. If that is no longer known, a later time. */
   timeOf?(index: bigint): string | undefined;
+  /** What the pool's owner has recorded on the chain; see `Cancellations`. */
+  cancelled?(): readonly Withdrawal[];
+  isSettled?(sequence: bigint): boolean;
 }
 
 export interface OpenWithdrawal {
@@ -101,11 +104,18 @@ export class OpenWithdrawals {
   }
 
   setStatus(entry: OpenWithdrawal, status: PayoutStatus): void {
-    if (status.state === "paid") this.#entries.delete(entry.index);
+    // The owner's word ends no withdrawal that the contract would pay.
+    const isSettled = status.state === "stuck" && this.#chain().isSettled?.(entry.withdrawal.sequence);
+    if (status.state === "paid" || isSettled) this.#entries.delete(entry.index);
     else if (status.isSpent) entry.status = SPENT;
     else if (status.state !== "unknown") entry.status = status;
     // Keep the last known state: a restarted sidecar reports `unknown` at first.
     else entry.status = { ...entry.status, needsSignature: status.needsSignature };
+  }
+
+  /** Whether the contract refuses it, or app.toml lists it. */
+  isStuck(withdrawal: Withdrawal): boolean {
+    return this.#isSettled(withdrawal) || this.transfer(withdrawal.sequence)?.state === "stuck";
   }
 
   transfer(sequence: bigint): Transfer | undefined {

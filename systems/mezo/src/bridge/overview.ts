@@ -40,11 +40,13 @@ const NO_PRIVILEGE = "No validator may confirm deposits. Run: mezod poa add-brid
 const WITHDRAWALS_PAUSED =
   "Withdrawals are paused. The pool's owner can audit and resume them: mezod resume-withdrawals";
 const HOW_TO_RESUME = "The pool's owner ends that with setBridgeLockdown.";
+/** A final deposit is minted within seconds of its turn. A payout is final after a quarter of an hour. */
+const MAX_WAIT_MINUTES = { deposit: 10, withdrawal: 60 } as const;
 
 export class BridgeOverview {
   readonly #options: OverviewOptions;
   readonly #shortfall = new Shortfall();
-  /** When this node first saw the next pending deposit. Used if the Ethereum node reports no block times. */
+  /** When this node first saw the next pending deposit. */
   #firstSeen: { readonly id: string; readonly time: number } | undefined;
 
   constructor(options: OverviewOptions) {
@@ -86,6 +88,8 @@ export class BridgeOverview {
       chainState.areWithdrawalsPaused ? WITHDRAWALS_PAUSED : undefined,
       next && chainState.privileged === 0 ? NO_PRIVILEGE : undefined,
       ...withdrawals.problems,
+      deposit && this.#firstSeen?.id === deposit.id ? this.#overdue(deposit, this.#firstSeen.time * 1000) : undefined,
+      withdrawals.oldest && this.#overdue(withdrawals.oldest, timeOf(withdrawals.oldest)),
     ];
     return {
       waiting: waitingDeposits + withdrawals.waiting,
@@ -98,6 +102,15 @@ export class BridgeOverview {
   transferOf(deposit: Deposit): Transfer {
     const chainState = this.#options.chain();
     return transferOf(deposit, chainState.lastMinted, depositWaitsFor(chainState));
+  }
+
+  /** The last resort, for causes that nothing else knows. A stuck withdrawal has been reported already. */
+  #overdue({ direction, id, state, waitsFor }: Transfer, sinceMs: number): string | undefined {
+    const { now = Date.now } = this.#options;
+    const minutes = MAX_WAIT_MINUTES[direction];
+    return state !== "stuck" && now() - sinceMs > minutes * 60_000
+      ? `The ${direction} ${id} has waited more than ${minutes} minutes, now for ${waitsFor}.`
+      : undefined;
   }
 
   #pending(lastMinted: bigint): readonly Deposit[] {

@@ -22,6 +22,8 @@ export interface ContractState {
   readonly payoutContract: PayoutContract;
   readonly tbtcBalance: bigint;
   readonly signers: Signers;
+  /** Set if the block's state is pruned, and `signers` have taken over since. */
+  readonly hasLaterSigners?: boolean;
   /** For each requested sequence number: one of the constants above, or the hash of the paid recipient and amount. */
   readonly payouts: readonly bigint[];
 }

@@ -5,6 +5,7 @@
  * call or transaction without `to` carries the helper's bytecode and arguments. So one request reads or pays many
  * withdrawals, and no helper has to be deployed first.
  */
+
 import { type Address, concat, fromHex, signTransaction, toHex, toQuantity } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
@@ -12,20 +13,14 @@ import { address, array, bool, bytes, decodeValues, encodeValues, uint256 } from
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { bitcoinBridge, entryOf, fingerprintOf } from "./attestation.ts";
 import { inputOf } from "./contract-client.ts";
-import { BridgeReader, PayoutBatch } from "./contracts.ts";
+import { PayoutBatch } from "./contracts.ts";
 import type { EthereumNode } from "./ethereum-node.ts";
 import { LogRanges } from "./log-ranges.ts";
 import { ASSETS_UNLOCK_CONFIRMED, quantityOf } from "./logs.ts";
 import { NETWORKS } from "./networks.ts";
-import type {
-  Block,
-  ContractState,
-  FeeAccount,
-  PayoutChain,
-  PayoutJob,
-  Signed,
-  TransactionTerms,
-} from "./payout-chain.ts";
+import type { Block, FeeAccount, PayoutChain, PayoutJob, Signed, TransactionTerms } from "./payout-chain.ts";
+import { payoutsQuery } from "./payout-state.ts";
+import { PrunedStates } from "./pruned-states.ts";
 
 export interface PayoutRpcOptions {
   readonly node: EthereumNode;
@@ -36,18 +31,6 @@ export interface PayoutRpcOptions {
   readonly batchSize?: number;
   readonly signal: AbortSignal;
 }
-
-/** What contracts/BridgeReader.sol returns. */
-const READER_RESULT_TYPES = [
-  uint256,
-  address,
-  uint256,
-  uint256,
-  uint256,
-  uint256,
-  array(address),
-  array(uint256),
-] as const;
 
 function integerOf(value: unknown): bigint {
   if (typeof value === "string" && /^0x[0-9a-f]{1,64}$/i.test(value)) return BigInt(value);
@@ -66,6 +49,7 @@ export class PayoutRpc implements PayoutChain {
   readonly #options: PayoutRpcOptions;
   readonly #contract: ReturnType<typeof bitcoinBridge>;
   readonly #logRanges: LogRanges;
+  readonly #states: PrunedStates;
   /** Both are known after the first `readContractState`. */
   #chainId = 0n;
   #token: Address = new Uint8Array(20);
@@ -76,6 +60,7 @@ export class PayoutRpc implements PayoutChain {
   constructor(options: PayoutRpcOptions) {
     const { node, bridge, batchSize = 1000 } = options;
     this.#options = options;
+    this.#states = new PrunedStates(node);
     this.#contract = bitcoinBridge(bridge);
     this.#logRanges = new LogRanges(node, { address: bridge, topics: [ASSETS_UNLOCK_CONFIRMED] }, batchSize);
     this.#feeAddress = options.account && toHex(options.account.address);
@@ -87,22 +72,14 @@ export class PayoutRpc implements PayoutChain {
   }
 
   async readContractState(block: number, sequenceNumbers: readonly bigint[], candidateSigners: readonly string[]) {
-    const bridge = this.#contract.address;
-    const candidates = candidateSigners.map((account) => fromHex(account));
-    const values = encodeValues([address, array(uint256), array(address)], [bridge, sequenceNumbers, candidates]);
-    const answer = await this.#runConstructor(BridgeReader.bytecode + toHex(values).slice(2), block);
-    if (answer.length === 0) return undefined;
-    const [chainId, token, mezoChainId, tbtcBalance, threshold, lastHandoverTime, signerAddresses, payouts] =
-      decodeValues(READER_RESULT_TYPES, answer);
-    [this.#chainId, this.#token] = [chainId, token];
-    // The reader returns the zero address in place of a candidate that is not a signer.
-    const signers = signerAddresses.filter((account) => account.some(Boolean)).map((account) => toHex(account));
-    return {
-      payoutContract: { chainId, token, bridge, mezoChainId: mezoChainId || undefined },
-      tbtcBalance,
-      signers: { accounts: signers.sort(), threshold: Number(threshold), asOf: lastHandoverTime },
-      payouts,
-    } satisfies ContractState;
+    const { node, bridge, signal } = this.#options;
+    const query = payoutsQuery((...call) => node.request(...call, signal), bridge, sequenceNumbers, candidateSigners);
+    // The first read is of the newest block, and tells the token.
+    const state = await (this.#chainId === 0n
+      ? query.read(toQuantity(block))
+      : this.#states.read({ bridge, token: toHex(this.#token) }, block, query, signal));
+    if (state) [this.#chainId, this.#token] = [state.payoutContract.chainId, state.payoutContract.token];
+    return state;
   }
 
   async logs(lowestBlock: number, to: number): ReturnType<PayoutChain["logs"]> {

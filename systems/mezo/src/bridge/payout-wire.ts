@@ -52,7 +52,7 @@ export const withdrawalMessage = (
 ): WithdrawalMessage => ({ unlock_sequence: String(sequence), recipient, amount: String(amount), signature });
 
 export function withdrawalOf({ unlock_sequence, recipient, amount }: WithdrawalMessage): Withdrawal {
-  if (![unlock_sequence, amount].every((text) => isNumber(text) && text !== "0") || recipient.length !== 20)
+  if (![unlock_sequence, amount].every(isNumber) || unlock_sequence === "0" || recipient.length !== 20)
     refuse("A withdrawal has a number, a recipient of 20 bytes, and an amount.");
   // Copy the bytes: a view would keep the whole request in memory.
   return { sequence: BigInt(unlock_sequence), recipient: Uint8Array.from(recipient), amount: BigInt(amount) };

@@ -268,7 +268,8 @@ export class Payouts {
     const state = await this.#readClaims(final, mined, candidates, (claim, payout) => {
       claim.final = payout;
     });
-    [this.#finalBlock, this.#finalSigners] = [final, state?.signers];
+    this.#finalBlock = final;
+    if (!state?.hasLaterSigners) this.#finalSigners = state?.signers;
     const withUnknownRecipient = [...this.#claims.values()].filter((claim) => claim.final === PAID_TO_SOMEBODY);
     const queries = withUnknownRecipient.map(({ withdrawal, unpaidAt }) => ({
       sequence: withdrawal.sequence,

@@ -43,6 +43,12 @@ export class SignerWatch {
     return this.#latest;
   }
 
+  /** The signers, if no handover waits for finality. */
+  get stable(): (Signers & { readonly isFixed: boolean }) | undefined {
+    const final = this.#final;
+    return final && final.asOf === this.#latest?.asOf ? { ...final, isFixed: !this.#canChangeSigners } : undefined;
+  }
+
   update(
     payoutContract: PayoutContract,
     { signers, finalSigners, active = [], silent = [] }: Partial<PayoutsReport>,

@@ -2,12 +2,14 @@
  * A validator's side of withdrawals: polls the sidecar (the process that talks to Ethereum) until each is paid, and
  * sends it the signatures that it lacks, also for changes of the contract's signers ("handovers"). Affects no block.
  */
+
 import { pause } from "@coracle/base/async";
 import type { BftLogger } from "@coracle/bft";
 import type { Transfer } from "@coracle/bridge";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { codeOf, MezoError, messageOf } from "../errors.ts";
 import { ecdsa, handoverDigest, type PayoutContract, type SignatureScheme, withdrawalDigest } from "./attestation.ts";
+import { Cancellations } from "./cancellations.ts";
 import type { SidecarClient } from "./client.ts";
 import { differenceOf, type EthereumIdentity } from "./identity.ts";
 import { type OpenWithdrawal, OpenWithdrawals, type Withdrawals } from "./open-withdrawals.ts";
@@ -28,6 +30,8 @@ export interface WithdrawalWatchOptions {
   readonly settled?: ReadonlySet<string> | undefined;
   /** Returns this chain's Ethereum, if it is known. No other contract gets a signature. */
   readonly ethereum?: () => EthereumIdentity | undefined;
+  /** Returns the problem of `HistoryCheck`. */
+  readonly lostHistory?: () => string | undefined;
   readonly logger: BftLogger;
   readonly pollMs?: number;
   readonly scheme?: SignatureScheme;
@@ -53,6 +57,7 @@ export class WithdrawalWatch {
   readonly #scheme: SignatureScheme;
   readonly #now: () => number;
   readonly #open: OpenWithdrawals;
+  readonly #cancellations = new Cancellations();
   #payoutContract: PayoutContract | undefined;
   /** Why the sidecar's contract is not this chain's. Cleared when the sidecar reports the right contract. */
   #mismatch: string | undefined;
@@ -83,7 +88,7 @@ export class WithdrawalWatch {
   /** Why this node would never sign a withdrawal, as far as it knows. */
   get mismatch(): string | undefined {
     const recorded = this.#options.ethereum?.()?.token;
-    return this.#mismatch ?? (recorded && this.#tokenMismatch(recorded));
+    return this.#mismatch ?? this.#options.lostHistory?.() ?? (recorded && this.#tokenMismatch(recorded));
   }
 
   /** Why no withdrawal can be paid. Undefined if nothing is known to be wrong. */
@@ -196,13 +201,27 @@ export class WithdrawalWatch {
       this.signers.update(payoutContract, report);
       [problems, this.#reportedAt] = [report.problems, this.#now()];
     }
+    for (const { key } of senders) if (key) await this.#signCancellations(payoutContract, key);
     // The sidecar was upgraded and now checks recipients, so recheck what the older one reported as paid.
     if (this.#hasUnverifiedRecipients) this.#open.reset();
     this.#hasUnverifiedRecipients = false;
     const canProgress = due.some(({ status }) => status.state !== "stuck" && !status.isSpent);
-    this.#isBusy = proposed !== undefined || (canProgress && problems.length === 0);
+    this.#isBusy ||= proposed !== undefined || (canProgress && problems.length === 0);
     const quorumProblem = validatorSet && this.signers.problem(validatorSet);
     return quorumProblem ? [...problems, quorumProblem] : problems;
+  }
+
+  /** In a request of their own: a sidecar before 0.2.0 refuses an amount of 0, and must still get the payouts. */
+  async #signCancellations(payoutContract: PayoutContract, key: Bytes): Promise<void> {
+    const cancelled = this.#options.withdrawals().cancelled?.() ?? [];
+    const withdrawals = this.#cancellations
+      .due(cancelled, (withdrawal) => this.#open.isStuck(withdrawal))
+      .map((withdrawal) => ({ ...withdrawal, signature: this.#sign({ withdrawal }, payoutContract, key) }));
+    if (withdrawals.length === 0) return;
+    const report = await this.#options.sidecar.payouts?.({ validators: [], withdrawals });
+    this.#isBusy = report?.problems.length === 0 && report.statuses.some(({ state }) => state !== "stuck");
+    for (const [index, { sequence }] of withdrawals.entries())
+      if (report?.statuses[index]?.state === "paid") this.#cancellations.markSpent(sequence);
   }
 
   /** Returns the keys to sign with. At least one entry, because a node without a key polls the sidecar too. */
@@ -260,7 +279,7 @@ export class WithdrawalWatch {
     return payoutContract;
   }
 
-  #sign({ withdrawal }: OpenWithdrawal, payoutContract: PayoutContract, key: Bytes): Bytes {
+  #sign({ withdrawal }: Pick<OpenWithdrawal, "withdrawal">, payoutContract: PayoutContract, key: Bytes): Bytes {
     return this.#scheme.sign(withdrawalDigest(withdrawal, payoutContract), key);
   }
 

@@ -75,6 +75,21 @@ export function addResumeCommand(program: Command, globals: CommandContext): voi
     });
 }
 
+export function addSettleCommand(program: Command, globals: CommandContext): void {
+  withAuditOptions(program.command("settle-withdrawal <number>"))
+    .description("cancel a stuck withdrawal in the contract, and say when it is safe to pay it by hand (owner only)")
+    .option("--paid", "record on the chain that you have paid it")
+    .option("--from <key>", "a key of the keyring (default: its only one)")
+    .action(async (number: string, flags: AuditFlags & { readonly from?: string; readonly paid?: boolean }) => {
+      if (!/^[1-9]\d{0,37}$/.test(number)) throw new MezoError("usage", "A withdrawal has a number from 1 on");
+      const { settleWithdrawal } = await import("../audit/settle.ts");
+      const { unlockAccount } = await import("./poa-commands.ts");
+      const owner = await unlockAccount(globals, flags.from);
+      const settlement = { owner, sequence: BigInt(number), isPaid: flags.paid ?? false };
+      globals.print(await withBothChains(flags, globals, (options) => settleWithdrawal(options, settlement)));
+    });
+}
+
 async function withBothChains<T>(
   flags: AuditFlags,
   { home }: CommandContext,

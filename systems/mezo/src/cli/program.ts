@@ -41,6 +41,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
   export: async () => (await import("./export-command.ts")).addExportCommand,
   audit: async () => (await import("./bridge-commands.ts")).addAuditCommand,
   "resume-withdrawals": async () => (await import("./bridge-commands.ts")).addResumeCommand,
+  "settle-withdrawal": async () => (await import("./bridge-commands.ts")).addSettleCommand,
   transfer: async () => (await import("./bridge-commands.ts")).addTransferCommand,
   "deploy-bridge": async () => (await import("./bridge-commands.ts")).addDeployCommand,
   "ethereum-sidecar": async () => (await import("./sidecar-command.ts")).addSidecarCommand,

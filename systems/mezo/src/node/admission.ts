@@ -2,9 +2,9 @@
  * Mempool admission checks: refuses withdrawals whose coins would be lost, and validator exits that would leave the
  * bridge contract on Ethereum without a quorum of signers.
  *
- * These are not consensus rules: the chain knows nothing of that contract, and its rules can't change. So a call
- * through another contract is not caught. Simulating the transaction would not help: a contract can behave differently
- * in the block, and anybody could load the consensus thread for free.
+ * These are not consensus rules, so a call through another contract is not caught; `ContractRecord` has the part that
+ * the chain enforces. Simulating the transaction would not help: a contract can behave differently in the block, and
+ * anybody could load the consensus thread for free.
  */
 import { btc } from "@coracle/bridge";
 import { type Address, areEqual, EvmError, type Transaction, toHex } from "@coracle/evm";

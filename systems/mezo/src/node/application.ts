@@ -35,11 +35,11 @@ import {
   toHex,
 } from "@coracle/evm";
 import type { Votes } from "../bridge/agreement.ts";
-import { decodeExtension } from "../bridge/extension.ts";
+import { decodeExtension, factsIn } from "../bridge/extension.ts";
 import { MezoError } from "../errors.ts";
 import { addresses } from "../precompiles/addresses.ts";
-import { schedulesUnknownRule } from "../precompiles/rules.ts";
-import { beginsWithSystemCall, mintsOnlyDeposits, surplusOf, systemCallAfter } from "./minting.ts";
+import { isActive, schedulesUnknownRule } from "../precompiles/rules.ts";
+import { beginsWithSystemCall, mintsOnlyDeposits, recordingCall, surplusOf, systemCallAfter } from "./minting.ts";
 import { RULES_SIGNAL } from "./rule-signals.ts";
 import { changesOf, operatorOf } from "./validators.ts";
 
@@ -149,7 +149,7 @@ export class EvmApplication implements Application {
   }
 
   async verifyVoteExtension(extension: Uint8Array): Promise<boolean> {
-    return decodeExtension(extension) !== undefined;
+    return factsIn(extension) ? this.#recordsContract : decodeExtension(extension) !== undefined;
   }
 
   async commit(
@@ -237,7 +237,18 @@ export class EvmApplication implements Application {
   }
 
   #requiredSystemCall(votes: Votes): SystemCall | undefined {
-    return systemCallAfter(this.#chain.state, votes, BigInt(this.#options.revision ?? 1), this.#options.beginsPaused);
+    const call = systemCallAfter(
+      this.#chain.state,
+      votes,
+      BigInt(this.#options.revision ?? 1),
+      this.#options.beginsPaused,
+    );
+    return call ?? (this.#recordsContract ? recordingCall(votes) : undefined);
+  }
+
+  /** Votes are checked while the next block is made, so the head is the block that they are for. */
+  get #recordsContract(): boolean {
+    return isActive(this.#chain.state, "bridge-contract", this.#chain.head.number);
   }
 
   #execute(payload: Uint8Array): ExecutedCandidate {

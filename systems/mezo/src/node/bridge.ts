@@ -9,28 +9,36 @@ import type { BridgeHealth } from "@coracle/bridge";
 import { type StateReader, toHex } from "@coracle/evm";
 import type { SidecarClient } from "../bridge/client.ts";
 import type { DepositSource } from "../bridge/deposits.ts";
-import { encodeExtension } from "../bridge/extension.ts";
+import { encodeExtension, factsExtension } from "../bridge/extension.ts";
+import { HistoryCheck } from "../bridge/history-check.ts";
 import { IdentityPin, type IdentityRecord } from "../bridge/identity-pin.ts";
 import { LockWatch } from "../bridge/lock-watch.ts";
 import { BridgeOverview } from "../bridge/overview.ts";
+import { payoutsQuery } from "../bridge/payout-state.ts";
+import { settledName } from "../bridge/settled.ts";
 import { WithdrawalWatch } from "../bridge/withdrawal-watch.ts";
 import { MezoError } from "../errors.ts";
 import type { Account } from "../keys/account.ts";
+import { isActive } from "../precompiles/rules.ts";
 import { isEmpty } from "../precompiles/storage.ts";
+import { factsToReport } from "./contract-facts.ts";
 import { bridgeChainStateAfter, bridgeStateAt, supplyAfter } from "./minting.ts";
 import { Transfers } from "./transfers.ts";
-import { type WatchedChain, withdrawalSources } from "./withdrawals.ts";
+import { historyOf, type WatchedChain, withdrawalSources } from "./withdrawals.ts";
 
 export interface BridgeOptions {
   readonly chain: WatchedChain;
   /** Default: no sidecar. This node's votes then contain no locks. */
-  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> & Partial<DepositSource>;
+  readonly sidecar?: Pick<SidecarClient, "locksFrom" | "payer" | "attest"> &
+    Partial<DepositSource & Pick<SidecarClient, "read">>;
   /** Stores the identity of the first Ethereum that this node connects to. Default: in memory. */
   readonly record?: IdentityRecord;
   /** The id of Ethereum's chain, if the genesis names it. */
   readonly ethereumChainId?: number | undefined;
   /** The sequence number of the last deposit that predates this chain. Default: 0. */
   readonly depositStart?: bigint;
+  /** Whether the chain goes on from a backup. Default: false. */
+  readonly isRestored?: boolean;
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
   /** The accounts whose keys this node has. Those that are signers of the contract on Ethereum sign withdrawals. */
@@ -39,7 +47,7 @@ export interface BridgeOptions {
   readonly settled?: ReadonlySet<string>;
   readonly logger?: BftLogger | undefined;
   readonly pollMs?: number | undefined;
-  /** Called while there are locks that the chain has not minted yet. */
+  /** Called while there are locks that the chain has not minted yet, or facts that it has not recorded. */
   readonly onLocks?: () => void;
 }
 
@@ -71,10 +79,15 @@ export class Bridge {
     this.#depositStart = options.depositStart ?? 0n;
     this.#settled = [...(options.settled ?? [])];
     this.#identityPin = identityPinOf(options);
-    const onPolled = () => this.#overview.update();
+    const onPolled = () => {
+      this.#overview.update();
+      if (this.#factsAfter(chain.state)) onLocks?.();
+    };
+    const history = historyCheckOf(options);
     this.#locks = new LockWatch({
       sidecar,
       identityPin: this.#identityPin,
+      history,
       lastMinted,
       onLocks,
       onPolled,
@@ -85,6 +98,7 @@ export class Bridge {
       ...withdrawalSources(chain, accounts),
       ethereum: () => this.#identityPin.recorded,
       settled: options.settled,
+      lostHistory: () => history?.problem,
       ...polling,
     });
     const watches = { locks: this.#locks, withdrawals: this.#withdrawals };
@@ -110,7 +124,15 @@ export class Bridge {
 
   /** Returns this validator's extension for its vote on a block. `state` is the state after that block. */
   extensionAfter(state: StateReader): Uint8Array {
-    return encodeExtension(this.#locks.after(bridgeStateAt(state).lastDeposit.number));
+    const { lastDeposit, depositsPaused } = bridgeStateAt(state);
+    const locks = this.#locks.after(lastDeposit.number);
+    const facts = locks.length === 0 || depositsPaused.number ? this.#factsAfter(state) : undefined;
+    return facts ? factsExtension(facts) : encodeExtension(locks);
+  }
+
+  #factsAfter(state: StateReader): Uint8Array | undefined {
+    if (!isActive(state, "bridge-contract", this.#chain.head.number)) return undefined;
+    return factsToReport(state, this.#identityPin.recorded?.bridge, this.#withdrawals.signers.stable);
   }
 
   /** The number of locks that the sidecar has reported but the chain has not minted yet. At most 100. */
@@ -129,6 +151,9 @@ export class Bridge {
 
   status() {
     const state = bridgeStateAt(this.#chain.state);
+    const settledOnChain = state
+      .withdrawalsIn(state.settled)
+      .map(({ sequence, recipient, amount }) => settledName(sequence, toHex(recipient), amount));
     return {
       height: this.#chain.head.number,
       supply: supplyAfter(this.#chain.state),
@@ -137,7 +162,7 @@ export class Bridge {
       withdrawalStart: state.sequenceOffset.number,
       lastDeposit: state.lastDeposit.number,
       lastWithdrawal: state.withdrawal(state.withdrawalCount.number).sequence,
-      settled: this.#settled,
+      settled: [...new Set([...this.#settled, ...settledOnChain])],
       minted: state.minted.number,
       withdrawn: state.withdrawn.number,
       isInPaused: state.depositsPaused.number === 1n,
@@ -162,6 +187,15 @@ const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): Ident
     },
     isUsed: () => bridgeStateAt(chain.state).minted.number > 0n || bridgeStateAt(chain.state).withdrawn.number > 0n,
   });
+
+function historyCheckOf({ chain, sidecar, isRestored = false }: BridgeOptions): HistoryCheck | undefined {
+  const read = sidecar?.read;
+  if (!read) return undefined;
+  return new HistoryCheck({
+    chain: () => historyOf(chain, isRestored),
+    readPayouts: (bridge, numbers) => payoutsQuery(read, bridge, numbers).read("latest"),
+  });
+}
 
 /** Runs `check` before each call, so that a sidecar on the wrong Ethereum gets no signature and is not trusted. */
 function guardSidecar<Sidecar extends object>(sidecar: Sidecar, check: () => Promise<void>): Sidecar {

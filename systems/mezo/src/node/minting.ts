@@ -11,10 +11,10 @@ import {
   type Transaction,
   toHex,
 } from "@coracle/evm";
-import { agreedLocks, type Votes } from "../bridge/agreement.ts";
+import { agreedFacts, agreedLocks, type Votes } from "../bridge/agreement.ts";
 import type { BridgeChainState } from "../bridge/overview.ts";
 import { addresses } from "../precompiles/addresses.ts";
-import { mintedBy, mintingInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
+import { mintedBy, mintingInput, recordInput, revisionInput } from "../precompiles/assets-bridge/assets-bridge.ts";
 import { BridgeState } from "../precompiles/assets-bridge/state.ts";
 import { supplyOf } from "../precompiles/btc.ts";
 import { slotsAfter } from "../precompiles/storage.ts";
@@ -76,6 +76,12 @@ export function systemCallAfter(
   const deposits = agreedLocks(votes, bridge.lastDeposit.number, (publicKey) => keys.has(publicKey));
   if (deposits.length === 0) return undefined;
   return { to: assetsBridge, data: mintingInput(deposits, bridge.sourceToken.address), gasLimit: GAS_LIMIT };
+}
+
+/** Returns the system call that records what the votes say of the contract, for a block that needs no other. */
+export function recordingCall(votes: Votes): SystemCall | undefined {
+  const facts = agreedFacts(votes);
+  return facts && { to: assetsBridge, data: recordInput(facts), gasLimit: GAS_LIMIT };
 }
 
 /** Whether the block begins with the required system call, or with none if none is required. */

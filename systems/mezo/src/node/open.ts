@@ -129,11 +129,13 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     const node = new ChainNode(chain, { ...(limits && { limits }) });
     const publicKey = hex.encode(validatorKey.publicKey);
     if (Number(chain.head.number) === firstHeight - 1) requireSameValidators(validators, votersOf(chain.state));
+    const beginsPaused = Number(genesis.app_state.bridge.paused_revision) === revision;
     const bridge = new Bridge({
       chain,
       record,
       ethereumChainId: Number(genesis.app_state.bridge.source_chain_id) || undefined,
       depositStart: BigInt(genesis.app_state.bridge.assets_locked_sequence_tip ?? 0),
+      isRestored: beginsPaused || Boolean(genesis.app_hash),
       isBehind: () => !bft || lagOf(syncStatusOf({ bft }), Date.now()) !== undefined,
       logger: options.logger,
       onLocks: () => bft?.wake(),
@@ -150,7 +152,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
       submit: (raw, senderOf, context) => gossip.addFromPeer(raw, senderOf, context),
       publicKey,
       revision,
-      beginsPaused: Number(genesis.app_state.bridge.paused_revision) === revision,
+      beginsPaused,
       chainDir,
       extensionAfter: (state) => bridge.extensionAfter(state),
       logger: options.logger,

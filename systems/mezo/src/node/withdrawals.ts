@@ -2,8 +2,10 @@
  * Reads withdrawals and the validator set from this node's chain, for `WithdrawalWatch`, which gets them paid on
  * Ethereum.
  */
+
 import assert from "node:assert/strict";
-import { type Address, type Chain, toHex } from "@coracle/evm";
+import { type Address, type Chain, toHex, toWord } from "@coracle/evm";
+import type { ChainHistory } from "../bridge/history-check.ts";
 import type { ValidatorSetView } from "../bridge/signer-watch.ts";
 import type { WithdrawalWatchOptions } from "../bridge/withdrawal-watch.ts";
 import type { Account } from "../keys/account.ts";
@@ -30,6 +32,8 @@ export const withdrawalSources = (
         );
         return withdrawal;
       },
+      cancelled: () => state.withdrawalsIn(state.cancelled),
+      isSettled: (sequence) => state.settled.has(toWord(sequence)),
       timeOf: (index) => timeOf(chain, index),
     };
   },
@@ -37,6 +41,19 @@ export const withdrawalSources = (
   accounts: accounts.map(({ address }) => toHex(address)),
   privateKey: (name) => accounts.find(({ address }) => name === undefined || toHex(address) === name)?.privateKey,
 });
+
+export function historyOf(chain: WatchedChain, isRestored: boolean): ChainHistory {
+  const state = bridgeStateAt(chain.state);
+  const [offset, count] = [state.sequenceOffset.number, state.withdrawalCount.number];
+  return {
+    offset,
+    nextWithdrawal: offset + count + 1n,
+    withdrawal: (sequence) => state.find(sequence),
+    lastMinted: state.lastDeposit.number,
+    bridged: state.minted.number - state.withdrawn.number,
+    isNew: !isRestored && state.withdrawal(count).sequence <= offset,
+  };
+}
 
 const sorted = (accounts: readonly Address[]): readonly string[] => accounts.map((account) => toHex(account)).sort();
 

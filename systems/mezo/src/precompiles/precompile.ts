@@ -2,6 +2,7 @@
  * Builds a precompile from a table of methods, and handles what they have in common: ABI coding, selectors, gas, events
  * and errors. It also refuses calls with value, and writes in static or delegated calls.
  */
+
 import {
   type Address,
   type BlockContext,
@@ -18,6 +19,7 @@ import {
 } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import { type AbiTypes, decodeValues, encodeValues, string, type ValuesOf } from "./abi.ts";
+import { isActive, type Rule } from "./rules.ts";
 import { type Slots, slotsIn } from "./storage.ts";
 
 export interface MethodCall {
@@ -38,6 +40,8 @@ export interface Method<I extends AbiTypes = AbiTypes, O extends AbiTypes = AbiT
   readonly outputs: O;
   /** Whether the method changes nothing, so that static and delegated calls may use it. */
   readonly isView: boolean;
+  /** Until this rule is active, a call fails exactly as on a release without the method. */
+  readonly rule?: Rule;
   /** Returns the gas for arguments of this size. */
   gas(argumentBytes: number): bigint;
   run(call: MethodCall, ...values: ValuesOf<I>): ValuesOf<O>;
@@ -79,6 +83,8 @@ export const write = <const I extends AbiTypes, const O extends AbiTypes>(
   { gasFactor = 1n } = {},
 ) => ({ inputs, outputs, isView: false, gas: (size: number) => gasFactor * writeGas(size), run }) as const;
 
+export const under = <M extends object>(rule: Rule, method: M): M => ({ ...method, rule });
+
 const signatureOf = (name: string, types: AbiTypes): string => `${name}(${types.map((type) => type.name)})`;
 const hashOf = (signature: string): Hash => keccak256(Buffer.from(signature));
 
@@ -102,7 +108,9 @@ export function precompile<M extends Interface>(address: string, methods: M): Pr
   // A result of undefined makes the call fail, as when it is out of gas.
   const run: HostPrecompile = (host) => {
     const { input, gas } = host;
-    const found = bySelector.get(toHex(input.subarray(0, 4)));
+    const named = bySelector.get(toHex(input.subarray(0, 4)));
+    const rule = named?.method.rule;
+    const found = rule === undefined || isActive(host.state, rule, host.block.number) ? named : undefined;
     const price = found ? found.method.gas(input.length - 4) : writeGas(input.length);
     if (price > gas) return undefined;
     const meter = { used: 0n, limit: gas };

@@ -6,6 +6,9 @@ import { addresses } from "./addresses.ts";
 export const RULES = {
   prague: "Ethereum's Prague hardfork",
   osaka: "Ethereum's Osaka hardfork, which includes Prague",
+  "validator-limit": "the pool takes at most 1,000 validators, whatever the genesis allows",
+  "bridge-contract": "the chain refuses withdrawals to the bridge's contract, and exits that leave it too few signers",
+  "withdrawal-settlement": "the pool's owner can cancel a stuck withdrawal, and record that it was paid by hand",
 } as const;
 
 /** A rule of mezo itself. */

@@ -144,3 +144,12 @@ it("the audit trusts and lists manually settled withdrawals, and finds one that 
 it("the audit refuses an Ethereum node with the wrong chain id", async () => {
   await expect(auditOf({ chainId: 5 })).rejects.toThrow("its chain id is 5, not 1");
 });
+
+it("the audit names the payment that covers a shortfall, and doubts one that no restore explains", async () => {
+  const lost = { payouts: [entry(1, 5), entry(2, 7)], gifts: 2n };
+  const command = expect.stringContaining(`cast send ${token} 'transfer(address,uint256)' ${bridge} 5 `);
+  const payments = [{ amount: "5", account: bridge, command }];
+  expect((await auditOf({ ...lost, withdrawalStart: 1000n })).cover).toEqual({ payments, doubts: [] });
+  expect((await auditOf(lost)).cover.doubts.join()).toMatch(/withdrawal 2 has ended.*no restore explains/);
+  expect(await auditOf()).not.toHaveProperty("cover");
+});

@@ -87,3 +87,16 @@ it.each([
   change(parts);
   expect(parts.after(1)).not.toHaveProperty("shortfall");
 });
+
+it("bridge health fails for a transfer that waits too long, although no cause is known", () => {
+  const { report, withdrawals, after } = bridge();
+  Object.assign(report, { sequence: "4", held: "35", deposits: [deposit(4)] });
+  const since = new Date(0).toISOString();
+  withdrawals.oldest = { id: "2", direction: "withdrawal", state: "sent", since, waitsFor: "a block" };
+  after(0);
+  expect(after(600).problems).toEqual([]);
+  expect(after(1).problems).toEqual([expect.stringContaining("The deposit 4 has waited more than 10 minutes")]);
+  report.deposits = [];
+  expect(after(2999).problems).toEqual([]);
+  expect(after(1).problems).toEqual(["The withdrawal 2 has waited more than 60 minutes, now for a block."]);
+});

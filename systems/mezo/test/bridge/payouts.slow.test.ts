@@ -1,6 +1,7 @@
 /**
  * Tests both versions of the compiled contract on a local Ethereum, with a sidecar's service and validators' watches.
  */
+import { encodeRequest } from "@coracle/base/json-rpc";
 import { addressOfKey, concat, fromHex, toHex } from "@coracle/evm";
 import { silentLogger as logger } from "@coracle/pod";
 import { tempDir } from "@coracle/testing";
@@ -27,6 +28,7 @@ import { openEthereum, type TestEthereum } from "../../src/ethereum/open.ts";
 import { encodeCall, openSender, type Sender } from "../../src/ethereum/sender.ts";
 import { accountOf } from "../../src/keys/account.ts";
 import { address, array, encodeValues } from "../../src/precompiles/abi.ts";
+import { addresses } from "../../src/precompiles/addresses.ts";
 import type { Withdrawal } from "../../src/precompiles/assets-bridge/state.ts";
 import { FIRST_CONTRACT } from "./first-contract.ts";
 
@@ -100,6 +102,19 @@ describe("the bridge contract", () => {
       await expect(attest(signatures)).rejects.toThrow("revert");
     for (const change of [{ amount: COIN }, { unlockSequenceNumber: 2n }, { recipient: someone(3) }, { chain: 1n }])
       await expect(attest(three, change)).rejects.toThrow("revert");
+  });
+
+  it("refuses a deposit for an address whose key nobody has", async () => {
+    const error = encodeCall("RecipientHasNoKey()");
+    const errorFor = async (recipient: string) => {
+      const call = { to: bridge, data: encodeCall("bridgeTBTC(uint256,address)", COIN, recipient) };
+      const body = encodeRequest("eth_call", [call, "latest"], 1);
+      const request = { method: "POST", headers: { "content-type": "application/json" }, body };
+      return (await (await fetch(`http://127.0.0.1:${ethereum.port}`, request)).json()).error.data;
+    };
+    for (const recipient of ["0x1", "0x100", addresses.assetsBridge, bridge, TEST_TOKEN])
+      expect(await errorFor(recipient)).toBe(error);
+    expect(await errorFor(toHex(someone(0x7b)))).toBe(encodeCall("InsufficientAllowance()"));
   });
 
   it("changes signers only with a quorum of both the old and the new set, and a later timestamp", async () => {

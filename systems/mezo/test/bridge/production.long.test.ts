@@ -2,14 +2,16 @@
  * The guide's way to a real Ethereum, with the real programs: a chain without test coins, behind a provider's limits.
  * The Ethereum is anvil if ANVIL names its command, and otherwise Coracle's development chain.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fromHex, toHex } from "@coracle/evm";
 import { freePort, ownProgram, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
+import { settleWithdrawal } from "../../src/audit/settle.ts";
 import { ContractClient, inputOf } from "../../src/bridge/contract-client.ts";
 import { TestTBTC } from "../../src/bridge/contracts.ts";
 import { connectEthereum } from "../../src/bridge/ethereum-node.ts";
@@ -82,12 +84,21 @@ const deploy = (file = genesis) =>
   mezod("deploy-bridge", "--genesis", file, "--mnemonic-file", words, "--ethereum-node-address", provider.url);
 const found = (name, ...flags) => mezod("testnet", "init-files", "--v", "1", "--output-dir", join(dir, name), ...flags);
 
-it("a new chain deposits and withdraws through an Ethereum provider, and refuses another bridge contract", async () => {
+it("a new chain deposits and withdraws through an Ethereum provider, settles by hand, and stops on another contract or empty disks", async () => {
   const { ANVIL } = process.env;
   start(
     ANVIL
       ? [ANVIL, "--port", String(ethereumPort), "--slots-in-an-epoch", "1"]
-      : [process.execPath, ownProgram("packages/evm/bin/evm.js"), "node", "--dev", "--http-port", String(ethereumPort)],
+      : [
+          process.execPath,
+          ownProgram("packages/evm/bin/evm.js"),
+          "node",
+          "--dev",
+          "--finality",
+          "2",
+          "--http-port",
+          String(ethereumPort),
+        ],
   );
   await expect.poll(() => ethereum.request("eth_chainId", [], signal), SOON).toBe("0x7a69");
   const [{ contractAddress: token }] = await (await openSender(operator, signal)).send([{ data: TestTBTC.bytecode }]);
@@ -108,18 +119,21 @@ it("a new chain deposits and withdraws through an Ethereum provider, and refuses
     `ethereum-sidecar.client.server-address=${sidecarAddress}`,
   );
   const sidecar = startSidecar(bridge);
-  start([process.execPath, MEZOD, "start", "--home", home], {
-    HEALTH_PORT: String(healthPort),
-    MEZOD_P2P_LADDR: "127.0.0.1:0",
-    MEZOD_P2P_PERSISTENT_PEERS: "",
-    MEZOD_RPC_LADDR: "127.0.0.1:0",
-    MEZOD_JSON_RPC_ADDRESS: `127.0.0.1:${rpcPort}`,
-    MEZOD_JSON_RPC_WS_ADDRESS: "127.0.0.1:0",
-    MEZOD_TELEMETRY_ENABLED: "false",
-    MEZOD_INSTRUMENTATION_PROMETHEUS: "false",
-    MEZOD_CONSENSUS_TIMEOUT_COMMIT: "200ms",
-  });
-  await expect.poll(() => ask("audit"), SOON).toMatchObject({ isClean: true, circulating: "0" });
+  const startNode = () =>
+    start([process.execPath, MEZOD, "start", "--home", home], {
+      HEALTH_PORT: String(healthPort),
+      MEZOD_P2P_LADDR: "127.0.0.1:0",
+      MEZOD_P2P_PERSISTENT_PEERS: "",
+      MEZOD_RPC_LADDR: "127.0.0.1:0",
+      MEZOD_JSON_RPC_ADDRESS: `127.0.0.1:${rpcPort}`,
+      MEZOD_JSON_RPC_WS_ADDRESS: "127.0.0.1:0",
+      MEZOD_TELEMETRY_ENABLED: "false",
+      MEZOD_INSTRUMENTATION_PROMETHEUS: "false",
+      MEZOD_CONSENSUS_TIMEOUT_COMMIT: "200ms",
+    });
+  cpSync(home, join(dir, "empty"), { recursive: true });
+  const validator = startNode();
+  await soon(() => ask("audit")).toMatchObject({ isClean: true, circulating: "0" });
 
   const [outside, inside] = [new ContractClient(ethereum), new ContractClient(mezo)];
   const tbtc = { address: fromHex(token), methods: { ...btc.methods, faucet: { inputs: [], outputs: [] } } };
@@ -161,6 +175,11 @@ it("a new chain deposits and withdraws through an Ethereum provider, and refuses
   }
   provider.hidden.clear();
 
+  // The chain has learnt the contract's address from the votes. A call passes no check of the node.
+  await expect
+    .poll(() => inside.view(assetsBridge, "bridgeOut", btc.address, ETHER, 0n, fromHex(bridge)).catch(String), SOON)
+    .toContain("the coins would be lost");
+
   // The contract loses a quarter of its coins.
   await operator.request("anvil_setBalance", [bridge, `0x${ETHER.toString(16)}`], signal);
   await operator.request("anvil_impersonateAccount", [bridge], signal);
@@ -170,13 +189,44 @@ it("a new chain deposits and withdraws through an Ethereum provider, and refuses
   await expect(ask("audit")).rejects.toThrow("The audit has found a difference or a shortfall.");
   expect(await (await fetch(`${local(healthPort)}/metrics`)).text()).toContain("mezo_bridge_shortfall_btc 0.25");
 
+  // A withdrawal that is stuck, and paid by hand, is not paid again when the coins are back.
+  const owner = await accountFromMnemonic(readFileSync(join(home, "mnemonic.txt"), "utf8").trim());
+  await inside.send(user, btc, "transfer", owner.address, ETHER / 100n);
+  await inside.send(user, btc, "approve", assetsBridge.address, ETHER);
+  await inside.send(user, assetsBridge, "bridgeOut", btc.address, (ETHER * 9n) / 10n, 0n, payee);
+  await soon(() => ask("transfer", "2")).toMatchObject([{ state: "stuck" }]);
+  const chains = { mezo, ethereum, maxBlocks: 1, retryMs: 1, signal };
+  const settle = (sequence, isPaid = false) => settleWithdrawal(chains, { owner, sequence, isPaid });
+  await expect(settle(1n)).rejects.toThrow("The contract has paid withdrawal 1");
+  await expect(settle(2n, true)).rejects.toThrow("Don't pay yet");
+  await soon(() => settle(2n)).toContain("pay 0.9 BTC to");
+  const [{ account, amount }] = (await auditBridge(chains)).cover.payments;
+  await outside.send(user, tbtc, "transfer", fromHex(account), BigInt(amount));
+  expect(await auditBridge(chains)).toMatchObject({ isClean: false, shortfall: String(ETHER / 4n) });
+  await soon(() => auditBridge(chains)).toMatchObject({ isClean: true, waiting: 1 });
+  await settle(2n, true);
+  expect(await settle(2n)).toContain("settled already");
+  expect(await auditBridge(chains)).toMatchObject({ isClean: true, waiting: 0, held: String(ETHER) });
+
   // Another contract for the same token, whose second deposit the chain would take for its own.
   const other = await deploy();
   await deposit(other);
   await deposit(other);
   await stop(sidecar);
-  startSidecar(other);
+  const wrongSidecar = startSidecar(other);
   await soon(async () => (await status()).problems.join()).toContain(`its contract is ${other.toLowerCase()}, not`);
   expect(await inside.view(assetsBridge, "getCurrentSequenceTip")).toEqual([1n]);
   expect((await fetch(`${local(healthPort)}/healthz/ready`)).status).toBe(200);
-}, 120_000);
+
+  // All disks are lost.
+  await Promise.all([validator, wrongSidecar].map(stop));
+  rmSync(home, { recursive: true });
+  cpSync(join(dir, "empty"), home, { recursive: true });
+  startSidecar(bridge);
+  startNode();
+  await soon(async () => (await status()).problems.join()).toContain("paid withdrawal 1, which this chain lacks");
+  const height = async () => Number(await mezo.request("eth_blockNumber", [], signal));
+  await expect.poll(height, SOON).toBeGreaterThan(0);
+  await expect.poll(height, SOON).toBeGreaterThan((await height()) + 3);
+  expect(await inside.view(btc, "totalSupply")).toEqual([0n]);
+}, 180_000);

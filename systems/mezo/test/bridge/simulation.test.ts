@@ -11,7 +11,7 @@ import { MezoWorld, run } from "./sim/world.ts";
 const ONLY = process.env.SIM_SEED;
 const COUNT = ONLY === undefined ? seedCount(250) : 1;
 const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
-const FAILED_SEEDS = [8, 18, 26, 31, 43, 57, 268, 360, 485, 313_190];
+const FAILED_SEEDS = [8, 18, 26, 31, 43, 57, 118, 181, 268, 360, 485, 744, 313_190];
 
 async function check(seed: number) {
   const result = await run(seed);
@@ -88,7 +88,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
       "claims.ts",
       "refused?.block ?? -RETRY_BLOCKS",
       "-RETRY_BLOCKS",
-      73,
+      118,
     ],
     ["never raises a fee", "payout-sender.ts", "replaceableAt: number + MAX_MISSED_BLOCKS", "replaceableAt: Infinity"],
     [
@@ -117,15 +117,19 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
       "signer-watch.ts",
       "= notActive.",
       "= this.#silent.",
-      485,
+      744,
     ],
     [
       "does not recheck what an older sidecar has reported as paid",
       "withdrawal-watch.ts",
       "||= isPaid",
       "||= false",
-      26,
+      181,
     ],
+    ["mints on a chain that has lost paid withdrawals", "history-check.ts", "if (payout !== UNPAID)", "if (false)"],
+    ["needs the state of the final block", "pruned-states.ts", "depth > MAX_DEPTH", "true"],
+    ["takes the newest balance for the final one", "contract-state.ts", "tbtcBalance - inflow", "tbtcBalance"],
+    ["lets the owner cancel any withdrawal", "cancellations.ts", " && isStuck(withdrawal)", ""],
     ["gives up a search for old logs", "payout-search.ts", "this.#now() + search.pauseMs", "Infinity"],
     ["mints deposits that are not final", "lock-follower.ts", '"finalized", signal', '"latest", signal', 15],
     ["accepts another Ethereum chain or contract", "identity.ts", "return key && ", "return undefined && "],

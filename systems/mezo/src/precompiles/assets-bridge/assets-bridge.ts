@@ -2,7 +2,8 @@
  * The AssetsBridge precompile: mints BTC for deposits ("locks") on Ethereum, and burns it for withdrawals
  * (`bridgeOut`). Names, limits and defaults are mezod's, but only the parts for BTC exist here.
  */
-import { type Address, areEqual, type Bytes, fromHex, keccak256, SYSTEM_SENDER, toHex } from "@coracle/evm";
+
+import { type Address, areEqual, type Bytes, fromHex, keccak256, SYSTEM_SENDER, toHex, toWord } from "@coracle/evm";
 import { refuse } from "../../errors.ts";
 import {
   type AbiType,
@@ -18,8 +19,9 @@ import {
 } from "../abi.ts";
 import { addresses } from "../addresses.ts";
 import { balanceOf, spendAllowance, supplyOf } from "../btc.ts";
-import { event, type MethodCall, precompile, selectorOf, view, write } from "../precompile.ts";
+import { event, type MethodCall, precompile, selectorOf, under, view, write } from "../precompile.ts";
 import { isEmpty, slotsIn } from "../storage.ts";
+import { ContractRecord, decodeFacts } from "../validator-pool/contract-record.ts";
 import { ValidatorPoolState } from "../validator-pool/state.ts";
 import { BridgeState } from "./state.ts";
 
@@ -37,6 +39,8 @@ const indexedBytes: AbiType<Bytes> = { ...bytes, encode: keccak256 };
 
 export const AssetsUnlocked = event("AssetsUnlocked", [uint256, indexedBytes, address], [address, uint256, uint8]);
 const MinBridgeOutAmountSet = event("MinBridgeOutAmountSet", [address], [uint256]);
+const WithdrawalCancelled = event("WithdrawalCancelled", [uint256], []);
+const WithdrawalSettled = event("WithdrawalSettled", [uint256], []);
 
 const lockList = array(struct({ sequenceNumber: uint256, recipient: address, amount: uint256, token: address }));
 
@@ -97,6 +101,11 @@ function withdraw(call: MethodCall, amount: bigint, recipient: Bytes): void {
   emit(AssetsUnlocked, sequence, recipient, bridge.sourceToken.address, caller, amount, ETHEREUM);
 }
 
+/** Returns the number as an element of `cancelled` and `settled`. */
+function existingWithdrawal(call: MethodCall, sequence: bigint): Bytes {
+  return stateOf(call).find(sequence) ? toWord(sequence) : refuse(`there is no withdrawal ${sequence}`);
+}
+
 const success = [true] as const;
 
 export const assetsBridge = precompile(addresses.assetsBridge, {
@@ -112,6 +121,45 @@ export const assetsBridge = precompile(addresses.assetsBridge, {
     if (revision & PAUSES_WITHDRAWALS) stateOf(call).withdrawalsPaused.number = 1n;
     return success;
   }),
+  /** A system call. */
+  recordContract: under(
+    "bridge-contract",
+    write([bytes], [bool], ({ caller, state, slots }, encoded) => {
+      if (!areEqual(caller, SYSTEM_SENDER)) refuse("only the chain itself records the contract");
+      const pool = new ValidatorPoolState(slotsIn(state, fromHex(addresses.validatorPool)));
+      const facts = decodeFacts(encoded);
+      new ContractRecord(slotsIn(state, bridgeAddress), pool).write(facts);
+      new BridgeState(slots).refusedRecipients.add(facts.address);
+      return success;
+    }),
+  ),
+  /** These three are not in mezod, and move no coins; see `Cancellations`. */
+  cancelWithdrawal: under(
+    "withdrawal-settlement",
+    write([uint256], [bool], (call, sequence) => {
+      requireOwner(call);
+      if (stateOf(call).cancelled.add(existingWithdrawal(call, sequence))) call.emit(WithdrawalCancelled, sequence);
+      return success;
+    }),
+  ),
+  settleWithdrawal: under(
+    "withdrawal-settlement",
+    write([uint256], [bool], (call, sequence) => {
+      requireOwner(call);
+      const number = existingWithdrawal(call, sequence);
+      if (!stateOf(call).settled.add(number)) refuse(`withdrawal ${sequence} is settled already`);
+      stateOf(call).cancelled.remove(number);
+      call.emit(WithdrawalSettled, sequence);
+      return success;
+    }),
+  ),
+  getSettlement: under(
+    "withdrawal-settlement",
+    view([uint256], [bool, bool], (call, sequence) => {
+      const number = existingWithdrawal(call, sequence);
+      return [stateOf(call).cancelled.has(number), stateOf(call).settled.has(number)];
+    }),
+  ),
   getCurrentSequenceTip: view([], [uint256], (call) => [stateOf(call).lastDeposit.number]),
   getSourceBTCToken: view([], [address], (call) => [stateOf(call).sourceToken.address]),
   /** Takes the coins from the caller, who must have approved it with `approve` of the BTC precompile. */
@@ -156,6 +204,11 @@ export const revisionInput = (revision: bigint, isPaused = false): Bytes => {
   const { inputs } = assetsBridge.methods.beginRevision;
   return Buffer.concat([selectorOf("beginRevision", inputs), encodeValues(inputs, [argument])]);
 };
+
+export function recordInput(facts: Bytes): Bytes {
+  const { inputs } = assetsBridge.methods.recordContract;
+  return Buffer.concat([selectorOf("recordContract", inputs), encodeValues(inputs, [facts])]);
+}
 
 /** Returns the deposits that a call with this calldata mints. */
 export function mintedBy(input: Bytes) {

@@ -3,8 +3,10 @@
  * Both are numbered by sequence numbers. Amounts are in 1e-18 BTC. The slots' names are hashed into the state: keep
  * them.
  */
+
 import { type Address, concat, toInteger, toWord } from "@coracle/evm";
 import { type Slots, Word, WordSet } from "../storage.ts";
+import { withdrawalPauseIn } from "../withdrawal-pause.ts";
 
 /** BTC that is sent back to Ethereum. */
 export interface Withdrawal {
@@ -32,8 +34,11 @@ export class BridgeState {
   readonly withdrawn: Word;
   /** Address of the tBTC contract on Ethereum. */
   readonly sourceToken: Word;
-  /** Addresses on Ethereum to which nothing may be withdrawn. Only the genesis sets them. */
+  /** Addresses on Ethereum to which nothing may be withdrawn. Those of the genesis, and the contract. */
   readonly refusedRecipients: WordSet;
+  /** Sequence numbers that the pool's owner wants spent without a payout, and those that the owner has paid by hand. */
+  readonly cancelled: WordSet;
+  readonly settled: WordSet;
   readonly minWithdrawal: Word;
   readonly withdrawalLimit: Word;
   /** 1 while paused. */
@@ -53,10 +58,12 @@ export class BridgeState {
     this.withdrawn = new Word(slots, "burnt");
     this.sourceToken = new Word(slots, "source token");
     this.refusedRecipients = new WordSet(slots, "refused recipients");
+    this.cancelled = new WordSet(slots, "cancelled");
+    this.settled = new WordSet(slots, "settled");
     this.minWithdrawal = new Word(slots, "least out");
     this.withdrawalLimit = new Word(slots, "outflow limit");
     this.depositsPaused = new Word(slots, "in paused");
-    this.withdrawalsPaused = new Word(slots, "out paused");
+    this.withdrawalsPaused = withdrawalPauseIn(slots);
     this.#withdrawnInWindow = new Word(slots, "outflow");
     this.#window = new Word(slots, "outflow window");
   }
@@ -97,6 +104,14 @@ export class BridgeState {
     const recipient = this.#recipient(index);
     const offset = toInteger(recipient.bytes.slice(0, -ADDRESS_BYTES));
     return { sequence: offset + index, recipient: recipient.address, amount: this.#amount(index).number };
+  }
+
+  find(sequence: bigint): Withdrawal | undefined {
+    return this.withdrawals(sequence, sequence + 1n, 1)[0];
+  }
+
+  withdrawalsIn(set: WordSet): readonly Withdrawal[] {
+    return set.all().flatMap((sequence) => this.find(toInteger(sequence)) ?? []);
   }
 
   /** Returns at most `limit` withdrawals with sequence numbers in [`first`, `end`). */

@@ -2,13 +2,16 @@
  * The ValidatorPool precompile manages the validators by proof of authority: people apply, the owner accepts them, and
  * they leave or are removed.
  */
-import { type Address, areEqual, type Hash, toHex } from "@coracle/evm";
+
+import { type Address, areEqual, fromHex, type Hash, toHex } from "@coracle/evm";
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { refuse } from "../../errors.ts";
 import { address, array, bool, bytes32, string, struct, uint8 } from "../abi.ts";
 import { addresses } from "../addresses.ts";
 import { event, type MethodCall, precompile, view, write } from "../precompile.ts";
-import { isEmpty } from "../storage.ts";
+import { isActive } from "../rules.ts";
+import { isEmpty, slotsIn } from "../storage.ts";
+import { ContractRecord } from "./contract-record.ts";
 import { mayJoin, mayLeave } from "./liveness.ts";
 import { privileges, ValidatorPoolState } from "./state.ts";
 import type { Description, ValidatorList } from "./validator-list.ts";
@@ -22,6 +25,8 @@ const description = struct({
 });
 /** The limit for all texts together, as in mezod. */
 const MAX_DESCRIPTION_BYTES = 100;
+/** Consensus stops with more, whatever the genesis allows. */
+const MAX_VALIDATORS = 1000;
 
 const ApplicationSubmitted = event("ApplicationSubmitted", [address, bytes32], [description]);
 const ApplicationApproved = event("ApplicationApproved", [address], []);
@@ -43,8 +48,12 @@ function stateForOwner(call: MethodCall): ValidatorPoolState {
   return state;
 }
 
-function requireRoom({ validators, maxValidators }: ValidatorPoolState): void {
-  if (BigInt(validators.size) >= maxValidators.number)
+function requireRoom({ state, block }: MethodCall, { validators, maxValidators }: ValidatorPoolState): void {
+  const { size } = validators;
+  if (
+    BigInt(size) >= maxValidators.number ||
+    (size >= MAX_VALIDATORS && isActive(state, "validator-limit", block.number))
+  )
     refuse(`there are ${validators.size} validators; no more may join`);
 }
 
@@ -61,7 +70,7 @@ function requireKey(publicKey: Hash): void {
 function submit(call: MethodCall, publicKey: Hash, texts: Description): void {
   const state = stateOf(call);
   const { validators, applications } = state;
-  requireRoom(state);
+  requireRoom(call, state);
   requireKey(publicKey);
   const size = Object.values(texts).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
   if (size > MAX_DESCRIPTION_BYTES)
@@ -75,7 +84,7 @@ function submit(call: MethodCall, publicKey: Hash, texts: Description): void {
 
 function approve(call: MethodCall, operator: Address): void {
   const state = stateForOwner(call);
-  requireRoom(state);
+  requireRoom(call, state);
   const { applications } = state;
   const candidate = applications.get(operator) ?? refuse(`${toHex(operator)} has not applied`);
   const count = state.count(call.block.number);
@@ -95,6 +104,7 @@ function remove(call: MethodCall, state: ValidatorPoolState, operator: Address):
   if (count.all === 1) refuse("the last validator has to stay");
   if (!mayLeave(count, state.isWorking(operator, call.block.number)))
     refuse(`the chain would stand still: only ${count.working} of ${count.all} validators have made a block lately`);
+  new ContractRecord(slotsIn(call.state, fromHex(addresses.assetsBridge)), state).release(operator);
   state.leave(operator);
 }
 

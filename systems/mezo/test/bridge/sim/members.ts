@@ -1,7 +1,9 @@
 /** The product's sidecar and the bridge of a validator, put together as in sidecar.ts and node/bridge.ts. */
+
 import { fromHex } from "@coracle/evm";
 import type { Lock } from "../../../src/bridge/client.ts";
 import { depositsOf } from "../../../src/bridge/deposits.ts";
+import { HistoryCheck } from "../../../src/bridge/history-check.ts";
 import { IdentityPin, type IdentityRecord } from "../../../src/bridge/identity-pin.ts";
 import { LockFollower } from "../../../src/bridge/lock-follower.ts";
 import { LockWatch } from "../../../src/bridge/lock-watch.ts";
@@ -21,6 +23,8 @@ export interface Mezo {
   readonly withdrawals: readonly Withdrawal[];
   /** What is added to a withdrawal's place to get its number. */
   readonly offset: bigint;
+  /** What the pool's owner has asked to cancel. */
+  readonly cancelled?: readonly Withdrawal[];
   readonly validators: readonly string[];
   readonly privileged: readonly string[];
 }
@@ -56,12 +60,12 @@ function loopOf(work: () => Promise<unknown>): () => void {
 export type Sidecar = ReturnType<typeof startSidecar>;
 
 export function startSidecar(connect: () => Provider, now: () => number) {
-  const [node, chain] = [connect(), connect()];
+  const [node, chain, reader] = [connect(), connect(), connect()];
   const follower = new LockFollower({ node, bridge: BRIDGE, network: "developer", batchSize: 16, logger, now });
   const chainId = () => follower.identity?.chainId;
   const payouts = new Payouts({ chain, chainId, logger, scheme, now, maxFee: MAX_FEE, intervalMs: 1 });
   const follow = loopOf(() => follower.step(signal).catch(() => undefined));
-  return { providers: [node, chain], follower, payouts, deposits: depositsOf(follower), follow };
+  return { providers: [node, chain, reader], reader, follower, payouts, deposits: depositsOf(follower), follow };
 }
 
 export type Validator = ReturnType<typeof startValidator>;
@@ -78,6 +82,21 @@ export function startValidator(
   const now = () => world.nowMs;
   const lastMinted = () => BigInt(world.mezo.credits.length);
   const pool = () => ({ ...world.mezo, chainId: MEZO_ID, time: BigInt(world.nowMs / 1000) });
+  const history = new HistoryCheck({
+    chain() {
+      const { offset, withdrawals, credits } = world.mezo;
+      return {
+        offset,
+        nextWithdrawal: offset + BigInt(withdrawals.length + 1),
+        withdrawal: (number) => withdrawals.find(({ sequence }) => sequence === number),
+        lastMinted: lastMinted(),
+        bridged: sumOf(credits) - sumOf(withdrawals),
+        isNew: offset === 0n && withdrawals.length === 0,
+      };
+    },
+    readPayouts: (_, numbers) => world.sidecar.reader.readContractState("latest" as never, numbers, []),
+    now,
+  });
   const locks: LockWatch = new LockWatch({
     sidecar: { locksFrom: async () => [], report: (...range) => world.sidecar.deposits.report(...range) },
     identityPin: new IdentityPin({
@@ -85,6 +104,7 @@ export function startValidator(
       fromGenesis: () => ({ chainId: Number(ETHEREUM_ID), token: TOKEN }),
       isUsed: () => lastMinted() > 0n,
     }),
+    history,
     lastMinted,
     logger,
     onPolled: () => overview.update(),
@@ -104,8 +124,13 @@ export function startValidator(
       },
     },
     withdrawals() {
-      const { withdrawals } = world.mezo;
-      return { count: BigInt(withdrawals.length), token, get: (place) => withdrawals[Number(place) - 1] as Withdrawal };
+      const { withdrawals, cancelled = [] } = world.mezo;
+      return {
+        count: BigInt(withdrawals.length),
+        token,
+        cancelled: () => cancelled,
+        get: (place) => withdrawals[Number(place) - 1] as Withdrawal,
+      };
     },
     validatorSet: pool,
     accounts,
@@ -129,5 +154,13 @@ export function startValidator(
     };
   };
   const overview = new BridgeOverview({ chain, locks, withdrawals: watch, now });
-  return { locks, watch, overview, pool, heard, loops: [loopOf(() => locks.poll()), loopOf(() => watch.poll())] };
+  return {
+    locks,
+    history,
+    watch,
+    overview,
+    pool,
+    heard,
+    loops: [loopOf(() => locks.poll()), loopOf(() => watch.poll())],
+  };
 }

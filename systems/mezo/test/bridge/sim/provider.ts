@@ -5,7 +5,7 @@ import { bitcoinBridge } from "../../../src/bridge/attestation.ts";
 import { inputOf } from "../../../src/bridge/contract-client.ts";
 import type { EthereumNode } from "../../../src/bridge/ethereum-node.ts";
 import { LogRanges } from "../../../src/bridge/log-ranges.ts";
-import { ASSETS_LOCKED } from "../../../src/bridge/logs.ts";
+import { ASSETS_LOCKED, TRANSFER } from "../../../src/bridge/logs.ts";
 import {
   PAID_TO_SOMEBODY,
   type PayoutChain,
@@ -25,6 +25,8 @@ export interface Conditions {
   lagging: number;
   /** The largest range of logs. */
   maxBlocks: number;
+  /** Whether `eth_call` has only the newest states, and not that of the final block. */
+  isShallow?: boolean;
   /** Logs before this block are deleted. Requests for them are refused, or answered without them. */
   pruned?: { readonly before: number; readonly isRefused: boolean } | undefined;
   /** Called with each transaction before the pool takes it. */
@@ -44,7 +46,31 @@ interface View {
   readonly head: number;
 }
 
-function stateAt({ ethereum, head }: View, block: number | string): State {
+const hashes = new WeakMap<State, string>();
+let hashCount = 1;
+function hashOf(state: State | undefined): string {
+  if (!state?.number) return word(1);
+  if (!hashes.has(state)) hashes.set(state, word(++hashCount));
+  return hashes.get(state) as string;
+}
+
+/** The logs of one block, with a single transfer for all that the contract has got or paid. */
+function blockLogsOf(view: View, filter: { blockHash: string }) {
+  const { number, locks, held } = stateAt(view, filter);
+  const inflow = held - stateAt(view, number - 1).held;
+  const [from, to, amount] = inflow < 0n ? [BRIDGE, 1, -inflow] : [1, BRIDGE, inflow];
+  return [
+    ...locks.filter(({ block }) => block === number).map(() => ({ address: BRIDGE, topics: [ASSETS_LOCKED] })),
+    { address: TOKEN, topics: [TRANSFER, word(from), word(to)], data: word(amount) },
+  ];
+}
+
+function stateAt({ ethereum, head }: View, block: number | string | { blockHash: string }): State {
+  if (typeof block === "object")
+    return (
+      ethereum.blocks.findLast((one) => one.number <= head && hashOf(one) === block.blockHash) ??
+      refuse("unknown block")
+    );
   const number = { latest: head, finalized: Math.max(0, head - FINALITY) }[block] ?? Number(block);
   return (number <= head ? ethereum.blocks[number] : undefined) ?? refuse("header not found");
 }
@@ -67,12 +93,18 @@ function logsOf(view: View, { fromBlock, toBlock, topics }, { maxBlocks, pruned 
 const METHODS = {
   eth_chainId: ({ ethereum }: View) => toQuantity(Number(ethereum.payoutContract.chainId)),
   eth_getCode: () => "0x60",
-  eth_getBlockByNumber: (view: View, [tag]) => ({ number: toQuantity(stateAt(view, tag).number), hash: word(1) }),
-  eth_call(view: View, [{ to, data }, block]) {
-    const { held, locks } = stateAt(view, block);
+  eth_getBlockByNumber(view: View, [tag]) {
+    const state = stateAt(view, tag);
+    const parentHash = hashOf(view.ethereum.blocks[state.number - 1]);
+    return { number: toQuantity(state.number), hash: hashOf(state), parentHash };
+  },
+  eth_call(view: View, [{ to, data }, block], { isShallow }: Conditions) {
+    const { number, held, locks } = stateAt(view, block);
+    if (isShallow && number <= view.head - FINALITY) refuse("missing trie node");
     return word(to === TOKEN ? held : data === SEQUENCE ? locks.length : TOKEN);
   },
-  eth_getLogs: (view: View, [filter], conditions: Conditions) => logsOf(view, filter, conditions),
+  eth_getLogs: (view: View, [filter], conditions: Conditions) =>
+    filter.blockHash ? blockLogsOf(view, filter) : logsOf(view, filter, conditions),
 };
 
 export class Provider implements EthereumNode, PayoutChain {

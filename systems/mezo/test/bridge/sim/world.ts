@@ -57,6 +57,8 @@ export class MezoWorld implements BridgeWorld, Surroundings {
   readonly #erased: Withdrawal[] = [];
   /** A founder that makes blocks, and has no keyring. The others are enough, as long as they all stay. */
   readonly #keyless: string | undefined;
+  /** The numbers that even a lagging provider showed as paid when the nodes last started together. */
+  #paidBeforeRestore: readonly bigint[] = [];
   #recipients = 0;
   #hasForked = false;
   #hasBeenWrong = false;
@@ -83,6 +85,7 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     slow: (random) => this.#while({ slow: random.pick([0.3, 1]) }),
     lagging: (random) => this.#while({ lagging: random.pick([0.3, 1]) }),
     capped: (random) => void this.#while({ maxBlocks: 1 + random.int(10) }),
+    shallow: () => void this.#while({ isShallow: true }),
     pruned: (random) => this.#while({ pruned: { before: this.ethereum.head.number, isRefused: random.chance(0.5) } }),
     forked: (random) => {
       this.#hasForked = true;
@@ -122,6 +125,11 @@ export class MezoWorld implements BridgeWorld, Surroundings {
       return () => void Object.assign(this, { isSidecarOld: false });
     },
     flood: (random) => void (random.chance(0.05) && Array.from({ length: 55 }, () => this.burn(1n, BLOCKED))),
+    // The owner is dishonest, and cancels payable withdrawals too.
+    cancel: () => {
+      this.mezo = { ...this.mezo, cancelled: this.mezo.withdrawals.slice(-3) };
+      return undefined;
+    },
     restore: (random) => void this.#restore(random),
     members: (random) => void Array.from({ length: 1 + random.int(3) }, () => this.#changeMembers(random)),
   };
@@ -153,6 +161,12 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     await settle();
     this.#mint(running);
     this.#backups.push(this.mezo);
+    this.#checkFinalState();
+    // The operator reads the health, and begins a new revision as `coracle restore` does.
+    if (running.some(([, { history }]) => history.problem) && random.chance(0.2)) {
+      if (this.#erased.length === 0) this.breaches.add("a chain that has lost nothing is said to lack withdrawals");
+      this.#resume(this.mezo, BigInt(this.nowMs) * 1000n);
+    }
     if (this.sidecar.payouts.problems.some((problem) => problem.includes("pruned")))
       this.breaches.add("the sidecar says that it can't pay, because old logs are deleted");
     if (running.length > 0 && this.mezo.withdrawals.length > 0)
@@ -166,7 +180,9 @@ export class MezoWorld implements BridgeWorld, Surroundings {
       deposits: locks.map(({ to, amount }, index) => ({ id: String(index + 1), to, amount })),
       credits: credits.map(entryOf),
       withdrawals: withdrawals.map(entryOf),
-      payouts: payouts.map((paid) => ({ ...entryOf(paid), ...(this.#isErased(paid) && { id: `${paid.sequence}*` }) })),
+      payouts: payouts
+        .filter(({ amount }) => amount > 0n)
+        .map((paid) => ({ ...entryOf(paid), ...(this.#isErased(paid) && { id: `${paid.sequence}*` }) })),
       returns: [],
       held,
       circulating: sumOf(credits) - sumOf(withdrawals),
@@ -221,7 +237,18 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     const agreed = agreedLocks({ voters: validators.map(voterOf), extensions }, lastMinted, (key) =>
       privileged.includes(key),
     );
+    const next = this.mezo.offset + BigInt(this.mezo.withdrawals.length + 1);
+    if (agreed.length > 0 && this.#paidBeforeRestore.includes(next))
+      this.breaches.add(`deposits are minted although the chain lacks the paid withdrawal ${next}`);
     this.mezo = { ...this.mezo, credits: [...credits, ...agreed] };
+  }
+
+  #checkFinalState(): void {
+    const { final } = this.sidecar.follower;
+    if (!final || this.#hasBeenWrong) return;
+    const { locks, held } = this.ethereum.blocks[final.block];
+    if (final.sequence !== BigInt(locks.length) || final.tbtcBalance !== held)
+      this.breaches.add(`the sidecar has a wrong state for block ${final.block}`);
   }
 
   #checkTold({ watch, heard }: Validator, withdrawal: Withdrawal): void {
@@ -234,6 +261,10 @@ export class MezoWorld implements BridgeWorld, Surroundings {
 
   #checkSent(job: PayoutJob, { nonce, maxFee }: TransactionTerms): void {
     if (maxFee > MAX_FEE) this.breaches.add("a fee is above the ceiling");
+    // After a restore, any withdrawal may be stuck for lack of coins.
+    for (const { sequence, amount } of "payouts" in job && this.#erased.length === 0 ? job.payouts : [])
+      if (amount === 0n && this.mezo.withdrawals.find((one) => one.sequence === sequence)?.recipient[0] !== BLOCKED)
+        this.breaches.add(`withdrawal ${sequence} is cancelled, although the contract would pay it`);
     // After a fork, the pool has transactions that had been in blocks.
     if (this.#hasForked || this.#hasBeenWrong || !("payouts" in job)) return;
     for (const other of this.ethereum.pool.values())
@@ -301,7 +332,12 @@ export class MezoWorld implements BridgeWorld, Surroundings {
     const backup = this.#backups.splice(random.int(this.#backups.length + 1))[0];
     if (!backup) return;
     this.#erased.push(...this.mezo.withdrawals.slice(backup.withdrawals.length));
-    this.mezo = { ...backup, offset: random.chance(0.5) ? BigInt(this.nowMs) * 1000n : backup.offset };
+    this.#resume(backup, random.chance(0.5) ? BigInt(this.nowMs) * 1000n : backup.offset);
+  }
+
+  #resume(backup: Mezo, offset: bigint): void {
+    this.mezo = { ...backup, offset };
+    this.#paidBeforeRestore = this.ethereum.blocks.at(-9)?.payouts.map(({ sequence }) => sequence) ?? [];
     for (const account of new Set([...this.#nodes.keys(), ...backup.validators])) this.start(account);
   }
 

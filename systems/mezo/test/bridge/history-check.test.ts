@@ -1,0 +1,43 @@
+import { keccak256 } from "@coracle/evm";
+import { expect, it } from "vitest";
+import { fingerprintOf } from "../../src/bridge/attestation.ts";
+import { HistoryCheck } from "../../src/bridge/history-check.ts";
+
+const recipient = new Uint8Array(20).fill(1);
+
+/** A chain at its genesis, and a contract with one deposit of 10, which has paid 4 under the given number. */
+function restarted(paid: bigint, held: string) {
+  const chain = {
+    offset: 0n,
+    nextWithdrawal: 1n,
+    withdrawal: () => undefined,
+    lastMinted: 0n,
+    bridged: 0n,
+    isNew: true,
+  };
+  const payoutOf = (number) => (number === paid ? fingerprintOf(keccak256(recipient), 4n) : 0n);
+  const history = new HistoryCheck({
+    chain: () => chain,
+    readPayouts: async (_, numbers) => ({ payoutContract: { chainId: 1n }, payouts: numbers.map(payoutOf) }),
+  });
+  const report = { identity: { chainId: 1, bridge: "0xb1" }, sequence: "1", held };
+  return { chain, check: (deposits = [{ id: "1", amount: "10" }]) => history.check({ ...report, deposits }) };
+}
+
+it("a payout that the chain lacks stops the bridge until the same withdrawal arrives, not just its number", async () => {
+  const { chain, check } = restarted(3n, "10");
+  await expect(check()).rejects.toThrow("has paid withdrawal 3");
+  Object.assign(chain, { nextWithdrawal: 4n, withdrawal: () => ({ recipient, amount: 1n }) });
+  await expect(check()).rejects.toThrow("has paid withdrawal 3");
+  chain.withdrawal = () => ({ recipient, amount: 4n });
+  await check();
+});
+
+it("a payout of another revision shows in the balance, and stops a new chain but not a restored one", async () => {
+  const { check } = restarted(10n ** 15n, "6");
+  await expect(check()).rejects.toThrow("have left the bridge's contract");
+  await expect(check([])).rejects.toThrow("have left the bridge's contract");
+  const restored = restarted(10n ** 15n, "6");
+  restored.chain.isNew = false;
+  await restored.check();
+});
