@@ -77,12 +77,14 @@ function coverLines({ cover, isClean, shortfall }: AuditReport, isForced: boolea
   if (!cover && isClean) return ["There is nothing to cover."];
   if (!cover && shortfall === "0") return ["No further cover would mend this."];
   if (!cover) return ["The audit names no payment: a cover is still confirming, or the pods run an earlier version."];
+  if (cover.payments.length === 0) return cover.doubts.map((doubt) => `${doubt}.`);
   if (cover.doubts.length > 0 && !isForced)
     return [
       ...cover.doubts.slice(0, MAX_DIFFERENCES_SHOWN).map((doubt) => `${doubt}.`),
       "Pay nothing yet: if keys were stolen, the thief could take your coins too. Once you know the cause, add --force.",
     ];
   return [
+    "Pay only if a restore or a reorg explains this, and no undone deposit can still be mined again.",
     ...cover.payments.flatMap(({ amount, account, command }) => [
       `Pay ${btc(amount)} for the account ${account}, from your own wallet:`,
       `  ${command}`,

@@ -1,9 +1,11 @@
 /** Walks mojave's own methods of JSON-RPC. Each needs a row here, with a check of what bounds its bytes and its time. */
+
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { encodeRlp, encodeWitness } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { withTransfers } from "../src/bridge/methods.ts";
 import type { RollupView } from "../src/bridge/rollup.ts";
+import { withDeposits } from "../src/deposits/methods.ts";
 import { namespaces } from "../src/options/rpc.ts";
 import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
@@ -13,10 +15,19 @@ import { serveSigner, METHODS as signerMethods } from "../src/signer/server.ts";
 import { Signer } from "../src/signer/signer.ts";
 import { memoryRecords } from "./support/records.ts";
 
+const never = () => new Promise<never>(() => undefined);
+const withStalledDeposits = (others) => withDeposits(others, { addressFor: never, findOne: never }, () => undefined);
+
+const queuesFifty = (method: string) => async () => {
+  const { call } = withStalledDeposits({ methods: [] });
+  const calls = Array.from({ length: 51 }, (_, index) => call(method, []).catch(({ code }) => [index, code]));
+  expect(await Promise.race(calls)).toEqual([50, -32005]);
+};
+
 /** A million blocks, in which no withdrawal can be found. */
 const rollup = { head: () => 1_000_000n, count: () => 1n, withdrawalsAt: vi.fn(() => []) };
 const sequencer = withTransfers(
-  submissionMethods({ take: async (raw) => raw.map(() => ({ hash: new Uint8Array(32) })) }),
+  withStalledDeposits(submissionMethods({ take: async (raw) => raw.map(() => ({ hash: new Uint8Array(32) })) })),
   { records: memoryRecords(), rollup: rollup as unknown as RollupView },
 );
 const reads = methodsOver({} as never, memoryRecords() as never);
@@ -59,6 +70,8 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
     await expect(sequencer.call("moj_getTransfers", ["0"])).rejects.toThrow("has not recorded this withdrawal");
     expect(rollup.withdrawalsAt).toHaveBeenCalledTimes(1_000);
   },
+  moj_getDepositAddress: queuesFifty("moj_getDepositAddress"),
+  moj_findDeposit: queuesFifty("moj_findDeposit"),
   // It answers from memory.
   moj_getSignerStatus: async () => {
     const { client } = await signer();

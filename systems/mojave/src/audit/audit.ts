@@ -1,40 +1,42 @@
 /**
  * Audits the bridge by comparing Bitcoin's blocks with the rollup's. The sequencers' database supplies the bridge's
- * first address, its start height on Bitcoin, and the transfer that each mint on the rollup claims to
+ * addresses, its start height on Bitcoin, and the transfer that each mint on the rollup claims to
  * complete. Those claims are checked against the blocks.
  */
 
-import { type AuditReport, audit, btc, type Difference } from "@coracle/bridge";
-import { areEqual, type Bytes, type ChainView } from "@coracle/evm";
+import { type AuditReport, audit, type Difference } from "@coracle/bridge";
+import { areEqual, type Bytes, type ChainView, toHex } from "@coracle/evm";
+import { outpointOf } from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
 import { decodeLocator } from "../bitcoin/follow.ts";
-import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
-import { sumOf } from "../bridge/coins.ts";
-import { custodyIn } from "../custody/record.ts";
-import { parseCustody } from "../custody/setting.ts";
+import type { Unspent } from "../bitcoin/utxos.ts";
+import { coinAt } from "../bridge/coins.ts";
+import { shortfallIn } from "../bridge/health.ts";
+import { scannedHeight } from "../bridge/payout.ts";
+import { unsweptAt } from "../bridge/unswept.ts";
+import { vaultWith } from "../bridge/vaults.ts";
+import { hasForgottenAddresses, watchedAddress } from "../bridge/watch-list.ts";
+import { vaultsIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
+import { withCover } from "./cover.ts";
 import { snapshotOf } from "./match.ts";
+import { spentFindings, withFindings, withUnswept } from "./outside.ts";
 import { type RollupSide, readRollup } from "./rollup.ts";
+import type { OutsideCoin } from "./unswept.ts";
 
 export interface AuditSources {
   /** A freshly opened view of the rollup. It is closed once it is read, since scanning Bitcoin may take hours. */
   readonly view: ChainView;
   readonly records: Records;
   readonly bitcoin: Bitcoin;
-  /** The unspent outputs of a script. */
-  readonly unspent: (script: Bytes) => Promise<readonly Unspent[]>;
-}
-
-export interface Unspent {
-  readonly txid: string;
-  readonly height: number;
-  readonly satoshis: bigint;
+  /** The unspent outputs of these scripts. */
+  readonly unspent: (...scripts: readonly Bytes[]) => Promise<readonly Unspent[]>;
 }
 
 /**
@@ -52,23 +54,48 @@ export async function auditBridge({
     signal: new AbortController().signal,
     record: async () => undefined,
   });
-  const read = async () => ({ ...bridgeStartIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
-  const { key, start, tip, rollup } = await read().finally(() => view.close());
-  const custody = custodyIn(records);
-  const vaults = custody ? parseCustody(custody, tip.chain).vaults : [];
-  const { script } = vaults[0] ?? taprootOf(bitcoinKey(key, "deposits"), tip.chain);
+  const read = async () => ({ ...progressIn(records), tip: await bitcoin.tip(), rollup: readRollup(view, records) });
+  const { start, scanned, recordedShortfall, tip, rollup } = await read().finally(() => view.close());
+  const planned = vaultsIn(records, tip.chain);
+  const vaults = countedVaults(records, planned[0].script, planned);
+  const scripts = vaults.map(({ script }) => script);
   try {
-    const report = audit(snapshotOf(rollup, await readBitcoin(bitcoin, script, start.height + 1, tip), tip.chain));
-    const beforeStart = await depositsUpTo(start, () => unspent(script));
-    const differences = [...report.differences, ...beforeStart.differences];
-    const unchecked = [...(rollup.firstHeight > 1n ? [prunedBlocksNote(rollup)] : []), ...beforeStart.unchecked];
-    const isClean = report.isClean && differences.length === 0;
-    return { ...report, isClean, differences, ...(unchecked.length > 0 && { unchecked }) };
+    const addresses = { vaults: scripts, accountAt: (script: Bytes) => watchedAddress(records, script)?.to };
+    const side = await readBitcoin(bitcoin, planned[0].script, start.height + 1, tip, addresses);
+    const snapshot = snapshotOf(rollup, side, tip.chain);
+    // The coins may have been moved to a thief's vault.
+    const address = vaultWith(planned, side.vaultScript)?.address;
+    const isUndone = (id: string) => records.get(recordNames.uncredited("undone", id)) !== undefined;
+    const report = address
+      ? withCover(audit(snapshot), { snapshot, bitcoin: side, rollup, address, recordedShortfall, isUndone })
+      : withFindings(audit(snapshot), { differences: [unknownVault(side.vaultScript)] });
+    const early = await coinsUpTo(start, () => unspent(...scripts));
+    const pruned = { unchecked: rollup.firstHeight > 1n ? [prunedBlocksNote(rollup)] : [] };
+    const coins = [...early.coins.map((coin) => outsideCoin(records, coin)), ...side.unswept];
+    const forgotten = {
+      unchecked: hasForgottenAddresses(records) ? ["accounts' addresses that were forgotten unpaid"] : [],
+    };
+    const findings = [pruned, forgotten, early, spentFindings(side, records, tip.chain)];
+    return findings.reduce<AuditReport>(withFindings, withUnswept(report, records, scanned, coins));
   } catch (error) {
     if (!isPruned(error)) throw error;
-    const held = await balanceOf(countedVaults(records, script, vaults), unspent);
-    return balanceOnlyReport(rollup, held, start);
+    const isOutside = (coin: Unspent) =>
+      coin.isCoinbase || (coin.height <= scanned && !coinAt(records, outpointOf(coin)));
+    const { held, outside } = await balanceOf(vaults, unspent, isOutside);
+    const coins = outside.map((coin) => outsideCoin(records, coin));
+    return withUnswept(balanceOnlyReport(rollup, held, start), records, scanned, coins);
   }
+}
+
+const unknownVault = (script: Bytes): Difference => ({
+  direction: "withdrawal",
+  id: "(a move)",
+  problem: `has sent the coins to the script ${toHex(script)}, which is in no vault of CUSTODY`,
+});
+
+function outsideCoin(records: Records, coin: Unspent): OutsideCoin {
+  const id = outpointOf(coin);
+  return { ...coin, id, to: unsweptAt(records, id)?.to ?? "" };
 }
 
 interface CountedVault {
@@ -93,32 +120,36 @@ function countedVaults(records: Records, first: Bytes, planned: readonly { reado
 }
 
 /** A Bitcoin node runs one scan at a time. The newest vault comes first, or coins that move meanwhile would count twice. */
-async function balanceOf(vaults: readonly CountedVault[], unspent: AuditSources["unspent"]): Promise<bigint> {
-  let satoshis = 0n;
+async function balanceOf(
+  vaults: readonly CountedVault[],
+  unspent: AuditSources["unspent"],
+  isOutside: (coin: Unspent) => boolean,
+) {
+  let held = 0n;
+  const outside: Unspent[] = [];
   for (const { script, lastHeight } of vaults.toReversed())
-    satoshis += sumOf((await unspent(script)).filter(({ height }) => height <= lastHeight));
-  return satoshis;
+    for (const coin of await unspent(script))
+      if (coin.height > lastHeight || isOutside(coin)) outside.push(coin);
+      else held += coin.satoshis;
+  return { held, outside };
 }
 
-/** Finds deposits from before the bridge's start height. The bridge has never seen them, so they are still unspent. */
-async function depositsUpTo(start: BlockRef, unspent: () => Promise<readonly Unspent[]>) {
-  const differenceOf = ({ txid, height, satoshis }: Unspent): Difference => ({
-    direction: "deposit",
-    id: txid,
-    problem: `paid ${btc(satoshis * WEI_PER_SATOSHI)} in block ${height}, but the bridge reads only blocks above ${start.height}`,
-  });
+/** Finds payments from before the bridge's start height. */
+async function coinsUpTo(start: BlockRef, unspent: () => Promise<readonly Unspent[]>) {
   try {
     const coins = start.height === 0 ? [] : await unspent();
-    return { differences: coins.filter(({ height }) => height <= start.height).map(differenceOf), unchecked: [] };
+    return { coins: coins.filter(({ height }) => height <= start.height), unchecked: [] };
   } catch (error) {
     if (!(error instanceof BitcoinError)) throw error;
-    return { differences: [], unchecked: [`deposits before the bridge began: ${error.message}`] };
+    return { coins: [], unchecked: [`deposits before the bridge began: ${error.message}`] };
   }
 }
 
-function bridgeStartIn(records: Records): { readonly key: Bytes; readonly start: BlockRef } {
+/** The block before the first that the bridge has read, the height of the last, and what it lacked there. */
+function progressIn(records: Records) {
   const [key, locator] = [records.get(recordNames.key), records.get(recordNames.bridgeLocator)];
-  if (key && locator) return { key, start: decodeLocator(locator).at(-1) as BlockRef };
+  const start = key && locator && decodeLocator(locator).at(-1);
+  if (start) return { start, scanned: scannedHeight(records), recordedShortfall: shortfallIn(records) ?? 0n };
   throw new MojaveError("refused", "The bridge has never read Bitcoin. To see why: mojave-sequencer health");
 }
 
@@ -129,5 +160,7 @@ function balanceOnlyReport({ circulating, unbacked }: RollupSide, satoshis: bigi
   const none = { deposits: [], credits: [], withdrawals: [], payouts: [], returns: [] };
   const report = audit({ ...none, held: satoshis * WEI_PER_SATOSHI, circulating, unbacked });
   const reason = `the Bitcoin node has pruned blocks above ${start.height}. Only the bridge's coins were compared with those in circulation`;
-  return { ...report, unchecked: [`any transfer, or what is owed for those under way: ${reason}`] };
+  const doubts = ["The cause decides which account to pay. Run this with BITCOIN_URL of a node that has all blocks"];
+  const unchecked = [`any transfer, what is owed for those under way, or accounts' addresses: ${reason}`];
+  return { ...report, unchecked, ...(!report.isClean && { cover: { payments: [], doubts } }) };
 }

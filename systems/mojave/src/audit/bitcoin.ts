@@ -3,24 +3,29 @@
  * own indexer, so that a bug there shows here. A vault is an address of the bridge. A payout is a transaction that
  * spends from it, and its tag names the withdrawals that it pays (`bridge/payout-tag.ts`).
  */
+
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import {
-  type BitcoinBlock,
-  type BitcoinTransaction,
-  containsBytes,
-  transactionsOf,
-  wireTxid,
-} from "../bitcoin/block.ts";
+import { type BitcoinBlock, type BitcoinTransaction, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
 import { DUST } from "../bridge/payout.ts";
 import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
+import { refundedBy } from "../bridge/refunds.ts";
 import { MojaveError } from "../errors.ts";
+import {
+  type NamedAddresses,
+  namedAccount,
+  type OutsideCoin,
+  type SeenRefund,
+  type TakenCoin,
+  UnsweptScan,
+} from "./unswept.ts";
 
 export interface Deposit {
   readonly id: string;
   /** Empty if it names no account. The bridge owes it all the same. */
   readonly to: string;
   readonly satoshis: bigint;
+  readonly height: number;
 }
 
 /** An output that the bridge's coins have paid to somebody else. */
@@ -29,6 +34,7 @@ export interface Payment {
   readonly outpoint: string;
   readonly script: string;
   readonly satoshis: bigint;
+  readonly height: number;
   /** Bounds of its share of the fee. They are equal unless the change was dust. */
   readonly minFee: bigint;
   readonly maxFee: bigint;
@@ -44,13 +50,14 @@ export interface BitcoinSide {
   readonly consolidationFees: ReadonlyMap<string, bigint>;
   /** The bridge's balance, in satoshis. */
   readonly held: bigint;
+  /** Of the vault that takes deposits at the tip. */
+  readonly vaultScript: Bytes;
+  readonly unswept: readonly OutsideCoin[];
+  readonly taken: readonly TakenCoin[];
+  readonly refunds: readonly SeenRefund[];
 }
 
-/** With more UTXOs than this, parsing a block is faster than searching its bytes for each. */
-const MAX_SEARCHES = 256;
 const OP_RETURN = 0x6a;
-/** OP_RETURN, and a push of 20 bytes. */
-const ACCOUNT = /^0x6a14[0-9a-f]{40}$/;
 
 /** Reads the blocks from a height up to `tip`. `vaultScript` is the script with which the bridge began. */
 export async function readBitcoin(
@@ -58,8 +65,9 @@ export async function readBitcoin(
   vaultScript: Bytes,
   fromHeight: number,
   tip: BlockRef,
+  addresses: NamedAddresses = { vaults: [vaultScript], accountAt: () => undefined },
 ): Promise<BitcoinSide> {
-  const scan = new BitcoinScan(vaultScript);
+  const scan = new BitcoinScan(vaultScript, addresses);
   let previous: string | undefined;
   for (let height = fromHeight; height <= tip.height; height++) {
     const hash = height === tip.height ? tip.hash : await bitcoin.hashAt(height);
@@ -72,8 +80,7 @@ export async function readBitcoin(
     scan.addBlock(block);
     previous = hash;
   }
-  const { deposits, payments, consolidationFees, coins } = scan;
-  return { deposits, payments, consolidationFees, held: sumOf(coins.values()) };
+  return scan.result();
 }
 
 class BitcoinScan {
@@ -84,28 +91,48 @@ class BitcoinScan {
   /** The UTXOs that were left at a former bridge address (vault) when the next one began to take deposits. */
   readonly #formerVaultCoins = new Set<string>();
   #vaultScript: Bytes;
+  readonly #unswept: UnsweptScan;
+  /** The payments that claim to refund a deposit, with its id and with what has left the reserves. */
+  readonly #claims = new Map<Payment, { readonly id: string; readonly outflow: bigint }>();
 
-  constructor(vaultScript: Bytes) {
+  constructor(vaultScript: Bytes, addresses: NamedAddresses) {
     this.#vaultScript = vaultScript;
-  }
-
-  /** A transaction without change lacks the bridge's script, so also search for the ids of the bridge's UTXOs. */
-  #mayConcern(block: BitcoinBlock): boolean {
-    if (this.coins.size > MAX_SEARCHES || containsBytes(block, this.#vaultScript)) return true;
-    return [...this.coins.keys()].some((outpoint) => containsBytes(block, wireTxid(outpoint.slice(0, 64))));
+    this.#unswept = new UnsweptScan(addresses);
   }
 
   addBlock(block: BitcoinBlock): void {
-    if (!this.#mayConcern(block)) return;
-    // The bridge ignores the coinbase, so its coins are no deposit and pay no withdrawal.
-    for (const transaction of transactionsOf(block).slice(1)) {
+    const { height } = block;
+    const [coinbase, ...transactions] = transactionsOf(block);
+    if (coinbase) this.#unswept.add(coinbase, height, undefined);
+    for (const transaction of transactions) {
       const isPayout = transaction.inputs.some(({ txid, index }) => this.coins.has(`${txid}:${index}`));
-      if (isPayout) this.#spend(transaction);
-      this.#receive(transaction, isPayout);
+      if (isPayout) this.#spend(transaction, height);
+      this.#receive(transaction, height, isPayout);
+      this.#unswept.add(transaction, height, this.#vaultScript);
     }
   }
 
-  #receive({ id, outputs }: BitcoinTransaction, isPayout: boolean): void {
+  /** A deposit without an account and its one refund cancel out. Any other refund stays a payment, for no withdrawal. */
+  result(): BitcoinSide {
+    const { unspent, taken } = this.#unswept;
+    const deposits = new Map(this.deposits.map((deposit) => [deposit.id, deposit]));
+    const [payments, refunds] = [new Set(this.payments), [...this.#unswept.refunds]];
+    for (const [payment, { id, outflow }] of this.#claims) {
+      const deposit = deposits.get(id);
+      if (deposit?.to !== "" || outflow > deposit.satoshis) continue;
+      deposits.delete(id);
+      payments.delete(payment);
+      refunds.push({ id, script: payment.script });
+    }
+    return {
+      ...{ deposits: [...deposits.values()], payments: [...payments], consolidationFees: this.consolidationFees },
+      ...{ held: sumOf(this.coins.values()), vaultScript: this.#vaultScript },
+      ...{ unswept: [...unspent.values()], taken, refunds },
+    };
+  }
+
+  #receive(transaction: BitcoinTransaction, height: number, isPayout: boolean): void {
+    const { id, outputs } = transaction;
     let satoshis: bigint | undefined;
     for (const [index, { script, value }] of outputs.entries()) {
       if (!areEqual(script, this.#vaultScript)) continue;
@@ -113,14 +140,7 @@ class BitcoinScan {
       satoshis = (satoshis ?? 0n) + value;
     }
     if (satoshis === undefined || isPayout) return;
-    const [accountScript, ...others] = outputs
-      .map(({ script }) => toHex(script))
-      .filter((script) => ACCOUNT.test(script));
-    this.deposits.push({
-      id,
-      to: accountScript && others.length === 0 ? `0x${accountScript.slice(-40)}` : "",
-      satoshis,
-    });
+    this.deposits.push({ id, to: namedAccount(transaction), satoshis, height });
   }
 
   #switchVault(vault: Bytes): void {
@@ -130,7 +150,7 @@ class BitcoinScan {
   }
 
   /** In a payout, the change comes after the payments, and they bear equal shares of the fee. */
-  #spend(transaction: BitcoinTransaction): void {
+  #spend(transaction: BitcoinTransaction, height: number): void {
     const { id, inputs, outputs } = transaction;
     const spent = inputs.map(({ txid, index }) => `${txid}:${index}`).filter((outpoint) => this.coins.has(outpoint));
     const inputSum = sumOf(spent.map((outpoint) => this.coins.get(outpoint) as bigint));
@@ -163,9 +183,12 @@ class BitcoinScan {
         outpoint: `${id}:${index}`,
         script: toHex(script),
         satoshis: value,
+        height,
         ...fees,
         ...taggedNumbers,
       });
+      const deposit = count === 1n && refundedBy(transaction);
+      if (deposit) this.#claims.set(this.payments.at(-1) as Payment, { id: deposit, outflow: value + fee });
     }
   }
 }

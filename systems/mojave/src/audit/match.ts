@@ -2,16 +2,25 @@
 import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { COVER_ACCOUNT } from "../bridge/deposits.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { origins, WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { MintEntry, RollupSide } from "./rollup.ts";
+import { recipientOf } from "./unswept.ts";
+
+type Minted = Entry & Pick<MintEntry, "index">;
+type Paid = Payout & { readonly payment: Payment };
+
+/** The ends of transfers also say where they are on their chains. */
+export interface MatchedSnapshot extends ChainsSnapshot {
+  readonly credits: readonly Minted[];
+  readonly returns: readonly Minted[];
+  readonly payouts: readonly Paid[];
+}
 
 /** `chain` is the name of Bitcoin's chain. */
-export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): ChainsSnapshot {
+export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: string): MatchedSnapshot {
   const network = networkOf(chain);
   const withdrawals = rollup.withdrawals.map(({ number, satoshis, to }) => {
     const script = scriptOf(to, network);
@@ -47,11 +56,9 @@ export function snapshotOf(rollup: RollupSide, bitcoin: BitcoinSide, chain: stri
   };
 }
 
-/** A donation that covers a shortfall is minted to the withdrawal contract, which no coin ever leaves. */
-const recipientOf = (named: string): string => (named === toHex(COVER_ACCOUNT) ? toHex(WITHDRAWALS_ADDRESS) : named);
-
 /** A mint that belongs to no transfer gets a placeholder id. */
-const entryOf = ({ index, to, wei }: MintEntry, id = `(credit ${index} for ${to})`): Entry => ({
+const entryOf = ({ index, to, wei }: MintEntry, id = `(credit ${index} for ${to})`): Minted => ({
+  index,
   id,
   to,
   amount: wei,
@@ -61,7 +68,7 @@ const entryOf = ({ index, to, wei }: MintEntry, id = `(credit ${index} for ${to}
 function returnsOf({ mints, withdrawals, prunedWithdrawals }: RollupSide) {
   const senders = new Map(withdrawals.map(({ number, from }) => [String(number), toHex(from)]));
   const pruned = new Set<string>();
-  const returns: Entry[] = [];
+  const returns: Minted[] = [];
   for (const mint of mints.filter(({ origin }) => origin === origins.returned)) {
     const { source = "", to } = mint;
     if (source !== "" && Number(source) < prunedWithdrawals && !pruned.has(source)) pruned.add(source);
@@ -105,12 +112,12 @@ function payoutsOf(
   );
   return payments
     .filter((payment) => !leftOut.has(payment))
-    .map((payment): Payout => {
+    .map((payment): Paid => {
       const { outpoint, script: to, satoshis } = payment;
       const amount = satoshis * WEI_PER_SATOSHI;
       const withdrawal = paid.get(payment) ?? allByRecipient.get(to)?.find((each) => fits(payment, each));
-      if (!withdrawal) return { id: `(payment ${outpoint})`, to, amount };
-      return { id: withdrawal.id, to, amount, fee: withdrawal.amount - amount };
+      if (!withdrawal) return { id: `(payment ${outpoint})`, to, amount, payment };
+      return { id: withdrawal.id, to, amount, fee: withdrawal.amount - amount, payment };
     });
 }
 

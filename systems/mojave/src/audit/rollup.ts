@@ -56,7 +56,7 @@ export function readRollup(view: Omit<ChainView, "close">, records: Records): Ro
   const end = first > 1n ? (mints[0]?.index ?? nextMintNumber(records)) : 0n;
   for (let index = 0n; index < end; index++) {
     const { origin, to, gwei, source } = recordOf(index) ?? {};
-    if (origin !== undefined && to && gwei)
+    if (origin !== undefined && to && gwei !== undefined)
       pruned.push({ index, origin, to: toHex(to), wei: gwei * WEI_PER_GWEI, source });
   }
   const all = [...pruned, ...mints];

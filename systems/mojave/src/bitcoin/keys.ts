@@ -5,7 +5,7 @@
  */
 import { hkdfSync } from "node:crypto";
 import type { Bytes } from "@coracle/evm";
-import { NETWORK, p2tr, TEST_NETWORK } from "@scure/btc-signer";
+import { Address, NETWORK, OutScript, p2tr, TEST_NETWORK } from "@scure/btc-signer";
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
 
 export type KeyPurpose = "commitments" | "deposits";
@@ -20,6 +20,9 @@ const PREFIXES: Readonly<Record<string, string>> = { main: "bc", regtest: "bcrt"
 /** The format of this chain's addresses. */
 export const networkOf = (chain: string): typeof NETWORK =>
   chain === "main" ? NETWORK : { ...TEST_NETWORK, bech32: PREFIXES[chain] ?? TEST_NETWORK.bech32 };
+
+export const addressOf = (script: Bytes, chain: string): string =>
+  Address(networkOf(chain)).encode(OutScript.decode(script));
 
 /** The address (BIP 86) that receives a key's coins, and its script. */
 export function taprootOf(privateKey: Bytes, chain: string): { readonly address: string; readonly script: Bytes } {

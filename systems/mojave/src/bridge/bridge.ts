@@ -2,6 +2,7 @@
  * The leader's bridge loop: mints coins for deposits and pays withdrawals. It is the only task that numbers mints. Each
  * step collects its changes in a write batch (`Draft`), and commits that to the replicated records.
  */
+
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { BlockRef } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
@@ -20,14 +21,16 @@ import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
 import { announceChecks } from "./announce.ts";
 import { connectBlock, undoAbove } from "./connect-block.ts";
-import { type BridgeContext, commit } from "./context.ts";
+import { type BridgeContext, commit, vaultsOf } from "./context.ts";
 import { encodeCursor, nextIndexed } from "./cursors.ts";
 import { Draft, totalsIn } from "./draft.ts";
 import { Payer } from "./payer.ts";
 import { matchPayments } from "./payments.ts";
 import { problemChange, report } from "./problems.ts";
 import { RecentBlocks } from "./recent-blocks.ts";
+import { Refunder } from "./refunder.ts";
 import { beginRescan, rescan } from "./rescan.ts";
+import { Sweeper } from "./sweeper.ts";
 import { upgradeRecords } from "./upgrade.ts";
 import { activeScript, vaultWith } from "./vaults.ts";
 import { addWithdrawal, outcomeOf } from "./withdrawal-queue.ts";
@@ -49,6 +52,8 @@ export class Bridge {
   readonly #confirmed: BlockSource;
   readonly #recentBlocks: RecentBlocks;
   readonly #payer: Payer;
+  readonly #refunder: Refunder;
+  readonly #sweeper: Sweeper;
   /** The last block read when the rescan failed on the Bitcoin node. It is retried once there is a newer block. */
   #rescanRefusedAt: string | undefined;
 
@@ -57,6 +62,8 @@ export class Bridge {
     this.#confirmed = confirmed(context.bitcoin, context.confirmations);
     this.#recentBlocks = new RecentBlocks(context);
     this.#payer = new Payer(context, this.#recentBlocks);
+    this.#refunder = new Refunder(context, this.#recentBlocks);
+    this.#sweeper = new Sweeper(context, this.#recentBlocks);
   }
 
   /** Does what can be done now. Resolves with true if the next round need not wait. */
@@ -74,8 +81,9 @@ export class Bridge {
     if (await this.#isNodeBehind(locator[0])) return false;
     await report(this.#context, "rebuilt", undefined);
     await this.#recentBlocks.update(locator[0]);
-    if (!(await this.#awaitsUpgrade())) await this.#payer.pay();
-    return this.#rescan(locator[0]);
+    if (await this.#awaitsUpgrade()) return this.#rescan(locator[0]);
+    if (!(await this.#refunder.round())) await this.#payer.pay();
+    return (await this.#sweeper.round()) || this.#rescan(locator[0]);
   }
 
   /** Whether signers require nodes to validate blocks against Bitcoin ("the checks"), and that is not activated yet. */
@@ -199,7 +207,7 @@ export class Bridge {
       logger.warn("a Bitcoin reorg has undone blocks that counted as confirmed", { above: undoneAbove });
       if (!(await undoAbove(draft, undoneAbove, yieldNow))) await beginRescan(draft, yieldNow);
     }
-    for (const block of blocks) await connectBlock(draft, block, wallet.script, yieldNow);
+    for (const block of blocks) await connectBlock(draft, block, wallet.script, yieldNow, vaultsOf(this.#context));
     draft.set(recordNames.bridgeLocator, encodeLocator(locator));
     await commit(this.#context, draft);
     return true;

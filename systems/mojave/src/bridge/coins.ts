@@ -1,8 +1,10 @@
 /** The bridge's UTXO set ("coins"), as of the last Bitcoin block with enough confirmations. */
+
 import { type Bytes, decodeRlp, encodeRlp, toInteger } from "@coracle/evm";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type Draft, PRESENT, walk, type YieldNow } from "./draft.ts";
+import type { SpendInfo } from "./vaults.ts";
 
 export interface Coin {
   /** `ID:INDEX` of the output on Bitcoin. */
@@ -14,6 +16,8 @@ export interface Coin {
   readonly isAnchor?: boolean;
   /** The script of its vault. Default: the one with which the bridge began. */
   readonly script?: Bytes;
+  /** Only for the input of a forward or a refund, which may be at an account's address. Never stored. */
+  readonly spendInfo?: SpendInfo;
 }
 
 /** No reorganisation has ever been this deep, so the records of coins that were spent earlier are deleted. */

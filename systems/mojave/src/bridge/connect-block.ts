@@ -9,11 +9,12 @@ import { recordNames } from "../records/names.ts";
 import { COINS, coinAt, decodeCoin, forgetSpent, putCoin, removeCoin, sumOf } from "./coins.ts";
 import { applyDeposit, receivedIn, undoDeposit } from "./deposits.ts";
 import { type Draft, walk, type YieldNow } from "./draft.ts";
-import { applyLateDeposits, undoLateDeposits } from "./late-deposits.ts";
 import { applySpend, undoSpend } from "./payments.ts";
 import { dropPayout, markPending, payoutIn } from "./payout.ts";
 import { vaultMoveIn } from "./payout-tag.ts";
-import { extendsPayoutChain, isAt, lastChangeIn, rotatedScripts, undoVaults } from "./vaults.ts";
+import { applyRefund, undoRefunds } from "./refunds.ts";
+import { applyUnswept, undoUnswept } from "./unswept.ts";
+import { extendsPayoutChain, isAt, lastChangeIn, rotatedScripts, undoVaults, type Vault } from "./vaults.ts";
 import { reopenWithdrawal } from "./withdrawal-queue.ts";
 
 /** The number of inputs and outputs to process before yielding to the event loop. */
@@ -38,18 +39,21 @@ export async function visitBlock(
 
 /**
  * Applies the next confirmed block. The cost depends on the block's size, not on the number of the bridge's coins.
- * `firstScript` is the script of the bridge's first vault.
+ * `firstScript` is the script of the bridge's first vault, and `vaults` are all of its setting.
  */
 export async function connectBlock(
   draft: Draft,
   block: BitcoinBlock,
   firstScript: Bytes,
   yieldNow: YieldNow,
+  vaults: readonly Vault[] = [],
 ): Promise<void> {
   const { height } = block;
   const formerScripts = [firstScript, ...rotatedScripts(draft)];
   let vaultScript = formerScripts.pop() as Bytes;
   forgetSpent(draft, height);
+  const [coinbase] = eachTransaction(block);
+  if (coinbase) applyUnswept(draft, coinbase, { height, isCoinbase: true, vaultScript, formerScripts, vaults });
   await visitBlock(block, yieldNow, (transaction) => {
     const spent = transaction.inputs.flatMap((input) => coinAt(draft, outpointOf(input)) ?? []);
     for (const coin of spent) putCoin(draft, { ...coin, spentAt: height });
@@ -75,7 +79,8 @@ export async function connectBlock(
         isAnchor: coin.outpoint === changeOutpoint,
         ...(formerScripts.length > 0 && { script: vaultScript }),
       });
-    if (spent.length === 0 && formerScripts.length > 0) applyLateDeposits(draft, transaction, formerScripts, height);
+    applyUnswept(draft, transaction, { height, isCoinbase: false, vaultScript, formerScripts, vaults });
+    if (spendsFromVault) applyRefund(draft, transaction, height);
     if (spendsFromVault) applySpend(draft, { transaction, spent, height, vaultScript });
     else if (spent.length === 0 && received.length > 0)
       applyDeposit(draft, transaction, sumOf(received), { height, time: timeOf(block) });
@@ -87,6 +92,7 @@ export async function connectBlock(
  * not add up to the stored total, the only sign that an earlier version had already begun the rollback.
  */
 export async function undoAbove(draft: Draft, height: number, yieldNow: YieldNow): Promise<boolean> {
+  undoRefunds(draft, height);
   let uncounted = -draft.totals.held;
   await walk({ records: draft, yieldNow }, COINS, (name, value) => {
     const coin = decodeCoin(name, value);
@@ -97,7 +103,7 @@ export async function undoAbove(draft: Draft, height: number, yieldNow: YieldNow
     } else if ((coin.spentAt ?? 0) > height) putCoin(draft, { ...coin, spentAt: undefined });
   });
   undoVaults(draft, height);
-  await undoLateDeposits(draft, height, yieldNow);
+  await undoUnswept(draft, height, yieldNow);
   const after = recordNames.mined(height + 1, "");
   for (const [name] of [...draft.list("mined/", { after })]) {
     draft.delete(name);

@@ -2,10 +2,12 @@
  * The dependencies that are injected into the leader's bridge. It has no clock, socket or key besides, so a simulation
  * can run it.
  */
+
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
 import type { Draft, YieldNow } from "./draft.ts";
 import type { FeeWallet } from "./fee-wallet.ts";
+import { KEY_INPUT_SIZE } from "./plan.ts";
 import type { RollupView } from "./rollup.ts";
 import type { Vaults } from "./vaults.ts";
 import type { Wallet } from "./wallet.ts";
@@ -34,7 +36,13 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly startHeight?: number | undefined;
   /** Whether a standby sequencer runs the first version, and could take over. */
   readonly hasOlderStandby?: (() => boolean) | undefined;
+  /** Whether a release that knows no unswept coins could still lead. */
+  readonly isUpgrading?: (() => boolean) | undefined;
 }
+
+/** Oldest first. Without custody, the address of the sequencers' key is the only one. */
+export const vaultsOf = ({ vaults, wallet }: Pick<BridgeContext, "vaults" | "wallet">): Vaults["list"] =>
+  vaults?.list ?? [{ address: wallet.address, script: wallet.script, inputSize: KEY_INPUT_SIZE }];
 
 /** Records a draft, unless it changes nothing. */
 export async function commit({ record }: Pick<BridgeContext, "record">, draft: Draft): Promise<void> {

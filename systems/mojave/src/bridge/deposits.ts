@@ -1,10 +1,12 @@
 /** Parses and records deposits: Bitcoin payments to the bridge that name a rollup account in an OP_RETURN output. */
+
 import { areEqual, type Bytes, EMPTY, fromHex, fromInteger, toChecksumAddress, toInteger } from "@coracle/evm";
 import { type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "./draft.ts";
+import { settleRefund } from "./refunds.ts";
 import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
 /** The record of a deposit that lacks confirmations or an account. */
@@ -84,6 +86,7 @@ export function applyDeposit(draft: Draft, transaction: BitcoinTransaction, sato
   if (!to || !areEqual(to, WITHDRAWALS_ADDRESS)) draft.totals.owed += satoshis;
   if (!to) {
     draft.set(recordNames.uncredited("unnamed", id), encodeUncredited(transaction, satoshis, mined));
+    settleRefund(draft, id);
     return;
   }
   const number = draft.addMint({ origin: origins.bitcoin, to, gwei: satoshis * GWEI_PER_SATOSHI, source: id });

@@ -1,21 +1,21 @@
 /** The bridge's health, from a sequencer's own data: waiting mints and withdrawals, shortfall, problems. */
 
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
-import { toHex } from "@coracle/evm";
 import { codeOf } from "../errors.ts";
 import { activationIn } from "../records/activation.ts";
 import { mintIn, nextMintNumber, origins, unusedMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { legacyCursorIn, nextIndexed } from "./cursors.ts";
-import { COVER_ACCOUNT, type UncreditedDeposit } from "./deposits.ts";
+import { depositTransfer, unsweptNotice } from "./deposit-transfers.ts";
+import type { UncreditedDeposit } from "./deposits.ts";
 import { decodeJson, totalsIn } from "./draft.ts";
 import { advancedFees } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { MAX_PAYMENTS } from "./plan.ts";
 import { problemIn, problemsIn } from "./problems.ts";
 import { isRescanning } from "./rescan.ts";
-import { type BridgeView, depositTransfer, withdrawalTransfer } from "./transfers.ts";
+import { type BridgeView, withdrawalTransfer } from "./transfers.ts";
 import type { DueRecord } from "./withdrawal-queue.ts";
 
 /** A commitment, an earlier payout and its own may each miss 12 blocks, and then need 6: about nine hours. */
@@ -43,10 +43,11 @@ export function bridgeHealth(view: BridgeView): BridgeHealth {
     .sort((a, b) => timeOf(a) - timeOf(b));
   const shortfall = shortfallIn(records);
   const stuck = firstStuck(view);
+  const notice = [unnamed.length > 0 && unnamedText(unnamed), unsweptNotice(records)].filter(Boolean).join("; ");
   return {
     waiting: confirming.length + mints + countWithdrawals(view),
     ...(oldest && { oldest }),
-    ...(unnamed.length > 0 && { stuck: unnamedText(unnamed) }),
+    ...(notice && { stuck: notice }),
     ...(shortfall !== undefined && { shortfall: String(shortfall) }),
     problems: [
       ...problemsIn(records),
@@ -73,7 +74,7 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
 }
 
 /** In wei. Undefined while the totals are stale, or show no shortfall but may be incomplete. */
-function shortfallIn(records: Records): bigint | undefined {
+export function shortfallIn(records: Records): bigint | undefined {
   const { isCurrent, held, owed } = totalsIn(records);
   if (!isCurrent || problemIn(records, "rebuilt")) return undefined;
   const shortfall = owed > held ? owed - held - advancedFees(records) : 0n;
@@ -86,12 +87,8 @@ function shortfallProblem(records: Records, shortfall: bigint): string {
   const cause = undone
     ? `a Bitcoin reorg has undone deposit ${undone[0].slice(UNDONE.length)} after its credit`
     : "its coins have paid what the rollup has no withdrawal for, as after a restore";
-  // Nodes accept only a deposit for `COVER_ACCOUNT`, and need the full amount even if the bridge has a surplus.
-  const remedy =
-    undone && activationIn(records)
-      ? `Nodes stop until it is mined again. If it never is, deposit the amount that they name for the account ${toHex(COVER_ACCOUNT)}. If they name none, deposit what is lacking for the withdrawal contract`
-      : "A deposit for the address of the withdrawal contract makes up for it";
-  return `the bridge lacks ${btc(shortfall)}: ${cause}. ${remedy}`;
+  const nodes = undone && activationIn(records) ? " Nodes stop until it is mined again, or covered." : "";
+  return `the bridge lacks ${btc(shortfall)}: ${cause}.${nodes} To cover it: coracle cover mojave`;
 }
 
 /** The deposits that lack confirmations, oldest first. */

@@ -82,7 +82,6 @@ export class Payer {
     const vault = vaultWith(known, activeScript(records, wallet.script));
     await report(this.#context, "vault", vault ? undefined : UNKNOWN_VAULT);
     if (!vault) return;
-    await this.#mover?.forward(() => this.#feeRate());
     const [oldest] = pendingPayouts(records);
     if (oldest) return this.#follow(oldest, vault);
     await this.#endWait();

@@ -28,6 +28,8 @@ const SEQUENCE_DISABLE_FLAG = 2 ** 31;
 const DETAIL_LIMIT = 2 ** 30;
 /** No rollup comes near this number of withdrawals. */
 export const VAULT_MOVE = 499_999_999n;
+/** The first number of a stray payment's refund (`refunds.ts`). */
+export const REFUND = 499_999_998n;
 
 export const tagFields = ({ first, detail }: PayoutTag) => ({
   lockTime: LOCKTIME_THRESHOLD + Number(first),

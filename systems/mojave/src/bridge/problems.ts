@@ -27,8 +27,10 @@ const SUBJECTS = {
   vault: "withdrawals",
   /** Coins have not been moved to the newest multisig address (vault) yet. */
   move: "custody",
-  /** A deposit to a former address of the bridge can't be swept to the current one. */
+  /** A payment outside the reserves can't be forwarded or refunded. */
   forward: "late deposits",
+  /** A deposit without an account can't be refunded, although the operator has ordered it. */
+  refund: "refunds",
   /** A withdrawal was refunded, because the bridge had too few coins. */
   returned: "withdrawals",
   /** The block of an unpaid withdrawal has been pruned. */

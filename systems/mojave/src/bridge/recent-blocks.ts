@@ -2,6 +2,7 @@
  * Reads Bitcoin's newest blocks, which still lack confirmations. So users can track their deposits early, and a
  * withdrawal's transaction gets no fee bump once it is mined.
  */
+
 import type { Bytes } from "@coracle/evm";
 import { outpointOf, timeOf } from "../bitcoin/block.ts";
 import type { BlockRef } from "../bitcoin/client.ts";
@@ -11,6 +12,8 @@ import { visitBlock } from "./connect-block.ts";
 import { type BridgeContext, commit } from "./context.ts";
 import { encodeUncredited, receivedIn } from "./deposits.ts";
 import { Draft } from "./draft.ts";
+import { payoutTagIn } from "./payout-tag.ts";
+import { ARRIVING, encodeUnswept, paidToAccounts } from "./unswept.ts";
 import { activeScript } from "./vaults.ts";
 
 interface RecentBlock {
@@ -25,6 +28,8 @@ interface RecentBlock {
 const CONFIRMING_PREFIX = recordNames.uncredited("confirming", "");
 
 export class RecentBlocks {
+  /** As of the last update. */
+  tip: BlockRef = { height: 0, hash: "" };
   readonly #context: BridgeContext;
   /** For each block that lacks confirmations, by its hash. */
   #blocks = new Map<string, RecentBlock>();
@@ -52,7 +57,7 @@ export class RecentBlocks {
     }
     const confirming = new Map([...blocks.values()].flatMap(({ deposits }) => [...deposits]));
     const draft = new Draft(records);
-    for (const [name, value] of [...records.list(CONFIRMING_PREFIX)]) {
+    for (const [name, value] of [...records.list(CONFIRMING_PREFIX), ...records.list(ARRIVING)]) {
       const next = confirming.get(name);
       if (!next) draft.delete(name);
       else if (Buffer.compare(next, value) === 0) confirming.delete(name);
@@ -60,6 +65,7 @@ export class RecentBlocks {
     for (const [name, value] of confirming) draft.set(name, value);
     await commit(this.#context, draft);
     this.#blocks = blocks;
+    this.tip = tip;
     this.#lastUpdateKey = confirmed.hash + tip.hash;
   }
 
@@ -71,11 +77,14 @@ export class RecentBlocks {
     const change = new Set<string>();
     const isChange = (outpoint: string) => change.has(outpoint) || earlier.some((each) => each.change.has(outpoint));
     await visitBlock(block, yieldNow, (transaction) => {
+      for (const coin of paidToAccounts(records, transaction, block.height))
+        deposits.set(ARRIVING + coin.outpoint, encodeUnswept(coin));
       const received = receivedIn(transaction, vaultScript);
       const spends = transaction.inputs.map(outpointOf);
       const isPayout = spends.some((outpoint) => coinAt(records, outpoint) || isChange(outpoint));
       if (isPayout) for (const { outpoint } of received) change.add(outpoint);
-      if (isPayout || received.length > 0) for (const outpoint of spends) spent.add(outpoint);
+      if (isPayout || received.length > 0 || payoutTagIn(transaction))
+        for (const outpoint of spends) spent.add(outpoint);
       // The change of a payout is no deposit.
       if (isPayout || received.length === 0) return;
       const mined = { height: block.height, time: timeOf(block) };

@@ -121,6 +121,7 @@ class Reconciliation {
     });
     await walk(source, UNNAMED_DEPOSITS, (name) => isFound(txidInName(name)) || corrections.delete(name));
     await walk(source, RESCANNED_DEPOSITS, (name, value) => {
+      if (corrections.get(recordNames.refund(txidInName(name)))) return;
       const { to, satoshis } = decodeJson<UncreditedDeposit>(value);
       // A deposit that names an account was counted above, by its mint.
       if (to !== "") return;

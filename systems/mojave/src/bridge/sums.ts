@@ -5,16 +5,19 @@ import type { BitcoinOutput } from "../bitcoin/block.ts";
 import { type PendingWithdrawal, type UnsignedTransaction, virtualSize } from "./plan.ts";
 import { type SigningProposal, type Vault, vaultWith } from "./vaults.ts";
 
-type Transaction = UnsignedTransaction & { readonly withdrawals?: readonly PendingWithdrawal[] };
+type Transaction = UnsignedTransaction & {
+  readonly withdrawals?: readonly PendingWithdrawal[];
+  readonly refunded?: bigint;
+};
 
 const total = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, amount) => sum + amount, 0n);
 const valueIn = (outputs: readonly BitcoinOutput[]): bigint => total(outputs.map(({ value }) => value));
 const owedFor = ({ satoshis, consolidationFees }: PendingWithdrawal): bigint => satoshis - consolidationFees;
 const areDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length;
 
-/** Throws unless every satoshi goes to a withdrawal that is owed it, back to a vault, or to the fee at the given rate. */
+/** Throws unless every satoshi goes to a user who is owed it, back to a vault, or to the fee at the given rate. */
 export function assertSums(
-  { coins, outputs, withdrawals = [] }: Transaction,
+  { coins, outputs, withdrawals = [], refunded = 0n }: Transaction,
   { kind, feeRate }: Pick<SigningProposal, "kind" | "feeRate">,
   vaults: readonly Vault[],
 ): void {
@@ -34,8 +37,12 @@ export function assertSums(
     const { satoshis, maxFee = satoshis } = withdrawal;
     check(satoshis - (output?.value ?? 0n) <= maxFee, `withdrawal ${withdrawal.number} pays more than its limit`);
   }
-  const change = outputs.slice(paid.length).filter(({ value }) => value !== 0n);
-  check(change.length === 1 && change.every(({ script }) => vaultWith(vaults, script)), "its change goes to no vault");
+  const change = outputs.slice(kind === "refund" ? 1 : paid.length).filter(({ value }) => value !== 0n);
+  const changeCount = kind === "refund" && outputs.length === 1 ? 0 : 1;
+  check(
+    change.length === changeCount && change.every(({ script }) => vaultWith(vaults, script)),
+    "its change goes to no vault",
+  );
 
   const spent = total(coins.map(({ satoshis }) => satoshis));
   const fee = spent - valueIn(outputs);
@@ -43,6 +50,7 @@ export function assertSums(
   // Each payment's share of the fee is rounded up.
   const maxFee = BigInt(Math.ceil(size * feeRate) + paid.length);
   check(fee >= 0n && fee <= maxFee, `its fee is ${fee} satoshis, and not from 0 to ${maxFee}`);
+  check(kind !== "refund" || spent - valueIn(change) <= refunded, "it takes more than the stray payment brought");
   const isCovered = withdrawals.length === 0 || spent - valueIn(change) <= total(withdrawals.map(owedFor));
   check(isCovered, "it takes more from the vault than its withdrawals are owed");
 }

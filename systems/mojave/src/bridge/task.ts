@@ -36,6 +36,8 @@ export interface BridgeOptions extends BackingOptions {
   readonly allowsSingleKey?: boolean | undefined;
   /** Whether a standby sequencer runs the first version, and could take over. Default: false. */
   readonly hasOlderStandby?: () => boolean;
+  /** Whether a release that knows no unswept coins could still lead. Default: false. */
+  readonly isUpgrading?: () => boolean;
   /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
   readonly custody?: (term: Term, chain: string) => Promise<CustodyConfig | undefined>;
 }
@@ -74,6 +76,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
         feeWallet: () => feeWalletOf(records, walletOf(term, chain)),
         settled: () => settled(records),
         hasOlderStandby: options.hasOlderStandby,
+        isUpgrading: options.isUpgrading,
         ...custody,
       });
     try {

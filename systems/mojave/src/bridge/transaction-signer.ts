@@ -4,9 +4,9 @@ import assert from "node:assert";
 import type { Bytes } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { codeOf, messageOf } from "../errors.ts";
-import type { BridgeContext } from "./context.ts";
+import { type BridgeContext, vaultsOf } from "./context.ts";
 import { scannedHeight } from "./payout.ts";
-import { KEY_INPUT_SIZE, type UnsignedTransaction } from "./plan.ts";
+import type { UnsignedTransaction } from "./plan.ts";
 import { report } from "./problems.ts";
 import { assertSums } from "./sums.ts";
 import type { SigningProposal } from "./vaults.ts";
@@ -18,15 +18,28 @@ const ATTEMPTS_BEFORE_PROBLEM = 8;
 /** After the quick attempts, signers are asked once in this many rounds, and after each block of Bitcoin. */
 const ROUNDS_PER_ATTEMPT = 8;
 
+/** All that the bridge records or sends has passed here. Rejects with `refused` if too few signers sign. */
+export async function signChecked(
+  context: BridgeContext,
+  transaction: UnsignedTransaction,
+  proposal: SigningProposal,
+): Promise<Bytes> {
+  assertSums(transaction, proposal, vaultsOf(context));
+  const { id } = withoutSignatures(transaction);
+  const signed = await (context.vaults?.sign(transaction, proposal) ?? context.wallet.sign(transaction));
+  assert(readTransaction(signed).id === id, "The signed transaction is not the one that was checked.");
+  return signed;
+}
+
 export class TransactionSigner {
   readonly #context: BridgeContext;
-  readonly #problemKind: "signers" | "move" | "forward";
+  readonly #problemKind: "signers" | "move";
   #refusals = 0;
   #rounds = 0;
   #refusedAtHeight = 0;
 
   /** `problem` is the key under which persistent refusals show in the bridge's status. */
-  constructor(context: BridgeContext, problem: "signers" | "move" | "forward") {
+  constructor(context: BridgeContext, problem: "signers" | "move") {
     this.#context = context;
     this.#problemKind = problem;
   }
@@ -42,22 +55,12 @@ export class TransactionSigner {
     return ++this.#rounds % ROUNDS_PER_ATTEMPT === 0 || scannedHeight(this.#context.records) !== this.#refusedAtHeight;
   }
 
-  /** Resolves with undefined if too few signers sign. All that the bridge records or sends has passed here. */
+  /** Resolves with undefined if too few signers sign. */
   async sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes | undefined> {
-    const { vaults, wallet } = this.#context;
-    assertSums(transaction, proposal, vaults?.list ?? [{ ...wallet, inputSize: KEY_INPUT_SIZE }]);
-    const { id } = withoutSignatures(transaction);
-    const signed = await this.#sign(transaction, proposal);
-    assert(!signed || readTransaction(signed).id === id, "The signed transaction is not the one that was checked.");
-    return signed;
-  }
-
-  async #sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes | undefined> {
-    const { vaults, wallet, records } = this.#context;
-    if (!vaults) return wallet.sign(transaction);
+    const { records, vaults } = this.#context;
     try {
-      const signed = await vaults.sign(transaction, proposal);
-      await this.clear();
+      const signed = await signChecked(this.#context, transaction, proposal);
+      if (vaults) await this.clear();
       return signed;
     } catch (error) {
       if (codeOf(error) !== "refused") throw error;

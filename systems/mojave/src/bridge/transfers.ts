@@ -1,17 +1,16 @@
-/** The state of each deposit, up to its mint, and of each withdrawal, from any sequencer's own data. */
+/** Finds transfers by their ids, and tells the state of each withdrawal, from any sequencer's own data. */
 import type { Transfer } from "@coracle/bridge";
-import { fromHex, toChecksumAddress } from "@coracle/evm";
+import { fromHex } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { MojaveError } from "../errors.ts";
-import { mintIn, nextMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
+import { nextMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
-import { mintOfDeposit, uncreditedDeposit } from "./deposits.ts";
+import { depositTransfers, isoOf, NEXT_BLOCK } from "./deposit-transfers.ts";
 import { totalsIn } from "./draft.ts";
 import { feeLimitOf } from "./fee-limit.ts";
-import { lateDeposit } from "./late-deposits.ts";
 import { consolidationFeesOf } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { payoutTagIn } from "./payout-tag.ts";
@@ -27,15 +26,12 @@ export interface BridgeView {
 
 type Progress = Pick<Transfer, "state" | "waitsFor" | "reason"> & { readonly bitcoin?: string | undefined };
 
-const WEI_PER_GWEI = 10n ** 9n;
 /** The leader's bridge indexes withdrawals within a few hundred blocks, so no longer search is needed. */
 const MAX_SEARCHED_BLOCKS = 1_000n;
-const NEXT_BLOCK = "the next block of the rollup";
 const NUMBER = /^\d{1,15}$/;
 
 const textOf = (id: unknown): string =>
   typeof id === "string" || typeof id === "number" ? String(id).toLowerCase() : "";
-const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString();
 
 /**
  * All transfers with this id: a transaction of Bitcoin, the number of a withdrawal, or a transaction of the rollup.
@@ -44,7 +40,7 @@ const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString(
 export function findTransfers(view: BridgeView, id: unknown): readonly Transfer[] {
   const text = textOf(id);
   if (NUMBER.test(text)) return [withdrawalTransfer(view, BigInt(text)) ?? []].flat();
-  const hash = /^(?:0x)?([\da-f]{64})$/.exec(text)?.[1];
+  const hash = /^(?:0x)?([\da-f]{64})(?::\d+)?$/.exec(text)?.[1];
   if (!hash)
     throw new MojaveError("usage", "Name a transfer by the hash of its transaction, or a withdrawal's number.");
   const height = view.rollup.heightOf(fromHex(`0x${hash}`));
@@ -52,49 +48,13 @@ export function findTransfers(view: BridgeView, id: unknown): readonly Transfer[
     height === undefined
       ? []
       : view.rollup.withdrawalsAt(height).filter((withdrawal) => withdrawal.hash === `0x${hash}`);
-  return [
-    depositTransfer(view.records, hash) ?? [],
-    withdrawals.map((withdrawal) => transferOf(view, withdrawal)),
-  ].flat();
+  return [depositTransfers(view.records, hash), withdrawals.map((withdrawal) => transferOf(view, withdrawal))].flat();
 }
 
 /** Whether `findTransfers` may read many blocks: `id` is the number of a withdrawal that has no record yet. */
 export function needsSearch({ records, rollup }: BridgeView, id: unknown): boolean {
   const text = textOf(id);
   return NUMBER.test(text) && BigInt(text) < rollup.count() && !withdrawalIn(records, BigInt(text));
-}
-
-/** Undefined until the deposit is in a block of Bitcoin. */
-export function depositTransfer(records: Records, id: string): Transfer | undefined {
-  const identity = { id, direction: "deposit", transactions: { bitcoin: id } } as const;
-  const number = mintOfDeposit(records, id);
-  const mint = number === undefined ? undefined : mintIn(records, number);
-  if (number !== undefined && mint) {
-    const amount = String(mint.gwei * WEI_PER_GWEI);
-    return { ...identity, ...mintProgress(records, id, number), amount, to: toChecksumAddress(mint.to) };
-  }
-  const uncredited = uncreditedDeposit(records, "unnamed", id) ?? uncreditedDeposit(records, "confirming", id);
-  if (!uncredited) return lateTransfer(records, id);
-  const { satoshis, to, height, time } = uncredited;
-  const progress: Progress = to
-    ? { state: "confirming", waitsFor: `more confirmations of Bitcoin's block ${height}` }
-    : { state: "stuck", waitsFor: "the operator: it does not name exactly one account, as 20 bytes after OP_RETURN" };
-  return { ...identity, ...progress, amount: String(BigInt(satoshis) * WEI_PER_SATOSHI), to, since: isoOf(time) };
-}
-
-/** A deposit to a former bridge address. Once forwarded, it has the state of the forwarding transaction. */
-function lateTransfer(records: Records, id: string): Transfer | undefined {
-  const late = lateDeposit(records, id);
-  const forwarded = late?.spentBy && depositTransfer(records, late.spentBy);
-  if (!late || forwarded) return forwarded ? { ...forwarded, id } : undefined;
-  const waitsFor = "the bridge to forward it from an earlier address, which it does if the fee takes less than half";
-  const [amount, to] = [String(BigInt(late.satoshis) * WEI_PER_SATOSHI), toChecksumAddress(fromHex(late.to))];
-  return { id, direction: "deposit", transactions: { bitcoin: id }, state: "waiting", waitsFor, amount, to };
-}
-
-function mintProgress(records: Records, id: string, mint: bigint): Progress {
-  if (records.get(recordNames.uncredited("undone", id))) return { state: "undone" };
-  return mint < nextMintNumber(records) ? { state: "credited" } : { state: "waiting", waitsFor: NEXT_BLOCK };
 }
 
 /** Undefined if there is none, or if its block was deleted before an upgrade to this version. */

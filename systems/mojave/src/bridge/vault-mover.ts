@@ -1,28 +1,21 @@
-/**
- * Moves coins to the bridge's newest address (vault) after its keys have changed: the bridge's own UTXOs, and deposits
- * that still arrive at an old address. The leader runs this.
- */
+/** Moves the bridge's coins to its newest address (vault) after its keys have changed. The leader runs this. */
 
 import { btc } from "@coracle/bridge";
-import { areEqual } from "@coracle/evm";
+import { areEqual, toHex } from "@coracle/evm";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { numberOf } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { BridgeContext } from "./context.ts";
 import { legacyCursorIn, nextIndexed } from "./cursors.ts";
 import { totalsIn } from "./draft.ts";
-import { pendingLateDeposits } from "./late-deposits.ts";
 import { scannedHeight } from "./payout.ts";
 import { report } from "./problems.ts";
 import { isRescanning } from "./rescan.ts";
 import { TransactionSigner } from "./transaction-signer.ts";
-import { planForward, planVaultMove, type VaultMove } from "./vault-moves.ts";
-import { activeScript, rotatedScripts, type Vault, type VaultCoinOrder, type Vaults, vaultWith } from "./vaults.ts";
+import { planVaultMove, type VaultMove } from "./vault-moves.ts";
+import { activeScript, type Vault, type VaultCoinOrder, type Vaults, vaultWith } from "./vaults.ts";
+import { WITHDRAWALS_ADDRESS } from "./withdrawals.ts";
 
-/** Maximum number of late deposits to forward per Bitcoin block. */
-const MAX_FORWARDS = 8;
-/** Bitcoin's reasons for refusing a transaction because another version is in the mempool or in a recent block. */
-const HAS_OTHER_VERSION = /missing|insufficient fee|txn-mempool-conflict/;
 /** Coins split between two vaults stop payouts. So the first move waits for a surplus of twice the total fees. */
 const FEE_MARGIN = 2n;
 
@@ -30,18 +23,13 @@ export class VaultMover {
   readonly #context: BridgeContext;
   readonly #vaults: Vaults["list"];
   readonly signer: TransactionSigner;
-  readonly #forwardSigner: TransactionSigner;
-  /** The Bitcoin heights at which there was last nothing to move, and nothing to forward. */
+  /** The Bitcoin height at which there was last nothing to move. */
   #moveCheckHeight: number | undefined;
-  #forwardCheckHeight: number | undefined;
-  /** By outpoint, the late deposits whose last forward was refused. `problem` is set if Bitcoin refused it. */
-  readonly #refusals = new Map<string, { readonly height: number; readonly problem?: string }>();
 
   constructor(context: BridgeContext, vaults: Vaults["list"]) {
     this.#context = context;
     this.#vaults = vaults;
     this.signer = new TransactionSigner(context, "move");
-    this.#forwardSigner = new TransactionSigner(context, "forward");
   }
 
   /** A cheap test of whether a move may be needed. */
@@ -75,59 +63,13 @@ export class VaultMover {
     if (firstWithdrawal === undefined)
       return { problem: `${waitUntil} the withdrawals that the sequencers' key has begun to pay have ended` };
     const move = planVaultMove({ ...order, vaults: this.#vaults, vaultScript, feeRate, maxInputs, firstWithdrawal });
-    const donation = `a deposit to ${vaultWith(this.#vaults, vaultScript)?.address} for the address of the withdrawal contract`;
-    if (!move) return { problem: `${waitUntil} ${donation} pays for that` };
+    const present = vaultWith(this.#vaults, vaultScript)?.address;
+    const how = `Pay it to the present address, ${present}, with ${toHex(WITHDRAWALS_ADDRESS)} after OP_RETURN`;
+    if (!move) return { problem: `${waitUntil} a deposit pays for that. ${how}` };
     const { held, owed } = totalsIn(records);
     const shortfall = (isFirstMove ? FEE_MARGIN * move.totalFee : move.fee) - (held - owed);
     if (shortfall <= 0n) return { move };
-    return { problem: `${waitUntil} ${donation} brings ${btc(shortfall * WEI_PER_SATOSHI)} for the fees` };
-  }
-
-  /**
-   * Forwards late deposits at the current fee rate, once per Bitcoin block. Nothing is recorded: each version spends
-   * the same coin for the same account, so it does not matter which is confirmed.
-   */
-  async forward(feeRate: () => Promise<number>): Promise<void> {
-    const { records, bitcoin } = this.#context;
-    const height = scannedHeight(records);
-    if (this.#forwardCheckHeight === height || rotatedScripts(records).length === 0 || !this.#forwardSigner.isDue())
-      return;
-    const rate = await feeRate();
-    let isDone = true;
-    for (const { coin, planned } of await this.#nextForwards(rate)) {
-      const transaction = await this.#forwardSigner.sign(planned, {
-        kind: "forward",
-        numbers: [],
-        coin,
-        feeRate: rate,
-      });
-      if (!transaction) {
-        this.#refusals.set(coin, { height });
-        isDone = false;
-        continue;
-      }
-      const reason = await bitcoin.send(transaction);
-      if (reason === undefined || HAS_OTHER_VERSION.test(reason)) this.#refusals.delete(coin);
-      else this.#refusals.set(coin, { height, problem: `Bitcoin refuses to forward ${coin}: ${reason}` });
-    }
-    if (!isDone) return;
-    this.#forwardCheckHeight = height;
-    await this.#forwardSigner.clear();
-    await report(this.#context, "forward", [...this.#refusals.values()].find(({ problem }) => problem)?.problem);
-  }
-
-  /** Largest first. Refused ones come last and take turns, so that they hold up no others. */
-  async #nextForwards(feeRate: number) {
-    const { records, wallet, yieldNow } = this.#context;
-    const request = { vaults: this.#vaults, vaultScript: activeScript(records, wallet.script), feeRate };
-    const forwards = (await pendingLateDeposits(records, yieldNow)).flatMap((late) => {
-      const planned = planForward(request, late);
-      return planned ? [{ coin: late.outpoint, planned }] : [];
-    });
-    const coins = new Set(forwards.map(({ coin }) => coin));
-    for (const coin of this.#refusals.keys()) if (!coins.has(coin)) this.#refusals.delete(coin);
-    const refusedAt = (coin: string) => this.#refusals.get(coin)?.height ?? 0;
-    return forwards.sort((a, b) => refusedAt(a.coin) - refusedAt(b.coin)).slice(0, MAX_FORWARDS);
+    return { problem: `${waitUntil} a deposit brings ${btc(shortfall * WEI_PER_SATOSHI)} for the fees. ${how}` };
   }
 }
 

@@ -1,10 +1,9 @@
 /** Plans the transactions that move coins from the bridge's earlier addresses (vaults) to the newest. Pure. */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type Coin, sumOf } from "./coins.ts";
-import { accountScript } from "./deposits.ts";
 import { DUST } from "./payout.ts";
 import { VAULT_MOVE } from "./payout-tag.ts";
-import { type PlannedTransaction, type UnsignedTransaction, virtualSize } from "./plan.ts";
+import { type PlannedTransaction, virtualSize } from "./plan.ts";
 import { type Vault, type VaultCoinOrder, vaultWith } from "./vaults.ts";
 
 export interface VaultMoveRequest extends VaultCoinOrder {
@@ -47,18 +46,4 @@ export function planVaultMove(request: VaultMoveRequest): VaultMove | undefined 
   if (value < DUST) return undefined;
   const tag = { first: VAULT_MOVE, detail: Number(firstWithdrawal) };
   return { withdrawals: [], coins, outputs: [{ script, value }], tag, fee, totalFee: feeOf(all) };
-}
-
-/** An ordinary deposit for the same account, less the fee. Undefined if that would take more than half. */
-export function planForward(
-  { vaults, vaultScript, feeRate }: Pick<VaultMoveRequest, "vaults" | "vaultScript" | "feeRate">,
-  late: LateDeposit,
-): UnsignedTransaction | undefined {
-  const account = { script: accountScript(late.to), value: 0n };
-  const fee = BigInt(
-    Math.ceil((virtualSize(0, [{ script: vaultScript }, account]) + inputsSize(vaults, [late])) * feeRate),
-  );
-  const value = late.satoshis - fee;
-  if (value < fee || value < DUST) return undefined;
-  return { coins: [late], outputs: [{ script: vaultScript, value }, account], tag: { first: VAULT_MOVE, detail: 0 } };
 }

@@ -27,15 +27,27 @@ export interface Quorum {
   readonly controlBlock: Bytes;
 }
 
+/** How the coins at a script are spent. */
+export interface SpendInfo extends Pick<Vault, "script" | "quorum"> {
+  /** What the sequencers' key is tweaked with, for an account's address without a quorum. */
+  readonly tweak?: Bytes;
+}
+
+/** Where an unswept coin is: at a vault's address in this block, or at an account's address of the n-th vault. */
+export type CoinSource =
+  | { readonly height: number }
+  | { readonly vault: number; readonly account: string; readonly satoshis: string };
+
 /** All that signers are told of a transaction. They plan it themselves. */
 export interface SigningProposal {
-  readonly kind: "payout" | "merge" | "move" | "child" | "forward";
+  readonly kind: "payout" | "merge" | "move" | "child" | "forward" | "refund";
   /** The withdrawals that it pays, or the one for which it consolidates coins. */
   readonly numbers: readonly number[];
-  /** The late deposit that it forwards, as `ID:INDEX`. */
+  /** The unswept coin that it spends, as `ID:INDEX`, or the txid of the deposit that it refunds. */
   readonly coin?: string;
   /** For a child that pays for a payout (`child-proposal.ts`). */
   readonly child?: string;
+  readonly source?: CoinSource;
   readonly feeRate: number;
 }
 

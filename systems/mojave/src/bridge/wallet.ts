@@ -37,19 +37,19 @@ export function openWallet(sequencersKey: Bytes, chain: string, yieldNow: YieldN
     async sign(transaction) {
       const hashFor = signatureHashes(transaction, script);
       const witnesses: Bytes[][] = [];
-      for (const index of transaction.coins.keys()) {
+      for (const [index, { spendInfo }] of transaction.coins.entries()) {
         await yieldNow();
-        witnesses.push([signHash(hashFor(index))]);
+        witnesses.push([signHash(hashFor(index), spendInfo?.tweak)]);
       }
       return withWitnesses(transaction, witnesses);
     },
   };
 }
 
-/** Returns the function that signs for coins at the address of the sequencers' key. */
-export function keySigner(sequencersKey: Bytes): (hash: Bytes) => Bytes {
+/** Returns the function that signs for coins at the address of the sequencers' key, or at an account's (`tweak`). */
+export function keySigner(sequencersKey: Bytes): (hash: Bytes, tweak?: Bytes) => Bytes {
   const tweaked = taprootTweakPrivKey(bitcoinKey(sequencersKey, "deposits"));
-  return (hash) => schnorr.sign(hash, tweaked, NO_RANDOMNESS);
+  return (hash, tweak) => schnorr.sign(hash, tweak ? taprootTweakPrivKey(tweaked, tweak) : tweaked, NO_RANDOMNESS);
 }
 
 /** Inputs beyond the witnesses stay unsigned. */

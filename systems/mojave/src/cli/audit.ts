@@ -1,4 +1,5 @@
-/** `mojave-sequencer audit`: compares the bridge's transfers on Bitcoin with those on the rollup. */
+/** `mojave-sequencer audit` and `cover`: compare the bridge's transfers on Bitcoin with those on the rollup. */
+import { type AuditReport, auditText, coverText } from "@coracle/bridge";
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
@@ -10,23 +11,39 @@ import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
 bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin can't be read. The sequencer goes on meanwhile.`;
 
+const ABOUT_COVER = `Runs the audit, and prints the deposits that cover the bridge's losses, each with its amount and account. It pays nothing
+itself. Exits with 1 until all is covered.`;
+
+type Settings = SequencerSettings & { readonly json?: boolean; readonly force?: boolean };
+
 export function addAuditCommand(root: Command): void {
-  const command = root.command("audit").summary("compares the bridge's transfers on both chains").description(ABOUT);
-  addOptions(command, { ...DATADIR, ...NETWORK, ...BITCOIN_OPTIONS })
-    .option("--json", "prints JSON")
-    .action(async () => {
-      const settings = command.opts<SequencerSettings & { readonly json?: boolean }>();
-      const address = requireBitcoinAddress(settings);
-      const { auditText } = await import("@coracle/bridge");
-      const { auditFolder } = await import("../audit/folder.ts");
-      const { readNetwork } = await import("../network/network.ts");
-      const network = await readNetwork(settings.network);
-      const report = await auditFolder(settings.datadir, network, address).catch((cause: unknown) => {
-        // An error from the Bitcoin node must not get exit code 1, which means that the audit found a difference.
-        if (!(cause instanceof BitcoinError && cause.kind === "error")) throw cause;
-        throw new MojaveError("unreachable", `The audit could not be made. ${cause.message}`, { cause });
-      });
-      process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
-      if (!report.isClean) process.exitCode = 1;
+  const command = (name: string, summary: string, about: string) =>
+    addOptions(root.command(name).summary(summary).description(about), {
+      ...DATADIR,
+      ...NETWORK,
+      ...BITCOIN_OPTIONS,
+    }).option("--json", "prints JSON");
+  command("audit", "compares the bridge's transfers on both chains", ABOUT).action(async (settings: Settings) => {
+    const report = await runAudit(settings);
+    process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
+    if (!report.isClean) process.exitCode = 1;
+  });
+  command("cover", "prints the payment that covers a shortfall", ABOUT_COVER)
+    .option("--force", "also for a loss that looks like theft")
+    .action(async (settings: Settings) => {
+      const report = await runAudit(settings);
+      process.stdout.write(`${settings.json ? JSON.stringify(report) : coverText(report, settings.force === true)}\n`);
+      if (!report.isClean || report.cover) process.exitCode = 1;
     });
+}
+
+async function runAudit(settings: Settings): Promise<AuditReport> {
+  const address = requireBitcoinAddress(settings);
+  const { auditFolder } = await import("../audit/folder.ts");
+  const { readNetwork } = await import("../network/network.ts");
+  return auditFolder(settings.datadir, await readNetwork(settings.network), address).catch((cause: unknown) => {
+    // An error from the Bitcoin node must not get exit code 1, which means that the audit found a difference.
+    if (!(cause instanceof BitcoinError && cause.kind === "error")) throw cause;
+    throw new MojaveError("unreachable", `The audit could not be made. ${cause.message}`, { cause });
+  });
 }

@@ -3,6 +3,8 @@
 import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
+import type { UnsweptCoin } from "../bridge/unswept.ts";
+import type { RefundOrder } from "../deposits/service.ts";
 import type { Switchover } from "../operator/calls.ts";
 import { callOperator, textOf } from "../operator/client.ts";
 import type { Payment } from "../operator/pay.ts";
@@ -41,6 +43,8 @@ const reasonsOf = ({ problems, paused }: SequencerStatus): readonly string[] => 
   ...problems,
   ...(paused === undefined ? [] : [`paused: ${paused}`]),
 ];
+
+const STRAY_PAYMENT = ["id", "the payment, as transfer names it: TXID or TXID:INDEX"] as const;
 
 const COMMANDS: readonly OperatorCommand[] = [
   {
@@ -136,6 +140,7 @@ const COMMANDS: readonly OperatorCommand[] = [
     }: BridgeStatus) =>
       [
         `deposits      ${address}, with the account as 20 bytes after OP_RETURN`,
+        "              or from any wallet, to the address of: mojave-sequencer deposit-address ACCOUNT",
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
         `waiting       ${pluralize(rest.creditsWaiting, "credit")} for a block, ${pluralize(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,
@@ -148,6 +153,39 @@ const COMMANDS: readonly OperatorCommand[] = [
     arguments: [["id", "the hash of its transaction on Bitcoin or on the rollup, or the number of a withdrawal"]],
     text: (found: readonly Transfer[]) =>
       found.map(transferText).join("\n") || "No such transfer. A new one appears once its transaction is in a block.",
+  },
+  {
+    name: "deposit-address",
+    help: "prints an account's own address on Bitcoin, which any wallet can pay",
+    arguments: [["account", "its address on the rollup"]],
+    text: ({ address }: { readonly address: string }) => address,
+  },
+  {
+    name: "find-deposits",
+    help: "searches Bitcoin's unspent outputs for payments that the bridge has missed; takes minutes on mainnet",
+    options: [["--account <account>", "searches this account's addresses besides the vaults"]],
+    text: (found: readonly UnsweptCoin[]) =>
+      found
+        .map(({ outpoint, satoshis, to }) => `${outpoint}  ${satoshis} satoshis for ${to || "no account"}`)
+        .join("\n") || "The bridge has missed no payment to these addresses.",
+  },
+  {
+    name: "refund",
+    help: "sends a payment that was not credited to a Bitcoin address, less the fee",
+    arguments: [STRAY_PAYMENT, ["address", "on Bitcoin"]],
+    text: ({ id, satoshis, address, hasSigners }: RefundOrder) =>
+      [
+        `Ordered: ${satoshis} satoshis, less the fee, go to ${address}.`,
+        ...(hasSigners
+          ? [`Signers sign it once their operators have run: mojave-signer approve-refund ${id} ${address}`]
+          : []),
+      ].join("\n"),
+  },
+  {
+    name: "cancel-refund",
+    help: "takes the order for a refund back",
+    arguments: [STRAY_PAYMENT],
+    text: () => "Cancelled. A refund that was signed already may still be confirmed.",
   },
   {
     name: "pay",

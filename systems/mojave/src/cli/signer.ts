@@ -55,7 +55,24 @@ export function runSignerProgram(argv: readonly string[]): Promise<number> {
     .description("writes the private key to standard output, for a copy that you keep apart")
     .option("--with-custody", "adds CUSTODY, without which the key can't spend the coins")
     .action(({ withCustody }) => exportKey(root.opts<SignerSettings>(), withCustody === true));
+  addRefundCommands(root);
   return runCommandLine(root, argv);
+}
+
+function addRefundCommands(root: Command): void {
+  const approvals = () => import("../signer/refund-approvals.ts");
+  const command = (name: string, help: string) =>
+    root.command(name).description(help).argument("<id>", "the payment, as transfer names it: TXID or TXID:INDEX");
+  command("approve-refund", "lets this signer sign the refund of a stray payment, to this address only")
+    .argument("<address>", "on Bitcoin; confirm it with the sender, not through the sequencers' operator")
+    .action(async (id: string, address: string) => {
+      await (await approvals()).approveRefund(root.opts<SignerSettings>().datadir, id, address);
+      process.stdout.write(`Approved: the refund of ${id} to ${address}.\n`);
+    });
+  command("revoke-refund", "takes an approval back").action(async (id: string) => {
+    await (await approvals()).revokeRefund(root.opts<SignerSettings>().datadir, id);
+    process.stdout.write("Revoked. What this signer has signed already stays valid.\n");
+  });
 }
 
 async function exportKey({ keyFile, custody }: SignerSettings, withCustody: boolean): Promise<void> {

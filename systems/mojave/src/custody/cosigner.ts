@@ -1,4 +1,5 @@
 /** A multisig signer's core: reads Bitcoin and the rollup, decides, and signs. Only its key must survive a restart. */
+
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { BlockSource } from "../bitcoin/follow.ts";
@@ -10,6 +11,7 @@ import { assertSums } from "../bridge/sums.ts";
 import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
 import { type Decision, decide, orderOf, type SignerView } from "./decide.ts";
+import type { SweepFacts } from "./decide-sweep.ts";
 import { inputsOf, type VaultInput } from "./inputs.ts";
 import { type Liabilities, liabilitiesOf } from "./liabilities.ts";
 import { acceptanceOf, type SignAnswer, type SignRequest } from "./protocol.ts";
@@ -33,6 +35,8 @@ export interface CosignerOptions {
   /** Whether the rollup may begin with test coins. */
   readonly allowsUnbacked: boolean;
   readonly yieldNow: YieldNow;
+  /** The address to which this signer's operator has approved a stray payment's refund. Default: none. */
+  readonly approvedRefund?: ((id: string) => Promise<string | undefined>) | undefined;
   /** Must be the leader's. Default: 200. */
   readonly maxInputs?: number;
   /** Default: by the addresses of the chain. */
@@ -73,12 +77,23 @@ export class Cosigner {
     await this.#options.rollup.update(this.#options.yieldNow);
   }
 
-  decide(proposal: SigningProposal): Decision {
-    return decide(this.#view(), proposal);
+  decide(proposal: SigningProposal, facts: SweepFacts = {}): Decision {
+    return decide({ ...this.#view(), ...facts }, proposal);
+  }
+
+  /** Looks up what `decide` needs for a forward or a refund. */
+  async factsFor({ kind, coin, source }: SigningProposal): Promise<SweepFacts> {
+    const { bitcoin, approvedRefund } = this.#options;
+    const address = kind === "refund" && coin ? await approvedRefund?.(coin) : undefined;
+    const approved = address === undefined ? undefined : this.#scriptOf(address);
+    if (!source || !("height" in source)) return { approved };
+    // In a later block, the coin may be a deposit that this signer has not counted yet.
+    const hash = source.height <= (this.#reader.height ?? -1) && (await bitcoin.hashAt(source.height));
+    return { approved, block: hash ? await bitcoin.block({ height: source.height, hash }) : undefined };
   }
 
   async sign(request: SignRequest): Promise<SignAnswer> {
-    const inputs = this.#inputsFor(request);
+    const inputs = await this.#inputsFor(request);
     if (typeof inputs === "string") return { refusal: inputs };
     if (!inputs.some(({ vault }) => this.#isMemberOf(vault))) return { refusal: "its key is not one of this vault" };
     const signatures: string[] = [];
@@ -115,12 +130,15 @@ export class Cosigner {
     return this.#publicKey;
   }
 
-  #isMemberOf({ quorum }: Vault): boolean {
+  readonly #scriptOf = (address: string): Bytes | undefined =>
+    this.#options.scriptOf ? this.#options.scriptOf(address) : scriptOf(address, networkOf(this.#options.chain));
+
+  #isMemberOf({ quorum }: Pick<Vault, "quorum">): boolean {
     return quorum?.keys.includes(this.#key) ?? false;
   }
 
   /** The inputs to sign, or the reason for refusing. An "accept" request signs approval of the newest vault. */
-  #inputsFor(request: SignRequest): readonly VaultInput[] | string {
+  async #inputsFor(request: SignRequest): Promise<readonly VaultInput[] | string> {
     const { vaults } = this.#options.custody;
     if (request.kind === "accept") {
       const vault = vaults.at(-1) as Vault;
@@ -128,7 +146,7 @@ export class Cosigner {
         ? [{ vault, hash: acceptanceOf(vault) }]
         : "its CUSTODY ends with another vault";
     }
-    const decision = this.decide(request);
+    const decision = this.decide(request, await this.factsFor(request));
     if (typeof decision === "string") return decision;
     assertSums(decision, request, vaults);
     if (withoutSignatures(decision).id === request.txid) return inputsOf(decision, vaults);
@@ -136,23 +154,15 @@ export class Cosigner {
   }
 
   #view(): SignerView {
-    const {
-      custody,
-      rollup: transfers,
-      chain,
-      maxFeeRate,
-      allowsUnbacked,
-      maxInputs = MAX_VAULT_INPUTS,
-    } = this.#options;
+    const { custody, rollup: transfers, maxFeeRate, allowsUnbacked, maxInputs = MAX_VAULT_INPUTS } = this.#options;
     const [{ vaults }, { state }] = [custody, this.#reader];
     const version = `${this.#reader.version} ${transfers.version}`;
     if (this.#liabilities?.version !== version) {
-      const scriptOfAddress = this.#options.scriptOf ?? ((address) => scriptOf(address, networkOf(chain)));
       const liabilities = liabilitiesOf({
         state,
         transfers,
         allowsUnbacked,
-        scriptOf: scriptOfAddress,
+        scriptOf: this.#scriptOf,
         beganWithKey: !vaults[0].quorum,
       });
       this.#liabilities = { version, liabilities };

@@ -14,15 +14,16 @@ import { decodeChild } from "../bridge/child-proposal.ts";
 import { sumOf } from "../bridge/coins.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/plan.ts";
-import { planForward, planVaultMove } from "../bridge/vault-moves.ts";
+import { planVaultMove } from "../bridge/vault-moves.ts";
 import { type SigningProposal, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
+import { forForward, forRefund, type SweepFacts } from "./decide-sweep.ts";
 import { type Liabilities, withdrawalsPaidBy } from "./liabilities.ts";
 import type { VaultState } from "./reader.ts";
 import type { Custody } from "./setting.ts";
 
-export interface SignerView {
+export interface SignerView extends SweepFacts {
   /** From the signer's own setting, like the two limits. */
   readonly vaults: Custody["vaults"];
   readonly maxFeeRate: number;
@@ -43,7 +44,8 @@ const DECISIONS: Record<SigningProposal["kind"], (input: DecisionInput, proposal
   merge: forWithdrawals,
   move: forMove,
   child: forChild,
-  forward: forLateDeposit,
+  forward: forForward,
+  refund: forRefund,
 };
 
 export function decide(view: SignerView, proposal: SigningProposal): Decision {
@@ -113,12 +115,6 @@ function forChild({ coins: [head], vault, vaults }: DecisionInput, { child = "" 
     return "a child's fee is not the vault's to pay";
   if (!canHaveChild(parent, head?.outpoint, vault)) return "the parent is not the vault's next transaction";
   return planChild(parent, proposal);
-}
-
-function forLateDeposit({ state, vaults, vault }: DecisionInput, { coin = "", feeRate }: SigningProposal): Decision {
-  const late = state.late.get(coin);
-  if (!late) return `it knows no late deposit ${coin}`;
-  return planForward({ vaults, vaultScript: vault.script, feeRate }, late) ?? "the fee would take most of the deposit";
 }
 
 function shortfallText({ owed, unexplained }: Liabilities, held: bigint): string {

@@ -2,13 +2,13 @@
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { tapLeafHash } from "@scure/btc-signer/payment.js";
 import type { UnsignedTransaction } from "../bridge/plan.ts";
-import { type Quorum, type Vault, vaultWith } from "../bridge/vaults.ts";
+import { type Quorum, type SpendInfo, vaultWith } from "../bridge/vaults.ts";
 import { signatureHashes } from "../bridge/wallet.ts";
 import { MojaveError } from "../errors.ts";
 import type { Custody } from "./setting.ts";
 
 export interface VaultInput {
-  readonly vault: Vault;
+  readonly vault: SpendInfo;
   /** What its signers sign. */
   readonly hash: Bytes;
 }
@@ -16,8 +16,8 @@ export interface VaultInput {
 /** Throws `refused` if a coin is in none of the vaults. */
 export function inputsOf(transaction: UnsignedTransaction, vaults: Custody["vaults"]): readonly VaultInput[] {
   const hashFor = signatureHashes(transaction, vaults[0].script);
-  return transaction.coins.map(({ outpoint, script = vaults[0].script }, index) => {
-    const vault = vaultWith(vaults, script);
+  return transaction.coins.map(({ outpoint, spendInfo, script = vaults[0].script }, index) => {
+    const vault = spendInfo ?? vaultWith(vaults, script);
     if (!vault) throw new MojaveError("refused", `coin ${outpoint} is in a vault that CUSTODY lacks`);
     return { vault, hash: hashFor(index, vault.quorum && tapLeafHash(vault.quorum.leaf)) };
   });

@@ -5,10 +5,12 @@
  * Whatever a sequencer invents makes the bridge owe more: a mint without a deposit, or the refund of a withdrawal that
  * can be paid. A payment whose withdrawal it erases makes the bridge hold less. Both show as a shortfall.
  */
+
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { Payment } from "../bridge/payments.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
 import type { PendingWithdrawal } from "../bridge/plan.ts";
+import { refundedDeposit } from "../bridge/refunds.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import type { VaultSpend, VaultState } from "./reader.ts";
@@ -32,6 +34,8 @@ export interface Liabilities {
   readonly paid: number;
   /** In satoshis. */
   readonly owed: bigint;
+  /** The amounts of the deposits that name no account and are not refunded, by their ids. */
+  readonly unnamed: ReadonlyMap<string, bigint>;
   /** The first mint that neither a deposit nor a withdrawal explains. */
   readonly unexplained: SettledMint | undefined;
 }
@@ -41,6 +45,11 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
   const firstForSigners = beganWithKey ? state.firstWithdrawal : 0n;
   let owed = 0n;
   for (const { to, satoshis } of state.deposits) if (!to || !isDonation(to)) owed += satoshis;
+  const unnamed = new Map(state.deposits.filter(({ to }) => !to).map(({ id, satoshis }) => [id, satoshis]));
+  for (const id of state.spendings.flatMap(({ tag, payments }) => refundedDeposit(tag, payments[1]?.script) ?? [])) {
+    owed -= unnamed.get(id) ?? 0n;
+    unnamed.delete(id);
+  }
   const due = new Map<bigint, PendingWithdrawal>();
   for (const withdrawal of transfers.withdrawals) {
     if (withdrawal.number < firstForSigners) owed -= withdrawal.satoshis;
@@ -62,6 +71,7 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
     due,
     paid,
     owed,
+    unnamed,
     unexplained: unbackedMints.find(({ origin }) => firstForSigners === 0n || origin !== origins.returned),
   };
 }

@@ -1,8 +1,10 @@
 /** The messages by which the leader asks a multisig signer to sign a bridge transaction. Neither trusts the other. */
+
 import type { Bytes } from "@coracle/evm";
 import { tagSchnorr } from "@scure/btc-signer/utils.js";
 import { MAX_PAYMENTS } from "../bridge/plan.ts";
-import type { SigningProposal, Vault } from "../bridge/vaults.ts";
+import { STRAY_ID } from "../bridge/refunds.ts";
+import type { CoinSource, SigningProposal, Vault } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
 
 /** Its parameters are `[SignRequest]`, and its result is a `SignAnswer`. */
@@ -36,7 +38,14 @@ export const printable = (text: unknown, maxLength = 500): string =>
 /** The hash that a signer signs to accept a vault. The tag keeps it from being the hash of any transaction. */
 export const acceptanceOf = ({ script }: Vault): Bytes => tagSchnorr("mojave/vault", script);
 
-const KINDS: readonly unknown[] = ["payout", "merge", "move", "child", "forward"] satisfies SigningProposal["kind"][];
+const KINDS: readonly unknown[] = [
+  "payout",
+  "merge",
+  "move",
+  "child",
+  "forward",
+  "refund",
+] satisfies SigningProposal["kind"][];
 
 const matches = (value: unknown, pattern: RegExp): value is string => typeof value === "string" && pattern.test(value);
 
@@ -47,10 +56,10 @@ const areAscending = (numbers: unknown): numbers is number[] =>
 
 /** Throws `invalid`. */
 export function parseRequest(value: unknown): SignRequest {
-  const { kind, address, numbers, coin, child, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
+  const { kind, address, numbers, coin, child, source, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
   if (kind === "accept" && matches(address, /^\w{1,90}$/)) return { kind, address };
   const isRate = typeof feeRate === "number" && feeRate > 0 && Number.isFinite(feeRate);
-  const isCoin = coin === undefined || matches(coin, /^[0-9a-f]{64}:\d{1,9}$/);
+  const isCoin = coin === undefined || matches(coin, STRAY_ID);
   if (!KINDS.includes(kind) || !areAscending(numbers) || !isRate || !isCoin || !matches(txid, /^[0-9a-f]{64}$/))
     throw new MojaveError(
       "invalid",
@@ -63,5 +72,15 @@ export function parseRequest(value: unknown): SignRequest {
     txid,
     ...(coin !== undefined && { coin }),
     ...(typeof child === "string" && { child }),
+    ...(source !== undefined && { source: parseSource(source) }),
   };
+}
+
+function parseSource(value: unknown): CoinSource {
+  const { height, vault, account, satoshis } = (value ?? {}) as Record<string, unknown>;
+  const isIndex = (number: unknown): number is number => Number.isSafeInteger(number) && (number as number) >= 0;
+  if (isIndex(height)) return { height };
+  if (isIndex(vault) && matches(account, /^0x[0-9a-f]{40}$/) && matches(satoshis, /^\d{1,16}$/))
+    return { vault, account, satoshis };
+  throw new MojaveError("invalid", "A coin's source is a height, or a vault with an account and satoshis.");
 }

@@ -3,10 +3,11 @@
  * agree on it, and never fall back to their own key.
  */
 
-import { toHex } from "@coracle/evm";
+import { type Bytes, toHex } from "@coracle/evm";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
-import { rotatedScripts, vaultWith } from "../bridge/vaults.ts";
+import { KEY_INPUT_SIZE } from "../bridge/plan.ts";
+import { rotatedScripts, type Vaults, vaultWith } from "../bridge/vaults.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsIn } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
@@ -18,6 +19,14 @@ import { checkCustody, parseCustody, scriptsOf } from "./setting.ts";
 
 /** Undefined if the sequencers' key holds the coins, and no multisig is configured. */
 export const custodyIn = (records: Records): string | undefined => textIn(records, recordNames.custody);
+
+/** Oldest first. Call it only once the bridge has begun. `chain` is the name of Bitcoin's chain. */
+export function vaultsIn(records: Records, chain: string): Vaults["list"] {
+  const custody = custodyIn(records);
+  if (custody) return parseCustody(custody, chain).vaults;
+  const key = bitcoinKey(records.get(recordNames.key) as Bytes, "deposits");
+  return [{ ...taprootOf(key, chain), inputSize: KEY_INPUT_SIZE }];
+}
 
 /** Throws `refused` if the bridge has not begun. */
 export function custodyRecords(records: Records): CustodyRecords {

@@ -31,7 +31,9 @@ export function openVaults(options: VaultsOptions): Vaults {
     const witnesses: Bytes[][] = [];
     for (const [index, { vault, hash }] of inputs.entries()) {
       await yieldNow();
-      witnesses.push(vault.quorum ? witnessOf(vault.quorum, (key) => signatures.get(key)?.[index]) : [signByKey(hash)]);
+      witnesses.push(
+        vault.quorum ? witnessOf(vault.quorum, (key) => signatures.get(key)?.[index]) : [signByKey(hash, vault.tweak)],
+      );
     }
     return withWitnesses(transaction, witnesses);
   }

@@ -21,7 +21,7 @@ import type { SequencerStatus } from "./status.ts";
 import { sweepFormerKey } from "./sweep.ts";
 
 export interface OperatorSources extends RulesSources {
-  readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "service" | "state">;
+  readonly sequencer: Pick<Sequencer, "id" | "deposits" | "guard" | "log" | "node" | "records" | "service" | "state">;
   readonly status: () => SequencerStatus;
   /** Undefined if no Bitcoin node is configured. */
   readonly bitcoin?: Bitcoin | undefined;
@@ -47,6 +47,10 @@ export const calls: Readonly<Record<string, Call>> = {
     await node.chain.settled();
     return transfers;
   },
+  "deposit-address": async (sources, { account }) => ({ address: await depositsOf(sources).addressFor(account) }),
+  "find-deposits": (sources, { account }) => depositsOf(sources).findAll(account),
+  refund: (sources, { id = "", address = "" }) => depositsOf(sources).refund(id, address),
+  "cancel-refund": (sources, { id = "" }) => depositsOf(sources).refund(id, undefined),
   members: ({ sequencer: { log, id } }) => {
     const { inSync, replicas, primary, role } = log.status();
     const lagOf = new Map(replicas.map((replica) => [replica.id, replica]));
@@ -101,6 +105,11 @@ export const calls: Readonly<Record<string, Call>> = {
 async function record(sources: OperatorSources, changes: readonly RecordChange[]): Promise<void> {
   requireLeader(sources);
   await propose(sources.sequencer.log, { kind: "records", changes });
+}
+
+function depositsOf(sources: OperatorSources): Sequencer["deposits"] {
+  requireLeader(sources);
+  return sources.sequencer.deposits;
 }
 
 function requireLeader({ sequencer: { log } }: OperatorSources): void {

@@ -71,8 +71,22 @@ export const recordNames = {
   firstForSigners: "first-for-signers",
   /** The change output that the next multisig payout must spend, by the height of its block. */
   head: numbered("head"),
-  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/late-deposits.ts`). */
+  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/unswept.ts`). */
   late: (outpoint: string) => `late/${outpoint}`,
+  /** Other payments outside the reserves, by `ID:INDEX`: lacking confirmations, found by a search, unspent, spent. */
+  arriving: (outpoint: string) => `arriving/${outpoint}`,
+  found: (outpoint: string) => `found/${outpoint}`,
+  unswept: (outpoint: string) => `unswept/${outpoint}`,
+  swept: (outpoint: string) => `swept/${outpoint}`,
+  /** The confirmed forward of such a payment. It outlasts a reorg: another version would be credited a second time. */
+  forward: (outpoint: string) => `forward/${outpoint}`,
+  /** An account's deposit address, by its script in hex, and the ring of unpaid ones (`bridge/watch-list.ts`). */
+  watched: (kind: "paid" | "unpaid", script: string) => `${kind}-address/${script}`,
+  addressSlot: numbered("address-slot"),
+  /** The address to which the operator wants a stray payment refunded, in UTF-8 (`bridge/refunds.ts`). */
+  refundOrder: (id: string) => `refund-order/${id}`,
+  /** The confirmed refund of a deposit without an account, by the deposit's transaction. */
+  refund: (id: string) => `refund/${id}`,
   /** What the bridge holds and owes (`bridge/draft.ts`). */
   bridgeTotals: "bridge-totals",
   /** A withdrawal, by its number (`bridge/withdrawal-queue.ts`). */

@@ -1,7 +1,9 @@
 /** Opens a sequencer as a member of a replicated group, and connects it to its environment (`environment.ts`). */
+
 import { joinHostPort } from "@coracle/base/address";
 import type { LogMetrics } from "@coracle/lease-log";
 import type { HealthServer, IntegrityMonitor, Logger, Phase } from "@coracle/pod";
+import { bitcoinAddress } from "../bitcoin/access.ts";
 import { exitingOnSignal, monitorData, ROLLUP_GROUP } from "../integrity/monitor.ts";
 import { batchLimits } from "../leader/batches.ts";
 import type { Network } from "../network/network.ts";
@@ -60,6 +62,8 @@ export async function openMember(options: MemberOptions): Promise<Member> {
     peers: savedPeers?.directory,
     tls: membersTls ? undefined : false,
     forward: forwardTo(addressOf),
+    rpcUrlOf: addressOf,
+    bitcoin: bitcoinAddress(settings),
     isFull: () => disk.isFull,
     metrics: { ...metrics, inSyncChanged: warnWhenAlone(environment.id, logger) },
   };

@@ -2,6 +2,7 @@
  * Opens one sequencer: the chain, the key-value records, and the replicated log that changes both. The caller supplies
  * the leader election and the other sequencers (`peers`); see member.ts.
  */
+
 import { join } from "node:path";
 import { type Bytes, type Candidate, ChainNode, type NodeService } from "@coracle/evm";
 import {
@@ -14,8 +15,11 @@ import {
   type ReplicatedLogOptions,
 } from "@coracle/lease-log";
 import { type Logger, logSink, privateFolder } from "@coracle/pod";
+import type { BitcoinAddress } from "../bitcoin/rpc.ts";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
+import { withDeposits } from "../deposits/methods.ts";
+import { DepositService } from "../deposits/service.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { hashOrThrow } from "../feed/submit.ts";
 import { chainDirIn, openStores, STORE_FOLDERS } from "../integrity/stores.ts";
@@ -45,6 +49,9 @@ export interface SequencerOptions
   readonly peers: PeerDirectory | undefined;
   readonly host: string;
   readonly replicationPort: number;
+  /** Returns the address of another sequencer's JSON-RPC. */
+  readonly rpcUrlOf?: (id: string) => string | undefined;
+  readonly bitcoin?: BitcoinAddress | undefined;
   /** How many of the newest blocks to keep at least. Default: all. */
   readonly retainedBlocks?: number | undefined;
   /** Maximum number of blocks per batch. Default: 256. */
@@ -63,6 +70,7 @@ export interface Sequencer {
   readonly state: SequencerState;
   readonly idleTracker: IdleTracker;
   readonly service: NodeService;
+  readonly deposits: DepositService;
   readonly feed: FeedSource;
   /** Resolves once every in-sync sequencer has the block. Rejects in the same way as `propose`. */
   addBlock(candidate: Candidate, encoded: Bytes, seal: Bytes): Promise<void>;
@@ -152,6 +160,14 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
     });
     openedLog = log;
     const submission = new Submission({ ...options, node, log, records });
+    const deposits = new DepositService({
+      ...{ records, bitcoin: options.bitcoin },
+      record: (changes) => propose(log, { kind: "records", changes }),
+    });
+    const leaderUrl = () => {
+      const { primary = id } = log.status();
+      return primary === id ? undefined : options.rpcUrlOf?.(primary);
+    };
     return {
       id,
       node,
@@ -160,7 +176,8 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       guard,
       state,
       idleTracker: new IdleTracker(chain, records),
-      service: serviceOf(node, submission, records),
+      deposits,
+      service: serviceOf(node, submission, records, withDeposits(submissionMethods(submission), deposits, leaderUrl)),
       feed: {
         chain,
         node,
@@ -186,10 +203,15 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
   }
 }
 
-function serviceOf(node: ChainNode, submission: Submission, records: RecordStore): NodeService {
+function serviceOf(
+  node: ChainNode,
+  submission: Submission,
+  records: RecordStore,
+  methods: NonNullable<NodeService["extension"]>,
+): NodeService {
   const { service } = node;
   const add: NodeService["pool"]["add"] = async (raw, sender) => hashOrThrow(await submission.submitOne(raw, sender));
-  const extension = withTransfers(submissionMethods(submission), { records, rollup: rollupOf(node.chain) });
+  const extension = withTransfers(methods, { records, rollup: rollupOf(node.chain) });
   const pool = { ...service.pool, add, minimumTip: async () => suggestedTip(records) };
   return { ...service, pool, mirroredPool: node.pool, extension };
 }

@@ -1,4 +1,5 @@
 /** Builds the list of background tasks that a sequencer runs while it is the leader. */
+
 import { type Logger, podIdentity } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin, newestBlockTime } from "../bitcoin/client.ts";
@@ -6,6 +7,7 @@ import { connectSigner } from "../custody/client.ts";
 import { checkCustody } from "../custody/setting.ts";
 import { createSignerCheck } from "../custody/signer-check.ts";
 import { createCustodyBridge } from "../custody/task.ts";
+import { isUpgrading } from "../deposits/service.ts";
 import { MojaveError } from "../errors.ts";
 import { createForcedTask } from "../forced/task.ts";
 import { chainDirIn } from "../integrity/stores.ts";
@@ -114,6 +116,7 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
       maxFeeRate,
       hasGenesisCoins: hasGenesisCoins(network),
       hasOlderStandby: () => sequencer.log.commandsVersion() < POLICY_VERSION,
+      isUpgrading: () => isUpgrading(sequencer.records),
       allowsUnbacked: settings["bridge.allowUnbacked"],
       allowsSingleKey: settings["bridge.allowSingleKey"],
       startHeight: settings["bridge.startHeight"],

@@ -1,4 +1,5 @@
 /** `mojave-signer`: runs a signer with its port, probes and metrics. */
+
 import type { Listener } from "@coracle/evm";
 import { type IntegritySource, type Logger, type Phase, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
@@ -15,6 +16,7 @@ import { readSecret } from "../options/token.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { isNeverExported, readOrCreateKey, type SignerKey, scrubKey } from "./key.ts";
 import { registerSignerMetrics } from "./metrics.ts";
+import { approvedRefund } from "./refund-approvals.ts";
 import { serveExit, serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
 
@@ -107,6 +109,7 @@ async function signerOf(member: string, settings: SignerSettings, key: SignerKey
     bitcoin: connectBitcoin(address),
     confirmations: settings["bitcoin.confirmations"],
     maxFeeRate: settings["bitcoin.maxFeeRate"],
+    approvedRefund: (id) => approvedRefund(dir, id),
     allowsUnbacked: settings["bridge.allowUnbacked"],
   });
   return { signer, guard };

@@ -9,7 +9,7 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed } from "../bitcoin/follow.ts";
 import type { SignerStatus, VaultStatus } from "../custody/client.ts";
-import { Cosigner } from "../custody/cosigner.ts";
+import { Cosigner, type CosignerOptions } from "../custody/cosigner.ts";
 import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
 import { VaultReader } from "../custody/reader.ts";
 import { parseCustody } from "../custody/setting.ts";
@@ -26,7 +26,7 @@ import { finalityOf } from "../settlement/finality.ts";
 import { type ExitContext, exitService, type WithContext } from "./exit.ts";
 import type { SignerKey } from "./key.ts";
 
-export interface SignerOptions {
+export interface SignerOptions extends Pick<CosignerOptions, "approvedRefund"> {
   /** Of the folder for the chain. */
   readonly guard: NodeGuard;
   readonly network: Network;
@@ -207,6 +207,7 @@ export class Signer {
       ...{ key: key.privateKey, custody, chain, maxFeeRate, allowsUnbacked },
       bitcoin: blocks,
       reader,
+      approvedRefund: this.#options.approvedRefund,
       rollup: settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", [])),
       yieldNow: () => setImmediate(undefined, { signal }),
     });

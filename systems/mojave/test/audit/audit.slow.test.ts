@@ -1,5 +1,6 @@
 /** The audit of a real chain's folder, on which the test plays a bridge that is honest or not. */
-import { ChainNode, developmentGenesis, openChain, openView, randomAccounts } from "@coracle/evm";
+import { coverText } from "@coracle/bridge";
+import { ChainNode, developmentGenesis, openChain, openView, randomAccounts, toHex } from "@coracle/evm";
 import { RawTx } from "@scure/btc-signer";
 import { expect, it, onTestFinished } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
@@ -152,7 +153,7 @@ it("the bridge audit finds coins received before the bridge's start height", asy
   const world = await bridge(10n ** 18n);
   world.bitcoin.mine();
   world.records.write([[recordNames.bridgeLocator, encodeLocator([await world.bitcoin.tip()])]]);
-  const problem = "paid 0.009 BTC in block 1, but the bridge reads only blocks above 1";
+  const problem = "paid 0.009 BTC in block 1, and the bridge has missed it. Run: mojave-sequencer find-deposits";
   expect((await world.audit()).differences).toContainEqual(expect.objectContaining({ problem }));
 });
 
@@ -214,4 +215,69 @@ it.each([
   const unspent = async (script) =>
     heightsAt(Buffer.compare(script, own) === 0, ++scans).map((height) => ({ height, satoshis: AMOUNT }));
   expect(BigInt((await world.audit({ unspent })).held)).toBeLessThanOrEqual(BigInt(wei(maxHeld)));
+});
+
+function donate(world, satoshis: bigint, account: Uint8Array) {
+  const id = world.bitcoin.pay([
+    { satoshis, script: own },
+    { satoshis: 0n, script: accountScript(account) },
+  ]);
+  return () => world.mint(origins.bitcoin, satoshis, id, WITHDRAWALS_ADDRESS);
+}
+
+function loseDeposit(world): void {
+  world.mint(origins.bitcoin, AMOUNT, "ab");
+  world.records.write([[recordNames.uncredited("undone", "ab"), Uint8Array.of(1)]]);
+}
+
+it.each([
+  [
+    "a payout that a restore has lost",
+    true,
+    (world) => world.pay(AMOUNT, home.script, tagFields({ first: 7n, detail: 0 })),
+    WITHDRAWALS_ADDRESS,
+  ],
+  [
+    "a withdrawal that was paid and returned",
+    true,
+    (world) => world.mint(origins.returned, AMOUNT, "0"),
+    COVER_ACCOUNT,
+  ],
+  [
+    "a lost payout whose withdrawal was repeated and returned",
+    true,
+    async (world) => {
+      await world.pay(AMOUNT, home.script, tagFields({ first: 1n, detail: 0 }));
+      world.withdraw(20_000n);
+      world.withdraw();
+      world.mint(origins.returned, AMOUNT, "2");
+    },
+    COVER_ACCOUNT,
+  ],
+  ["an undone deposit", true, loseDeposit, COVER_ACCOUNT],
+  ["an undone deposit that nodes don't check", false, loseDeposit, WITHDRAWALS_ADDRESS],
+])("the audit names the cover for %s, and is clean once that is credited", async (_, isChecked, lose, account) => {
+  const world = await bridge();
+  if (isChecked) world.mint(origins.activation, 0n, "");
+  await lose(world);
+  const { cover } = await world.audit();
+  expect(cover).toMatchObject({ doubts: [], payments: [{ amount: wei(AMOUNT), account: toHex(account) }] });
+  const credit = donate(world, AMOUNT, account);
+  expect((await world.audit()).cover).toBeUndefined();
+  credit();
+  expect(await world.audit()).toMatchObject({ isClean: true, differences: [], covered: [{}] });
+});
+
+it("a forged credit is covered neither by an earlier surplus nor by the wrong account, and its cover needs --force", async () => {
+  const world = await bridge();
+  donate(world, AMOUNT, WITHDRAWALS_ADDRESS)();
+  world.mint(origins.bitcoin, AMOUNT, "ab");
+  const report = await world.audit();
+  expect(report).toMatchObject({ isClean: false, shortfall: "0" });
+  expect([false, true].map((isForced) => coverText(report, isForced).includes("bitcoin-cli"))).toEqual([false, true]);
+  world.mint(origins.activation, 0n, "");
+  world.mint(origins.bitcoin, AMOUNT, "cd");
+  donate(world, 2n * AMOUNT, WITHDRAWALS_ADDRESS)();
+  const cover = { payments: [{ account: toHex(COVER_ACCOUNT) }] };
+  expect(await world.audit()).toMatchObject({ differences: [{ id: "cd" }], covered: [{ id: "ab" }], cover });
 });

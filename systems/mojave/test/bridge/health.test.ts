@@ -108,8 +108,8 @@ it("with validation against Bitcoin on, the status names the account to pay when
   draft.delete(recordNames.activation);
   records.write(draft.changes());
   const advice = () => bridgeHealth({ records, rollup: rollupOf(fixture.node.chain) }).problems.at(-1);
-  expect(advice()).toMatch(/undone deposit .* the withdrawal contract makes up for it$/);
+  expect(advice()).toMatch(/undone deposit .* after its credit\. To cover it: coracle cover mojave$/);
   const activation = { chain: "regtest 00", start: 0, script: "0x51", from: 0, confirmations: 1, withdrawal: 0 };
   for (const piece of activationPieces(activation)) records.write([appendActivationPiece(records, piece)]);
-  expect(advice()).toMatch(/undone deposit .* for the account 0x0+b17c1\. If they name none/);
+  expect(advice()).toMatch(/undone deposit .* Nodes stop until it is mined again, or covered/);
 });

@@ -79,7 +79,7 @@ it("a rescan after the restore of an earlier version's backup follows the coins 
 it("late deposits that Bitcoin refuses to forward are reported, and don't hold up smaller ones", async () => {
   const { records, bitcoin, pay, lead } = await moved();
   const { send } = bitcoin;
-  const large = Array.from({ length: 8 }, () => pay(0, 90_000n));
+  const large = Array.from({ length: 8 }, () => pay(0, 100_000n));
   const small = pay(0, 20_000n);
   for (let count = 0; count < 8; count++) pay(0, 400n);
   const isForwarded = (id: string) => decodeJson(records.get(recordNames.late(`${id}:0`))).spentBy !== undefined;

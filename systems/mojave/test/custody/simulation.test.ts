@@ -42,7 +42,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
     [
       "loses deposits to a former address",
       "bridge/connect-block",
-      "applyLateDeposits(draft, transaction, formerScripts, height);",
+      "applyUnswept(draft, transaction, { height, isCoinbase: false, vaultScript, formerScripts, vaults });",
       ";",
       19,
     ],

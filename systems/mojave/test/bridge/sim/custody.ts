@@ -1,4 +1,5 @@
 /** What signers add to the simulation: an operator who pays for moves and losses, late deposits, and a sequencer that mints. */
+
 import type { BridgeHealth } from "@coracle/bridge";
 import type { BridgeFault, BridgeWorld } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes } from "@coracle/evm";
@@ -6,6 +7,7 @@ import type { Random } from "@coracle/sim";
 import { accountScript } from "../../../src/bridge/deposits.ts";
 import { totalsIn } from "../../../src/bridge/draft.ts";
 import { vaultMoveIn } from "../../../src/bridge/payout-tag.ts";
+import { unsweptAt } from "../../../src/bridge/unswept.ts";
 import { activeScript, rotatedScripts } from "../../../src/bridge/vaults.ts";
 import { dueFrom } from "../../../src/bridge/withdrawal-queue.ts";
 import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
@@ -81,7 +83,7 @@ export class CustodyModel {
     return [this.signers.list[0].script, ...rotatedScripts(this.#world.rollup.records)];
   }
 
-  /** What earlier vaults have, but for late deposits that are small or name no account. */
+  /** What earlier vaults have, but for late deposits that are small, name no account, or were credited before a reorg. */
   get #left(): bigint {
     const { network } = this.#world;
     const earlier = this.signers.list.slice(0, -1);
@@ -89,7 +91,12 @@ export class CustodyModel {
     for (const [outpoint, { script, value }] of network.tip.coins) {
       const { spends = [], outputs = [] } = network.seen.get(outpoint.slice(0, 64)) ?? {};
       const counts = value > 2_000n && (spends.length > 0 || outputs.some((output) => output.value === 0n));
-      if (counts && earlier.some((vault) => areEqual(vault.script, script))) sum += value;
+      if (
+        counts &&
+        unsweptAt(this.#world.rollup.records, outpoint)?.to !== "" &&
+        earlier.some((vault) => areEqual(vault.script, script))
+      )
+        sum += value;
     }
     return sum;
   }

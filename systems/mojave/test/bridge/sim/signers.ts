@@ -37,6 +37,8 @@ export class Signers {
   readonly problems: string[] = [];
   /** The operators' setting. */
   list: Vaults["list"];
+  /** The refunds that their operators have approved. */
+  readonly approvals = new Map<string, string>();
   readonly #world: Surroundings;
   readonly #honest: (Cosigner | undefined)[] = [undefined, undefined];
   /** What the first one's Bitcoin node has, if it lags. */
@@ -97,7 +99,7 @@ export class Signers {
   async decide(index: number, proposal: SigningProposal) {
     this.#honest[index] ??= this.#open(index);
     await this.#honest[index].update();
-    return this.#honest[index].decide(proposal);
+    return this.#honest[index].decide(proposal, await this.#honest[index].factsFor(proposal));
   }
 
   async #sign(transaction: UnsignedTransaction, proposal: SigningProposal): Promise<Bytes> {
@@ -133,6 +135,7 @@ export class Signers {
       ...{ key: NOTHING, chain: "regtest", maxFeeRate, maxInputs: MAX_INPUTS, allowsUnbacked: false },
       custody: { fromHeight: 0, vaults: this.list },
       bitcoin: confirmed(node, confirmations),
+      approvedRefund: async (id) => this.approvals.get(id),
       rollup: transfersOf(rollup),
       scriptOf: (address) => (address.startsWith("0x") ? fromHex(address) : undefined),
       yieldNow: async () => undefined,

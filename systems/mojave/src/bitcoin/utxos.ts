@@ -1,0 +1,54 @@
+/** Looks up unspent outputs in a Bitcoin node's UTXO set. That needs no index, and works on a pruned node. */
+import { type Bytes, fromHex } from "@coracle/evm";
+import type { Outpoint } from "./block.ts";
+import { BitcoinError } from "./errors.ts";
+import { type BitcoinAddress, rpcOf } from "./rpc.ts";
+
+export interface Unspent extends Outpoint {
+  readonly height: number;
+  readonly satoshis: bigint;
+  readonly script: Bytes;
+  readonly isCoinbase: boolean;
+}
+
+/** Amounts are in BTC. */
+type Scanned = { txid: string; vout: number; height: number; amount: number; scriptPubKey: string; coinbase?: boolean };
+type TxOut = {
+  bestblock: string;
+  confirmations: number;
+  value: number;
+  scriptPubKey: { hex: string };
+  coinbase: boolean;
+};
+
+/** On the main network, a node needs minutes to go through all unspent outputs. */
+const SCAN_TIMEOUT_MS = 3_600_000;
+
+const satoshisOf = (btc: number): bigint => BigInt(Math.round(btc * 1e8));
+
+/** A node runs one scan at a time. */
+export async function unspentAt(address: BitcoinAddress, ...scripts: readonly Bytes[]): Promise<readonly Unspent[]> {
+  const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
+  const descriptors = scripts.map((script) => `raw(${Buffer.from(script).toString("hex")})`);
+  const scan = (await call("scantxoutset", ["start", descriptors])) as { success: boolean; unspents: Scanned[] };
+  if (!scan.success)
+    throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
+  return scan.unspents.map(({ txid, vout: index, height, amount, scriptPubKey, coinbase = false }) => ({
+    ...{ txid, index, height, isCoinbase: coinbase },
+    satoshis: satoshisOf(amount),
+    script: fromHex(`0x${scriptPubKey}`),
+  }));
+}
+
+/** Undefined unless the output is in a block, and no block spends it. */
+export async function unspentOutput(address: BitcoinAddress, { txid, index }: Outpoint): Promise<Unspent | undefined> {
+  const call = rpcOf(address);
+  const found = (await call("gettxout", [txid, index, false])) as TxOut | null;
+  if (!found) return undefined;
+  const tip = (await call("getblockheader", [found.bestblock])) as { height: number };
+  return {
+    ...{ txid, index, height: tip.height - found.confirmations + 1, isCoinbase: found.coinbase },
+    satoshis: satoshisOf(found.value),
+    script: fromHex(`0x${found.scriptPubKey.hex}`),
+  };
+}
