@@ -49,7 +49,7 @@ describe("writes", () => {
       ["exec"],
     ];
     expect((await send(solo.server.port, ...flips(20))).at(-1)).toMatch(/^\*20 /);
-    expect((await send(solo.server.port, ...flips(200))).at(-1)).toMatch(/more than 100000 steps of work/);
+    expect((await send(solo.server.port, ...flips(8000))).at(-1)).toMatch(/more than 100000 steps of work/);
   });
 
   it("of a pipeline are split across log entries, and only the oversized one is refused", async () => {

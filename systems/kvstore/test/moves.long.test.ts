@@ -110,6 +110,8 @@ it("a slot migration is aborted, reported and cleaned up when the target's disk 
       .shards.every(({ isBusy }) => !isBusy),
   );
   const { parts } = target.replica.store.ownership.space;
-  expect([storedKeys(target), [...parts.rows({})].filter(({ stored }) => stored.length > 1000)]).toEqual([0, []]);
+  await expect
+    .poll(() => [storedKeys(target), [...parts.rows({})].filter(({ stored }) => stored.length > 1000)])
+    .toEqual([0, []]);
   expect(await callOn(source, "STRLEN", "{a}long")).toBe(3_000_000);
 });

@@ -25,7 +25,7 @@ import { brief, KEYS, noise, randomStep } from "./support/string-model.ts";
 import { operationOf } from "./support/workloads.ts";
 
 const ROUNDS = Number(process.env.STRING_ROUNDS ?? 20);
-const LONG = noise(300_000);
+const LONG = noise(1_030_000);
 const query = queriesWith(new ScanCursors(), NO_LIMITS);
 const targetAt = (port: number) => ({ host: "127.0.0.1", port, timeoutMs: 60_000 });
 const isSplit = (store: Store, key: string) => isSplitString(store.reader().get(Buffer.from(key)) as Buffer);
@@ -142,6 +142,15 @@ it("other commands take a split string for a string", async () => {
   expect(await repliesOf(true)).toEqual(await repliesOf(false));
 });
 
+it.each([
+  ["script", [["EVAL", "redis.call('setbit', KEYS[1], 80000, 1)", "1", "k"]]],
+  ["transaction", [["MULTI"], ["SETBIT", "k", "80000", "1"], ["BITCOUNT", "k"], ["EXEC"]]],
+])("a bitmap that only a %s has used is split too", async (_, commands) => {
+  const { client, store } = await start();
+  await client.callAll(commands);
+  await until(() => isSplit(store, "k"), "the split");
+});
+
 it("a whole string is split once it is often read in parts, and WATCH sees no change", async () => {
   const { client, store } = await start();
   await client.callAll([
@@ -194,11 +203,11 @@ it("a restore leaves out the pieces of expired keys", async () => {
 
 it("eviction counts the pieces", async () => {
   const { client } = await start({
-    eviction: { maxmemory: 3_000_000, maxmemoryPolicy: "allkeys-lru", maxmemorySamples: 5 },
+    eviction: { maxmemory: 6_000_000, maxmemoryPolicy: "allkeys-lru", maxmemorySamples: 5 },
   });
-  for (let i = 0; i < 30; i++) await client.call("SET", `k${i}`, LONG);
-  await expect.poll(() => client.call("DBSIZE")).toBeLessThanOrEqual(10);
-  expect(await client.call("DBSIZE")).toBeGreaterThanOrEqual(8);
+  for (let i = 0; i < 12; i++) await client.call("SET", `k${i}`, LONG);
+  await expect.poll(() => client.call("DBSIZE")).toBeLessThanOrEqual(5);
+  expect(await client.call("DBSIZE")).toBeGreaterThanOrEqual(4);
 });
 
 it("split strings move only to a shard that knows them, and go through a backup of all shards", async () => {

@@ -8,6 +8,7 @@ import { unlessDamaged } from "../store/damage.ts";
 import { inDatabase, type Operation } from "../store/entry.ts";
 import type { SplitListener } from "../store/keyspace.ts";
 import { operation } from "../store/operations.ts";
+import { MAX_COPIED_BYTES } from "../store/strings/write.ts";
 import { checkSplitStringsFormat, checkWritable } from "./access.ts";
 import type { Backend } from "./backend.ts";
 import { keyIdOf } from "./key-id.ts";
@@ -73,10 +74,17 @@ export class StringSplitter {
     return unlessDamaged(() => checkSplitStringsFormat(this.#backend) === undefined) ?? false;
   }
 
+  /** The suggestion may come from the dry run of a command that was then refused, which must not change the format. */
+  #isNeeded({ args: [key], database = 0 }: Operation): boolean {
+    const { space } = this.#backend.store.ownership;
+    return (unlessDamaged(() => space.rowsOf(database).bytesOf(key as Uint8Array)) ?? 0) > MAX_COPIED_BYTES;
+  }
+
   #commit(split: Operation): Promise<boolean> {
     return new Promise((resolve) => {
       this.#proposer.propose([split], {
-        acknowledged: (replies, first) => resolve(replies[first] === 1),
+        isCancelled: () => !this.#isNeeded(split),
+        acknowledged: (replies, first, count) => resolve(count === 0 || replies[first] === 1),
         failed: () => resolve(false),
       });
     });

@@ -58,7 +58,7 @@ const remove: Run = (space, args) => args.reduce((removed, key) => removed + (sp
 function putIf(space: Keyspace, args: Args): Reply {
   const key = arg(args, 0);
   const flags = wordOf(arg(args, 2));
-  const old = space.get(key);
+  const old = flags === "N" ? peek(space, key) : space.get(key);
   const before = old && flags.includes("G") ? stringIn(space.parts, old) : null;
   const shouldSet = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
   if (shouldSet && flags.includes("K")) putString(space, key, withExpiry(arg(args, 1), old && expiryIn(old)));
@@ -70,7 +70,7 @@ function putIf(space: Keyspace, args: Args): Reply {
 /** Stores all of the keys or none: answers 1 if none of them existed before. */
 function putAllIfAbsent(space: Keyspace, args: Args): Reply {
   for (let i = 0; i < args.length; i += 2)
-    if (withTemporaryMemory(() => space.get(arg(args, i)) !== undefined)) return 0;
+    if (withTemporaryMemory(() => peek(space, arg(args, i)) !== undefined)) return 0;
   put(space, args);
   return 1;
 }
@@ -168,7 +168,7 @@ function rename(space: Keyspace, args: Args): Reply {
   const stored = space.get(from);
   if (!stored) return new ReplyError("ERR no such key");
   const onlyIfAbsent = text(args, 2) === "N";
-  if (onlyIfAbsent && space.get(to)) return 0;
+  if (onlyIfAbsent && peek(space, to)) return 0;
   moveValue(space, from, stored, to);
   return onlyIfAbsent ? 1 : OK;
 }

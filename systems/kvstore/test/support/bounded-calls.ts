@@ -87,7 +87,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "a dry run of all their writes together": ["exec", "restore", "evalsha"],
   "their request, and the meter of each step of a restore": of(
     "replacement",
-    "hold begin part more rows parts more-part do finish",
+    "hold begin part more rows parts more-part split-strings do finish",
   ),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
   "the size of a transaction, whose commands of the session run in turns": ["multi", "discard", "watch", "unwatch"],

@@ -29,7 +29,7 @@ function setBit(value: Buffer, at: number, bit: number): number {
 
 export function randomStep(values: Map<string, Buffer>, random: (below: number) => number): [Words, unknown] {
   const pick = <T>(items: readonly T[]): T => items[random(items.length)];
-  const size = () => Math.max(1, (random(25) === 0 ? 262_144 : pick(BORDERS)) + random(7) - 3);
+  const size = () => Math.max(1, (random(25) === 0 ? 150_000 : pick(BORDERS)) + random(7) - 3);
   const bytes = (length: number) => (random(2) ? noise(length, random(1e6)) : Buffer.alloc(length, pick([0, 255])));
   const key = pick(KEYS);
   const other = pick(KEYS.filter((name) => name !== key));

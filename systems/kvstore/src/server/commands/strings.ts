@@ -124,7 +124,7 @@ function slice(space: ReadableKeyspace, args: Args): Reply {
   if (start === undefined || end === undefined) return NOT_AN_INTEGER;
   const stored = peek(space, at(args, 0));
   const length = lengthIn(stored);
-  const offset = (index: bigint): number => Number(index < 0n ? index + BigInt(length) : index);
+  const offset = (index: bigint): number => Number(index) + (index < 0n ? length : 0);
   if (start < 0n && end < 0n && start > end) return EMPTY;
   return rangeIn(space.parts, stored, Math.max(0, offset(start)), Math.max(0, offset(end)) + 1);
 }

@@ -10,6 +10,7 @@ import { encodeOperation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
+import { peek } from "../../store/strings/read.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";
@@ -68,7 +69,7 @@ async function watch(session: Session, keys: Args): Promise<Reply> {
 function watchKey({ transaction, database }: Session, space: ReadableKeyspace, key: Buffer, meter: WorkMeter): boolean {
   // A key this long cannot exist, so it never changes.
   if (key.length > MAX_KEY_BYTES) return true;
-  const stored = space.get(key);
+  const stored = peek(space, key);
   meter.steps += (stored?.length ?? 0) / DIGESTED_PER_STEP;
   return meter.steps <= meter.limits.maxSteps && transaction.watch(key, digestAt(space, key, stored), database);
 }

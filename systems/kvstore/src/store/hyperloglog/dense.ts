@@ -2,6 +2,8 @@
  * A HyperLogLog's dense form: after the header, 6 bits for each register, the lowest bits first. The loops take a
  * "group" of three bytes, and work on its four registers at once.
  */
+import { assemble, type Kernel } from "../kernel.ts";
+
 export const INDEX_BITS = 14;
 export const REGISTERS = 1 << INDEX_BITS;
 export const VALUE_BITS = 64 - INDEX_BITS;
@@ -37,27 +39,43 @@ export function raiseRegister(dense: Buffer, index: number, value: number): bool
   return true;
 }
 
+const [SOURCE_AT, RESULT_AT] = [20_000, 40_000];
+
+/**
+ * The maxima of eight registers at a time. Subtracting their low bits sets the high bit where `$a` is at least `$b`.
+ * That decides, unless the high bits differ. The flags are then widened to masks, which select from `$a` or `$b`.
+ */
+const MERGE = `
+  loop
+    local.get $at  i64.load offset=0  local.tee $a
+    local.get $at  i64.load offset=${SOURCE_AT}  local.tee $b
+    i64.xor  local.set $differing
+
+    local.get $a  i64.const 0x820820820820  i64.or
+    local.get $b  i64.const 0x7df7df7df7df  i64.and
+    i64.sub  local.tee $flags
+    local.get $a  i64.xor  local.get $differing  i64.and  local.get $flags  i64.xor
+    i64.const 0x820820820820  i64.and  local.set $flags
+
+    local.get $at
+    local.get $flags  i64.const 1  i64.shl  local.get $flags  i64.const 5  i64.shr_u  i64.sub
+    local.get $differing  i64.and  local.get $b  i64.xor
+    i64.store offset=${RESULT_AT}
+
+    local.get $at  i32.const 6  i32.add  local.tee $at  i32.const ${DENSE_BYTES}  i32.ne  br_if 0
+  end
+  local.get $at`;
+
+let kernel: Kernel | undefined;
+
 /** Raises each register of `target` to that of `source`. */
 export function mergeDense(target: Buffer, source: Buffer): void {
-  const ours = wordsOf(target);
-  const theirs = wordsOf(source);
-  for (let at = HEADER_BYTES; at < DENSE_BYTES; at += 12) {
-    const a = maxOfGroups(groupAt(ours, at), groupAt(theirs, at));
-    const b = maxOfGroups(groupAt(ours, at + 3), groupAt(theirs, at + 3));
-    const c = maxOfGroups(groupAt(ours, at + 6), groupAt(theirs, at + 6));
-    const d = maxOfGroups(groupAt(ours, at + 9), groupAt(theirs, at + 9));
-    ours.setInt32(at, a | (b << 24), true);
-    ours.setInt32(at + 4, (b >> 8) | (c << 16), true);
-    ours.setInt32(at + 8, (c >> 16) | (d << 8), true);
-  }
+  kernel ??= assemble({ $at: "i32", $a: "i64", $b: "i64", $differing: "i64", $flags: "i64" }, MERGE);
+  kernel.memory.set(target);
+  kernel.memory.set(source, SOURCE_AT);
+  kernel.run(HEADER_BYTES);
+  kernel.memory.copy(target, HEADER_BYTES, RESULT_AT + HEADER_BYTES, RESULT_AT + DENSE_BYTES);
 }
-
-/** The subtraction compares the low bits of each register. That decides, unless their highest bits differ. */
-const maxOfGroups = (a: number, b: number): number => {
-  const differing = a ^ b;
-  const isAtLeast = ((a & differing) | (~differing & ((a | HIGH_BITS) - (b & LOW_BITS)))) & HIGH_BITS;
-  return b ^ (differing & ((isAtLeast << 1) - (isAtLeast >> 5)));
-};
 
 /** Counts of two neighbouring registers, by their 12 bits. That halves the additions. */
 const PAIR_COUNTS = new Int32Array(64 * 64);

@@ -18,10 +18,6 @@ const MAX_SHORT_ZEROS = 64;
 /** By an opcode's first byte. Zeros and values alternate at random, so tables are several times faster than branches. */
 const VALUES = Uint8Array.from({ length: 256 }, (_, byte) => (byte < 0x80 ? 0 : ((byte >> 2) & 31) + 1));
 const LENGTHS = Uint8Array.from({ length: 256 }, (_, byte) => (byte & (byte < 0x80 ? 63 : 3)) + 1);
-/** The value of which the opcode could have covered more registers; -1 if it is full. */
-const OPEN_VALUES = Int8Array.from(VALUES, (value, byte) =>
-  value > 0 && LENGTHS[byte] === MAX_VALUE_RUN ? -1 : value,
-);
 
 const isWide = (byte: number): boolean => byte >> 6 === 1;
 const valueAt = (sparse: Buffer, at: number): number => VALUES[sparse[at] as number] as number;
@@ -110,23 +106,36 @@ interface Cursor {
   readonly first: number;
 }
 
+/**
+ * For the search, all facts of an opcode in one lookup: its length (0 if it is wide), its value, and the value of which
+ * it could have covered more registers (-1 if it is full).
+ */
+const FACTS = Int32Array.from(VALUES, (value, byte) => {
+  const length = isWide(byte) ? 0 : (LENGTHS[byte] as number);
+  return length | (value << 8) | ((value > 0 && length === MAX_VALUE_RUN ? -1 : value) << 16);
+});
+
 /** The opcode before the one with this register, or else the first. Undefined unless all are valid and canonical. */
 function seekBefore(sparse: Buffer, index: number): Cursor | undefined {
-  let foundAt = HEADER_BYTES;
-  let first = 0;
+  const sizeBytes = sparse.length;
+  let foundAt = HEADER_BYTES | 0;
   let end = 0;
-  let openValue = -1;
-  for (let at = HEADER_BYTES; at < sparse.length; at++) {
-    const byte = sparse[at] as number;
-    const length = lengthAt(sparse, at);
+  let first = 0;
+  for (let at = foundAt, openValue = -1; at < sizeBytes; at++) {
+    const start = at;
+    const facts = FACTS[sparse[at] as number] as number;
+    let length = facts & 0xff;
+    if (length === 0) {
+      length = lengthAt(sparse, at++);
+      if (at === sizeBytes || length <= MAX_SHORT_ZEROS) return undefined;
+    }
+    if (((facts >> 8) & 0xff) === openValue) return undefined;
+    openValue = facts >> 16;
     if (end + length <= index) {
-      foundAt = at;
+      foundAt = start;
       first = end;
     }
-    if (VALUES[byte] === openValue || (isWide(byte) && (++at === sparse.length || length <= MAX_SHORT_ZEROS)))
-      return undefined;
-    openValue = OPEN_VALUES[byte] as number;
-    end += length;
+    end = (end + length) | 0;
   }
   return end === REGISTERS ? { at: foundAt, first } : undefined;
 }

@@ -47,6 +47,7 @@ function fieldsOf(words: Args): Field[] {
     fields.push({ name: name as Field["name"], isSigned, bits, offset, value, overflow });
     i += 3 + values;
   }
+  chargeSteps(FIELD_STEPS * fields.length);
   return fields;
 }
 
@@ -71,7 +72,6 @@ const endOf = ({ offset, bits }: Field): number => (offset + bits + 7) >> 3;
 
 /** A copy of the bytes that the field lies in. */
 function bytesOf(parts: ReadablePartsTable, stored: Buffer | undefined, field: Field): Buffer {
-  chargeSteps(FIELD_STEPS);
   const bytes = allocate(endOf(field) - (field.offset >> 3));
   copyString(parts, stored, field.offset >> 3, bytes);
   return bytes;

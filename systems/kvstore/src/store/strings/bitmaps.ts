@@ -5,16 +5,9 @@ import { keyword, refusal } from "../collections/arguments.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
+import { onesInByte, onesInSpan } from "./popcount.ts";
 import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "./read.ts";
 import { putComputed } from "./write.ts";
-
-/** Rows lie at any address, so pieces are copied here to be read as words. V8 also compiles fixed arrays best. */
-const RESULT = new Int32Array(PIECE_BYTES / 4);
-const OPERAND = new Int32Array(PIECE_BYTES / 4);
-const RESULT_BYTES = Buffer.from(RESULT.buffer);
-const OPERAND_BYTES = Buffer.from(OPERAND.buffer);
-/** The loops take this many bytes at a time. It divides `PIECE_BYTES`. */
-const BLOCK_BYTES = 32;
 
 export const bitIn = (parts: ReadablePartsTable, stored: Buffer | undefined, offset: number): number =>
   (byteIn(parts, stored, offset >> 3) >> (7 - (offset & 7))) & 1;
@@ -28,49 +21,9 @@ export function countOnes(parts: ReadablePartsTable, stored: Buffer, from: numbe
     ones += onesInSpan(span);
     at += span.end - span.start;
   }
-  if (from & 7) ones -= onesInWord(byteIn(parts, stored, from >> 3) >> (8 - (from & 7)));
-  if (to & 7) ones -= onesInWord(byteIn(parts, stored, to >> 3) & (0xff >> (to & 7)));
+  if (from & 7) ones -= onesInByte(byteIn(parts, stored, from >> 3) >> (8 - (from & 7)));
+  if (to & 7) ones -= onesInByte(byteIn(parts, stored, to >> 3) & (0xff >> (to & 7)));
   return ones;
-}
-
-function onesInSpan({ bytes, start, end }: Span): number {
-  const blocksEnd = end - ((end - start) % BLOCK_BYTES);
-  let ones = blocksEnd > start ? onesInOperand(bytes.copy(OPERAND_BYTES, 0, start, blocksEnd) / 4) : 0;
-  for (let at = blocksEnd; at < end; at++) ones += onesInWord(bytes[at] as number);
-  return ones;
-}
-
-/** Harley and Seal's method: carry-save adders sum eight words into one, whose bits count eightfold. */
-function onesInOperand(words: number): number {
-  let ones = 0;
-  let twos = 0;
-  let fours = 0;
-  let eights = 0;
-  for (let i = 0; i < words; i += 8) {
-    const a = carry(ones, operand(i), operand(i + 1));
-    ones = ones ^ operand(i) ^ operand(i + 1);
-    const b = carry(ones, operand(i + 2), operand(i + 3));
-    ones = ones ^ operand(i + 2) ^ operand(i + 3);
-    const c = carry(ones, operand(i + 4), operand(i + 5));
-    ones = ones ^ operand(i + 4) ^ operand(i + 5);
-    const d = carry(ones, operand(i + 6), operand(i + 7));
-    ones = ones ^ operand(i + 6) ^ operand(i + 7);
-    const first = carry(twos, a, b);
-    const second = carry(twos ^ a ^ b, c, d);
-    twos = twos ^ a ^ b ^ c ^ d;
-    eights += onesInWord(carry(fours, first, second));
-    fours = fours ^ first ^ second;
-  }
-  return 8 * eights + 4 * onesInWord(fours) + 2 * onesInWord(twos) + onesInWord(ones);
-}
-
-const operand = (index: number): number => OPERAND[index] as number;
-const carry = (a: number, b: number, c: number): number => (a & b) | ((a ^ b) & c);
-
-function onesInWord(word: number): number {
-  const pairs = word - ((word >>> 1) & 0x55555555);
-  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
 /** A piece that has no 0, and one that has no 1. */
@@ -102,22 +55,25 @@ function firstDifference({ bytes, start, end }: Span, blank: Buffer): number {
   return Math.min(at, end - 1);
 }
 
-const RESULT_64 = new BigInt64Array(RESULT.buffer);
-const OPERAND_64 = new BigInt64Array(OPERAND.buffer);
+/** Rows lie at any address, so pieces are copied here to be read as words. */
+const RESULT = new BigInt64Array(PIECE_BYTES / 8);
+const OPERAND = new BigInt64Array(PIECE_BYTES / 8);
+const RESULT_BYTES = Buffer.from(RESULT.buffer);
+const OPERAND_BYTES = Buffer.from(OPERAND.buffer);
 
 /** Each has its own loop, which V8 compiles to operations on 64-bit words. */
 const OPERATORS: Readonly<Record<string, (words: number) => void>> = {
   AND: (words) => {
-    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) & (OPERAND_64[i] as bigint);
+    for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) & (OPERAND[i] as bigint);
   },
   OR: (words) => {
-    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) | (OPERAND_64[i] as bigint);
+    for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) | (OPERAND[i] as bigint);
   },
   XOR: (words) => {
-    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) ^ (OPERAND_64[i] as bigint);
+    for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) ^ (OPERAND[i] as bigint);
   },
   NOT: (words) => {
-    for (let i = 0; i < words; i++) RESULT_64[i] = (RESULT_64[i] as bigint) ^ -1n;
+    for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) ^ -1n;
   },
 };
 

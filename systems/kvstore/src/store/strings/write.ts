@@ -15,9 +15,9 @@ import { expiryIn, storedPadded, valueIn, withExpiry } from "../value.ts";
 import { isWholeAbove, LONG_BYTES, lengthIn, PIECE_BYTES, PIECES_TABLE, pieceOf, splitHeadIn } from "./read.ts";
 
 /** A longer string is split by a write that would otherwise copy it, such as APPEND. */
-const MAX_COPIED_BYTES = 4096;
-/** A longer string is split even by SET. Up to here, one row is faster for those who only use SET and GET. */
-const MAX_WHOLE_BYTES = 256 * 1024;
+export const MAX_COPIED_BYTES = 4096;
+/** A longer string is split even by SET. Up to here, GET is faster from one row, which fits into the row cache. */
+const MAX_WHOLE_BYTES = 1000 * 1024;
 /** The last piece grows by this much, so that most APPENDs change it in place. */
 const GROWTH_BYTES = 1024;
 
