@@ -2,7 +2,7 @@
  * Measures the CPU time of every command of kvstore beside Valkey: one server each, pipelined, with a synced log. It
  * fails if a command has no workload, or if the replies differ. Run:
  *
- *     npm run bench -- kvstore-commands [--only 'hash: |ZADD'] [--scale 1] [--batch 6] [--holds]
+ *     npm run bench -- kvstore-commands [--only 'hash: |ZADD'] [--scale 1] [--batch 12] [--holds]
  *         [--checkout FOLDER] [--profile FOLDER]
  *
  * `--scale` multiplies all sizes. A longer `--batch`, in milliseconds, gives steadier figures. `--holds` measures instead
@@ -19,7 +19,7 @@ import { startKvstore, startValkey } from "./kvstore-commands/servers.ts";
 import { suiteOf } from "./kvstore-commands/suite.ts";
 import { TABLES } from "./kvstore-commands/tables.ts";
 
-const options = parseOptions({ only: "", scale: 1, batch: 6, holds: false, checkout: root, profile: "" });
+const options = parseOptions({ only: "", scale: 1, batch: 12, holds: false, checkout: root, profile: "" });
 
 await benchmark(async () => {
   checkCommands(TABLES);

@@ -3,6 +3,7 @@
  * just after writes. This file knows no protocol. Both servers get the same calls, so their replies can be compared.
  */
 import { type Cost, costOf } from "./cpu-clock.ts";
+import { alternate, pluck } from "./measure.ts";
 
 export const SIZES = ["small", "usual", "tenfold"] as const;
 export type Size = (typeof SIZES)[number];
@@ -18,7 +19,9 @@ export const MAX_RATIO = 10;
 export interface Server {
   readonly pid: number;
   /** Resolves once the server has done what it put off, such as writing changes to its data file. */
-  settle?(): Promise<unknown>;
+  readonly settle?: () => Promise<unknown>;
+  /** From `measureSettling`. It is not counted: a server that is left alone settles far less often. */
+  readonly settlingMicros?: number;
 }
 
 export interface Batch {
@@ -76,12 +79,17 @@ export interface SweepOptions {
   readonly batchMs: number;
 }
 
-const MAX_CALLS = 4000;
+/** A batch has a fixed cost, such as a sync of the log, which would hide the cost of a few cheap calls. */
+const FIRST_CALLS = 32;
+const MAX_CALLS = 2000;
 /** V8 compiles during the first batches, so they are repeated while they get cheaper by more than this factor. */
 const STILL_WARMING = 0.85;
-const MAX_BATCHES = 8;
-/** A cell takes no further batch once it has used the time of this many. */
-const MAX_BATCH_TIMES = 12;
+const MAX_BATCHES = 7;
+/** A result above the limit is believed only after this many batches. The first may also have started a thread. */
+const BATCHES_TO_CONFIRM = { idle: 4, "after writes": 2 };
+/** A cell takes no third batch once it has used the time of this many. */
+const MAX_BATCH_TIMES = 20;
+const SETTLING_SAMPLES = 30;
 
 export const ratioOf = ({ ours, peer }: Cell, threads: keyof Cost = "allThreads"): number =>
   ours[threads] / peer[threads];
@@ -107,6 +115,16 @@ export async function sweep<S extends Server, R>(
   return results;
 }
 
+/** What `settle` costs after a single small write. */
+export async function measureSettling(
+  pid: number,
+  write: () => Promise<unknown>,
+  settle: () => Promise<unknown>,
+): Promise<number> {
+  const [costs] = await alternate([pid], { rounds: SETTLING_SAMPLES }, () => write().then(() => costOf(pid, settle)));
+  return Math.min(...pluck(costs, "allThreads"));
+}
+
 let nextCall = 0;
 
 export function nextBatch(size: Size, count: number): Batch {
@@ -121,7 +139,7 @@ class Trial<S extends Server, R> {
   readonly #suite: Suite<S, R>;
   readonly #workload: Workload<S, R>;
   readonly #batchMicros: number;
-  #count = 1;
+  #count = 0;
 
   constructor(servers: readonly S[], suite: Suite<S, R>, workload: Workload<S, R>, batchMs: number) {
     this.#servers = servers;
@@ -132,7 +150,8 @@ class Trial<S extends Server, R> {
   }
 
   async measure(size: Size): Promise<void> {
-    this.#count = Math.ceil(this.#count / 16);
+    const { growth, maxCalls = MAX_CALLS } = this.#workload;
+    this.#count = Math.ceil((this.#count || Math.min(FIRST_CALLS, maxCalls)) / (growth.startsWith("n") ? 10 : 1));
     for (const state of STATES)
       if (!this.result.problem && (state === "idle" || this.#suite.write))
         this.result.cells.push(await this.#cheapest(size, state));
@@ -144,17 +163,17 @@ class Trial<S extends Server, R> {
     let leftMicros = MAX_BATCH_TIMES * this.#batchMicros;
     for (let batches = 1; ; batches++) {
       const cell = await this.#runBatch(size, state);
-      const { mainThread, allThreads } = cell.ours;
-      const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : state === "idle";
+      const { allThreads } = cell.ours;
+      const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : this.result.cells.length === 0;
       best = best ? { size, state, ours: least(best.ours, cell.ours), peer: least(best.peer, cell.peer) } : cell;
       leftMicros -= allThreads * this.#count;
-      const fitting = Math.ceil(
-        this.#batchMicros / Math.max(Math.min(mainThread, best.ours.mainThread), allThreads / 4),
-      );
+      const fitting = Math.ceil(this.#batchMicros / Math.max(best.ours.mainThread, best.ours.allThreads / 3));
       const count = Math.min(fitting, this.#workload.maxCalls ?? MAX_CALLS);
-      const isInDoubt = isWarming || count > 2 * this.#count || (batches < 2 && ratioOf(best) > MAX_RATIO);
-      if (state === "idle") this.#count = count;
-      if (!isInDoubt || leftMicros < 0 || batches === MAX_BATCHES || this.result.problem) return best;
+      const isUnconfirmed = ratioOf(best) > MAX_RATIO && batches < BATCHES_TO_CONFIRM[state];
+      const isInDoubt = isWarming || isUnconfirmed || count > 1.5 * this.#count;
+      const isExhausted = batches === MAX_BATCHES || (leftMicros < 0 && (batches > 1 || state !== "idle"));
+      this.#count = Math.max(count, state === "idle" ? 1 : this.#count);
+      if (!isInDoubt || isExhausted || this.result.problem) return best;
     }
   }
 
@@ -168,9 +187,11 @@ class Trial<S extends Server, R> {
       await (state === "idle" ? server.settle?.() : this.#suite.write?.(server, size));
       const { mainThread, allThreads } = await costOf(server.pid, async () => {
         replies.push(await this.#workload.run(server, batch));
-        if (state === "idle") await server.settle?.();
       });
-      costs.push({ mainThread: mainThread / batch.count, allThreads: allThreads / batch.count });
+      const { pid, settle, settlingMicros = 0 } = server;
+      const settling = state === "idle" && settle ? (await costOf(pid, settle)).allThreads : 0;
+      const total = allThreads + Math.max(0, settling - settlingMicros);
+      costs.push({ mainThread: mainThread / batch.count, allThreads: total / batch.count });
     }
     this.result.problem ??= this.#workload.check(replies[0] as R, replies[1] as R);
     return { size, state, ours: costs[0] as Cost, peer: costs[1] as Cost };

@@ -1,7 +1,7 @@
 /** Workloads of the commands for keys of any type. */
 import { FORM, inBatches, member, repeat, type Table, type TableRow, UNORDERED } from "./template.ts";
 
-/** Commands whose cost may depend on the type and size of the value at `a`. They come last, as they leave garbage. */
+/** Commands whose cost may depend on the type and size of the value at `a`. */
 export const WHOLE_VALUE: readonly TableRow[] = [
   ["1", "MEMORY USAGE a", FORM],
   ["1", "OBJECT ENCODING a", FORM],

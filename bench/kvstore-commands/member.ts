@@ -13,6 +13,9 @@ const { createLocalElection }: typeof import("../../systems/kvstore/dist/node/lo
   `${dist}/node/local-election.js`
 );
 
+const { encodeEntry } = await import(`${dist}/store/entry.js`);
+const { operation } = await import(`${dist}/store/operations.js`);
+
 const election = createLocalElection("standalone");
 const replica = await startReplica({
   id: "standalone",
@@ -25,7 +28,13 @@ const replica = await startReplica({
 });
 await election.start((record) => replica.log.candidacy(record));
 
-process.on("message", () => void replica.store.flush().then(() => process.send?.("flushed")));
+process.on("message", async () => {
+  const { store, log } = replica;
+  // The rows of deleted collections are removed later too.
+  while (store.nextReap() === 0) await log.propose(encodeEntry(store.clockMs(), [operation("reap", "5000")]));
+  await store.flush();
+  process.send?.("flushed");
+});
 // Node writes a CPU profile only at an orderly exit.
 for (const event of ["SIGTERM", "disconnect"]) process.on(event, () => process.exit());
 process.send?.(replica.server.port);

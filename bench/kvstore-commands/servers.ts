@@ -4,9 +4,9 @@ import { connect } from "node:net";
 import { eventually } from "@coracle/testing";
 import { defer, tempDir } from "../harness/cleanup.ts";
 import { askProcess, findProgram, forkProcess, nextMessage } from "../harness/processes.ts";
-import type { Server } from "../harness/sweep.ts";
+import { measureSettling, type Server } from "../harness/sweep.ts";
 import { callRedis, DURABLE, startRedis } from "../parts/redis.ts";
-import type { Words } from "./template.ts";
+import { repeat, type Words } from "./template.ts";
 
 /** Resolves with all replies, unparsed: parsing would take the client longer than the servers take to answer. */
 export type Send = (commands: readonly Words[]) => Promise<string>;
@@ -50,7 +50,12 @@ export async function startKvstore({
   const port = await nextMessage<number>(child);
   await eventually(async () => (await callRedis(port, "DEL", "a")) === 0, Boolean);
   const settle = () => askProcess(child, "flush");
-  return { isPeer: false, pid: child.pid ?? 0, port, send: await openPipeline(port), settle };
+  const [pid = 0, send] = [child.pid, await openPipeline(port)];
+  // V8 compiles the code that all commands share.
+  for (let round = 0; round < 30; round++)
+    for (const template of ["SET <member> value", "GET <member>", "PING"]) await send(repeat(template, 500));
+  const settlingMicros = await measureSettling(pid, () => send([["INCR", "a"]]), settle);
+  return { isPeer: false, pid, port, send, settle, settlingMicros };
 }
 
 export async function startValkey(): Promise<RedisServer> {

@@ -13,6 +13,7 @@ export const STREAMS: Table = {
     ...entries("a", n),
     ...entries("b", n),
     ...commandsIn("XGROUP CREATE a g 0; XREADGROUP GROUP g c STREAMS a >; XGROUP CREATE b g $"),
+    ["XGROUP", "CREATE", "jobs", "g", "$", "MKSTREAM"],
   ],
   rewrite: (n) => repeat("XCLAIM a g c 0 <id> JUSTID", 20, n),
   rows: [
@@ -28,7 +29,9 @@ export const STREAMS: Table = {
     ["1", "XINFO CONSUMERS a g", FORM],
     ["log n", "XCLAIM a g c 0 <id>"],
     ["1", "XAUTOCLAIM a g c 0 <id> COUNT 10"],
-    ["1", "XADD b MAXLEN <n> <call>-1 name value; XREADGROUP GROUP g c STREAMS b >; XACK b g <call>-1"],
+    ["1", "XADD b MAXLEN <n> <call>-1 name value"],
+    ["1", "XREADGROUP GROUP g c COUNT 1 STREAMS jobs >", { before: "XADD jobs <call>-1 name value" }],
+    ["1", "XACK a g <id>; XCLAIM a g c 0 <id> FORCE JUSTID"],
     ["1", "XADD b MAXLEN ~ <n> <call>-1 name value"],
     ["1", "XADD b <call>-1 name value; XTRIM b MAXLEN <n>", { before: "XTRIM b MAXLEN <n>" }],
     ["1", "XADD b <call>-1 name value; XDEL b <call>-1"],

@@ -61,6 +61,7 @@ export const SHORT_STRINGS: Table = {
     ["1", "SET <member> value XX GET EX 9000"],
     ["1", "MSET <member> value b:<i> value"],
     ["1", "UNLINK <member>; SET <member> value"],
+    ["1", "SET <member> value; GET <member>"],
     ["1", "INCR n:<i>"],
     ["1", "DECR n:<i>"],
     ["1", "INCRBY n:<i> 5"],
