@@ -90,3 +90,30 @@ export function copyOf(bytes: Uint8Array): Buffer {
   copyInto(copy, bytes, 0);
   return copy;
 }
+
+/** A copy of the bytes `from` (inclusive) to `to` (exclusive). */
+export function copyOfRange(source: Buffer, from: number, to: number): Buffer {
+  const copy = allocate(to - from);
+  copyRange(copy, 0, source, from, to);
+  return copy;
+}
+
+/** Up to this length, a copy is cheaper than a view, for which `subarray` calls into native code. */
+const SHORT_TAIL = 32;
+
+/** Like `bytes.subarray(from)`, for bytes that nobody changes. */
+export function tailOf(bytes: Buffer, from: number): Buffer {
+  const { length } = bytes;
+  if (length <= from) return EMPTY;
+  return length - from > SHORT_TAIL ? bytes.subarray(from) : copyOfRange(bytes, from, length);
+}
+
+/** Like `Buffer.compare`, except that only the sign counts. A loop is faster, unless the two begin alike for long. */
+export function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  const common = Math.min(a.length, b.length);
+  for (let i = 0; i < common; i++) {
+    if (a[i] !== b[i]) return (a[i] as number) - (b[i] as number);
+    if (i === SHORT_RANGE) return Buffer.compare(a, b);
+  }
+  return a.length - b.length;
+}

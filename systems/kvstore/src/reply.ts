@@ -156,10 +156,12 @@ export const TOO_LARGE_A_REPLY = new ReplyError(
 /** The approximate size of an encoded reply. */
 export function replyBytes(reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === "string") return reply.length + 16;
+  if (typeof reply !== "object" || reply instanceof ReplyDouble) return 16;
   if (reply instanceof EncodedReply) return reply.bytes.length;
   let sum = 16;
   // Every read is measured, and flattening its pairs would take longer than reading them.
-  if (hasPairs(reply)) for (const pair of reply.pairs) sum += replyBytes(pair[0]) + replyBytes(pair[1]);
+  if (!Array.isArray(reply) && hasPairs(reply))
+    for (const pair of reply.pairs) sum += replyBytes(pair[0]) + replyBytes(pair[1]);
   else for (const item of itemsOf(reply)) sum += replyBytes(item);
   return sum;
 }

@@ -1,4 +1,6 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
+
+import { copyInto } from "../buffers.ts";
 import { chargeMemory, OBJECT_BYTES } from "../store/meter.ts";
 import { damaged } from "./format.ts";
 
@@ -132,37 +134,44 @@ export function* intsetItems(bytes: Buffer): Generator<Buffer> {
 
 /** Writes a listpack of strings and numbers. Streams in a dump consist of these. */
 export function listpackOf(items: readonly (Buffer | number | bigint)[]): Buffer {
-  const parts = items.map((item) => {
-    const entry = typeof item === "object" ? stringEntry(item) : numberEntry(item);
-    return Buffer.concat([entry, encodeBackLength(entry.length)]);
-  });
-  const body = Buffer.concat([...parts, Buffer.of(END)]);
-  const header = Buffer.alloc(LISTPACK_HEADER);
-  header.writeUInt32LE(LISTPACK_HEADER + body.length, 0);
-  header.writeUInt16LE(Math.min(items.length, 0xffff), 4);
-  return Buffer.concat([header, body]);
+  const maxBytes = items.reduce<number>(
+    (sum, item) => sum + MAX_ENTRY_OVERHEAD + (typeof item === "object" ? item.length : 0),
+    LISTPACK_HEADER + 1,
+  );
+  const pack = Buffer.alloc(maxBytes);
+  let at = LISTPACK_HEADER;
+  for (const item of items) {
+    const end = typeof item === "object" ? writeString(pack, item, at) : writeNumber(pack, item, at);
+    at = writeBackLength(pack, end - at, end);
+  }
+  pack[at++] = END;
+  pack.writeUInt32LE(at, 0);
+  pack.writeUInt16LE(Math.min(items.length, 0xffff), 4);
+  return pack.subarray(0, at);
 }
 
-function stringEntry(bytes: Buffer): Buffer {
-  if (bytes.length < 64) return Buffer.concat([Buffer.of(0x80 | bytes.length), bytes]);
-  if (bytes.length < 4096) return Buffer.concat([Buffer.of(0xe0 | (bytes.length >> 8), bytes.length & 255), bytes]);
-  const head = Buffer.alloc(5, 0xf0);
-  head.writeUInt32LE(bytes.length, 1);
-  return Buffer.concat([head, bytes]);
+/** The bytes of a number, or those before and after a string. */
+const MAX_ENTRY_OVERHEAD = 10;
+
+/** Like the next two, this returns the offset after what it has written. */
+function writeString(pack: Buffer, bytes: Buffer, offset: number): number {
+  const { length } = bytes;
+  let at: number;
+  if (length < 64) at = pack.writeUInt8(0x80 | length, offset);
+  else if (length < 4096) at = pack.writeUInt16BE(0xe000 | length, offset);
+  else at = pack.writeUInt32LE(length, pack.writeUInt8(0xf0, offset));
+  copyInto(pack, bytes, at);
+  return at + length;
 }
 
-function numberEntry(value: number | bigint): Buffer {
-  if (value >= 0 && value < 128) return Buffer.of(Number(value));
-  const entry = Buffer.alloc(9, 0xf4);
-  entry.writeBigInt64LE(BigInt.asIntN(64, BigInt(value)), 1);
-  return entry;
+function writeNumber(pack: Buffer, value: number | bigint, offset: number): number {
+  if (value >= 0 && value < 128) return pack.writeUInt8(Number(value), offset);
+  return pack.writeBigInt64LE(BigInt.asIntN(64, BigInt(value)), pack.writeUInt8(0xf4, offset));
 }
 
 /** An item's length with seven bits per byte, the lowest last. All bytes but the first have the high bit set. */
-function encodeBackLength(length: number): Buffer {
+function writeBackLength(pack: Buffer, length: number, offset: number): number {
   const size = backLengthBytes(length);
-  const bytes = Buffer.alloc(size);
-  let rest = length;
-  for (let i = size - 1; i >= 0; i--, rest = Math.floor(rest / 128)) bytes[i] = (rest % 128) | (i > 0 ? 128 : 0);
-  return bytes;
+  for (let i = size - 1, rest = length; i >= 0; i--, rest >>>= 7) pack[offset + i] = (rest & 127) | (i > 0 ? 128 : 0);
+  return offset + size;
 }

@@ -2,7 +2,10 @@
  * A single value in the format of DUMP and RESTORE: the value as in a dump file, then the file's version (16 bit) and a
  * checksum.
  */
+
+import { allocate, copyInto } from "../buffers.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
+import { Views } from "../store/views.ts";
 import { Crc64 } from "./crc64.ts";
 import { badDump, type Dialect, dialectOf, OPCODE } from "./format.ts";
 import { type Parser, readByte, readKeyMetadata } from "./primitives.ts";
@@ -23,18 +26,25 @@ export function payloadOf(value: RdbValue): Buffer {
   const all: Uint8Array[] = [Buffer.of(code)];
   for (const part of parts) {
     chargeSteps(0.25 + part.length / STEP_BYTES);
-    // The part, and the copies in which the parts are joined and the footer is added.
+    // The part, its copy in the payload, and that in the reply.
     chargeMemory(OBJECT_BYTES / 2 + 3 * part.length);
     all.push(part);
   }
-  return withFooter(Buffer.concat(all), version);
+  return joinWithFooter(all, version);
 }
 
-export function withFooter(content: Buffer, version: number): Buffer {
-  const footer = Buffer.alloc(2);
-  footer.writeUInt16LE(version);
-  const body = Buffer.concat([content, footer]);
-  return Buffer.concat([body, checksumOf(body)]);
+export const withFooter = (content: Buffer, version: number): Buffer => joinWithFooter([content], version);
+
+function joinWithFooter(parts: readonly Uint8Array[], version: number): Buffer {
+  const payload = allocate(parts.reduce((sum, { length }) => sum + length, FOOTER_BYTES));
+  let at = 0;
+  for (const part of parts) {
+    copyInto(payload, part, at);
+    at += part.length;
+  }
+  at = payload.writeUInt16LE(version, at);
+  payload.set(checksumOf(payload.subarray(0, at)), at);
+  return payload;
 }
 
 function checksumOf(body: Buffer): Buffer {
@@ -67,6 +77,7 @@ export function openPayload(payload: Buffer): { readonly content: Buffer; readon
 
 /** Runs the parser on bytes that are all present. */
 export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement> {
+  const views = new Views(bytes);
   let at = 0;
   for (let next = parser.next(); !next.done; ) {
     const start = at;
@@ -74,6 +85,6 @@ export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement> 
     else yield next.value;
     if (at > bytes.length) throw badDump("is cut short");
     chargeSteps(0.25);
-    next = parser.next(bytes.subarray(start, at));
+    next = parser.next(views.of(start, at - start));
   }
 }

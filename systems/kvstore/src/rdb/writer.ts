@@ -1,4 +1,6 @@
 /** Writes RDB dumps for Redis and Valkey. Collections are written unpacked; the server packs them as it loads. */
+
+import { allocate } from "../buffers.ts";
 import { type Id, idBytes, msOf, sequenceOf } from "../store/collections/streams/ids.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
 import { bytesOf } from "./commands.ts";
@@ -102,7 +104,7 @@ export function encoded(value: RdbValue, version: number): EncodedValue {
 
 function* withCount<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
   yield encodeLength(count);
-  for (const item of items) yield* partsOf(item);
+  for (const item of items) for (const part of partsOf(item)) yield part;
 }
 
 function countOf(items: Iterable<unknown>): number {
@@ -112,16 +114,21 @@ function countOf(items: Iterable<unknown>): number {
 }
 
 function scoredParts({ name, score }: { readonly name: Buffer; readonly score: number }): readonly Buffer[] {
-  const bytes = Buffer.alloc(8);
+  const bytes = allocate(8);
   bytes.writeDoubleLE(score);
-  return [...stringParts(name), bytes];
+  return [encodeLength(name.length), name, bytes];
 }
 
 /** values.ts describes the two encodings for fields that expire. */
 function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue {
   let [count, earliest] = [0, Number.POSITIVE_INFINITY];
   for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
-  const pair = ({ field, value }: HashField): readonly Buffer[] => [...stringParts(field), ...stringParts(value)];
+  const pair = ({ field, value }: HashField): readonly Buffer[] => [
+    encodeLength(field.length),
+    field,
+    encodeLength(value.length),
+    value,
+  ];
   if (earliest === Number.POSITIVE_INFINITY)
     return { code: 4, version: OLDEST_VERSION, parts: withCount(count, fields, pair) };
   if (dialectOf(version) === "valkey")
@@ -140,11 +147,13 @@ function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue
   return { code: 24, version: RDB_TARGETS["redis7.4"], parts: parts() };
 }
 
+const SHORT_LENGTHS = Array.from({ length: 64 }, (_, length) => Buffer.of(length));
+
 /** The top two bits of the first byte tell the form: 6 bits, 14 bits, or a number of 32 or 64 bits that follows. */
 function encodeLength(value: number | bigint): Buffer {
-  if (value < 64) return Buffer.of(Number(value));
+  if (value < 64) return SHORT_LENGTHS[Number(value)] as Buffer;
   if (value < 16_384) return Buffer.of(0x40 | (Number(value) >> 8), Number(value) & 255);
-  const bytes = Buffer.alloc(value < 2 ** 32 ? 5 : 9);
+  const bytes = allocate(value < 2 ** 32 ? 5 : 9);
   bytes[0] = value < 2 ** 32 ? 0x80 : 0x81;
   if (value < 2 ** 32) bytes.writeUInt32BE(Number(value), 1);
   else bytes.writeBigUInt64BE(BigInt(value), 1);
@@ -154,7 +163,7 @@ function encodeLength(value: number | bigint): Buffer {
 const stringParts = (bytes: Buffer): readonly Buffer[] => [encodeLength(bytes.length), bytes];
 
 function encodeTime(ms: number): Buffer {
-  const bytes = Buffer.alloc(8);
+  const bytes = allocate(8);
   bytes.writeBigInt64LE(BigInt(ms));
   return bytes;
 }
@@ -186,11 +195,13 @@ function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntr
  */
 function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
   const firstId = entries[0]?.id ?? 0n;
-  const items = entries.flatMap(({ id, fields }) => {
-    const difference = [msOf(id) - msOf(firstId), sequenceOf(id) - sequenceOf(firstId)];
-    return [0, ...difference, fields.length / 2, ...fields, fields.length + 4];
-  });
-  return [...stringParts(idBytes(firstId)), ...stringParts(listpackOf([entries.length, 0, 0, 0, ...items]))];
+  const items: (Buffer | number | bigint)[] = [entries.length, 0, 0, 0];
+  for (const { id, fields } of entries) {
+    items.push(0, msOf(id) - msOf(firstId), sequenceOf(id) - sequenceOf(firstId), fields.length / 2);
+    for (const field of fields) items.push(field);
+    items.push(fields.length + 4);
+  }
+  return [...stringParts(idBytes(firstId)), ...stringParts(listpackOf(items))];
 }
 
 /** -1 as an unsigned 64-bit length, which Redis reads as "unknown". */

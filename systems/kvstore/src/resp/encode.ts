@@ -25,10 +25,12 @@ export type RespVersion = 2 | 3;
 export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion): void {
   if (reply === null) out.ascii(version === 3 ? "_\r\n" : "$-1\r\n");
   else if (reply === NULL_ARRAY) out.ascii(version === 3 ? "_\r\n" : "*-1\r\n");
-  else if (reply instanceof Uint8Array) writeBulk(out, reply);
+  else if (reply instanceof Uint8Array) out.bulk(reply);
   else if (reply instanceof SimpleString) out.line("+", reply.text);
   else if (typeof reply === "number" || typeof reply === "bigint") out.line(":", `${reply}`);
   else if (typeof reply === "string") writeText(out, reply);
+  else if (Array.isArray(reply)) writeList(out, reply, version);
+  else if (reply instanceof ReplyDouble) writeDecimal(out, reply, version);
   else if (reply instanceof ReplyError) writeLine(out, `-${reply.message}`);
   else if (reply instanceof VerbatimString) writeVerbatim(out, reply, version);
   else if (reply instanceof ReplyMap) writeMap(out, reply, version);
@@ -39,16 +41,16 @@ export function writeReply(out: OutputBuffer, reply: Reply, version: RespVersion
     if (version === 3) writeMap(out, reply, 3);
     else writeList(out, reply.pairs, 2);
   else if (reply instanceof ReplySet) writeList(out, reply.items, version, version === 3 ? "~" : "*");
-  else if (reply instanceof ReplyDouble) writeDecimal(out, reply, version);
   else if (reply instanceof ReplyBoolean) writeBoolean(out, reply, version);
   else if (reply instanceof PushMessage) writeList(out, reply.items, version, version === 3 ? ">" : "*");
   else if (reply instanceof EncodedReply) out.bytes(reply.bytes);
   else if (reply instanceof MultipleReplies) for (const one of reply.replies) writeReply(out, one, version);
-  else writeList(out, reply, version);
+  else reply satisfies readonly Reply[];
 }
 
 function writeDecimal(out: OutputBuffer, { text }: ReplyDouble, version: RespVersion): void {
-  out.ascii(version === 3 ? `,${text}\r\n` : `$${text.length}\r\n${text}\r\n`);
+  if (version === 3) out.line(",", text);
+  else writeAscii(out, text);
 }
 
 function writeBoolean(out: OutputBuffer, { bit }: ReplyBoolean, version: RespVersion): void {
@@ -56,21 +58,18 @@ function writeBoolean(out: OutputBuffer, { bit }: ReplyBoolean, version: RespVer
   else out.line(":", `${bit}`);
 }
 
-function writeBulk(out: OutputBuffer, bytes: Uint8Array): void {
-  out.line("$", `${bytes.length}`);
-  out.bytes(bytes);
-  out.ascii("\r\n");
-}
-
 const SHORT_ASCII = /^[ -~]{0,32}$/;
 
 /** For a word, making a buffer would take several times as long as writing it. */
 function writeText(out: OutputBuffer, text: string): void {
-  if (SHORT_ASCII.test(text)) {
-    out.line("$", `${text.length}`);
-    out.ascii(text);
-    out.ascii("\r\n");
-  } else writeBulk(out, Buffer.from(text));
+  if (SHORT_ASCII.test(text)) writeAscii(out, text);
+  else out.bulk(Buffer.from(text));
+}
+
+function writeAscii(out: OutputBuffer, text: string): void {
+  out.line("$", `${text.length}`);
+  out.ascii(text);
+  out.ascii("\r\n");
 }
 
 /** RESP3 calls this a verbatim string; `txt` is its format. */

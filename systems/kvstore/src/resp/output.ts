@@ -4,6 +4,8 @@ import { Views } from "../store/views.ts";
 
 const CR = 13;
 const LF = 10;
+const DOLLAR = 36;
+const ZERO = 48;
 const PAGE_BYTES = 16 * 1024;
 /** Up to this length, a loop is faster than a call into native code. */
 const SHORT = 24;
@@ -39,6 +41,31 @@ export class OutputBuffer {
     let at = this.#at;
     page[at++] = prefix.charCodeAt(0);
     for (let i = 0; i < text.length; i++) page[at++] = text.charCodeAt(i);
+    page[at++] = CR;
+    page[at++] = LF;
+    this.#sizeBytes += at - this.#at;
+    this.#at = at;
+  }
+
+  /** Writes a bulk string. Long lists consist of short ones, so those are written in one go. */
+  bulk(bytes: Uint8Array): void {
+    const { length } = bytes;
+    if (length >= 100) {
+      this.line("$", `${length}`);
+      this.bytes(bytes);
+      this.ascii("\r\n");
+      return;
+    }
+    this.#reserve(length + "$99\r\n\r\n".length);
+    const page = this.#page;
+    let at = this.#at;
+    page[at++] = DOLLAR;
+    if (length >= 10) page[at++] = ZERO + Math.floor(length / 10);
+    page[at++] = ZERO + (length % 10);
+    page[at++] = CR;
+    page[at++] = LF;
+    copyInto(page, bytes, at);
+    at += length;
     page[at++] = CR;
     page[at++] = LF;
     this.#sizeBytes += at - this.#at;

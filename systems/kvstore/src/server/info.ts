@@ -43,6 +43,9 @@ const SECTIONS: Readonly<Record<string, (server: ServerContext, session: Session
   keyspace,
 };
 
+/** Each call of `totalmem` reads a file. */
+const SYSTEM_BYTES = totalmem();
+
 const NON_DEFAULT_SECTIONS = new Set(["modules", "commandstats", "latencystats"]);
 const EVERYTHING = ["all", "everything"];
 
@@ -111,8 +114,8 @@ function memory({
     used_memory_peak: peak,
     used_memory_peak_human: humanBytes(peak),
     used_memory_peak_perc: `${((100 * used) / peak).toFixed(2)}%`,
-    total_system_memory: totalmem(),
-    total_system_memory_human: humanBytes(totalmem()),
+    total_system_memory: SYSTEM_BYTES,
+    total_system_memory_human: humanBytes(SYSTEM_BYTES),
     number_of_cached_scripts: scripts.count,
     number_of_functions: functionCount,
     number_of_libraries: libraryCount,

@@ -15,22 +15,34 @@ export function checkKeyLength({ length }: Uint8Array, maxBytes: number): void {
 }
 
 export interface RangeQuery {
-  readonly start?: Uint8Array;
+  readonly start?: Uint8Array | undefined;
   /** Excludes a key equal to `start`. */
-  readonly afterStart?: boolean;
-  readonly end?: Uint8Array;
+  readonly afterStart?: boolean | undefined;
+  readonly end?: Uint8Array | undefined;
   /** Whether a key equal to `end` belongs to the range; default true. */
-  readonly includeEnd?: boolean;
-  readonly limit?: number;
+  readonly includeEnd?: boolean | undefined;
+  readonly limit?: number | undefined;
   /** Walks from the end to the start. */
-  readonly isReverse?: boolean;
+  readonly isReverse?: boolean | undefined;
   /** Reads only keys: rows that come from disk then have an empty value, and their checksums are not verified. */
-  readonly keysOnly?: boolean;
+  readonly keysOnly?: boolean | undefined;
   /** Makes a long scan several times faster, but each row's bytes are only valid until the next row is read. */
-  readonly reusesBuffers?: boolean;
+  readonly reusesBuffers?: boolean | undefined;
   /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
-  readonly withRemoved?: boolean;
+  readonly withRemoved?: boolean | undefined;
 }
+
+/** The query with other bounds. Spreading objects of so many shapes would take longer than the search in LMDB. */
+export const withBounds = (
+  { afterStart, isReverse, keysOnly, reusesBuffers, withRemoved }: RangeQuery,
+  start: Uint8Array | undefined,
+  end: Uint8Array | undefined,
+  includeEnd: boolean | undefined,
+  limit?: number,
+): RangeQuery => ({ start, afterStart, end, includeEnd, limit, isReverse, keysOnly, reusesBuffers, withRemoved });
+
+export const withoutLimit = (query: RangeQuery): RangeQuery =>
+  withBounds(query, query.start, query.end, query.includeEnd);
 
 /** A row as stored; value.ts describes the format of `stored`. */
 export interface Row {

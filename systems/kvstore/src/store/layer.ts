@@ -3,6 +3,8 @@
  * scans merge both. Expired keys are still visible here; the keyspace on top hides them. In all levels, a hash's expiry
  * is that of its first field if that is earlier (`firstExpiryIn`).
  */
+
+import { compareBytes } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
@@ -90,20 +92,22 @@ export class Layer implements LowerLayer {
   }
 
   rows(query: RangeQuery): Iterable<Row> {
-    return this.overlay.isEmpty ? this.lower.rows(query) : this.#mergeRows(query);
+    if (this.overlay.isEmpty) return this.lower.rows(query);
+    const changes = this.overlay.within(query);
+    const first = changes.next().value;
+    return first || this.overlay.hidesLower ? this.#mergeRows(query, first, changes) : this.lower.rows(query);
   }
 
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
-  *#mergeRows(query: RangeQuery): Generator<Row> {
-    const changes = this.overlay.within(query);
+  *#mergeRows(query: RangeQuery, first: ChangedRow | undefined, changes: Iterator<ChangedRow>): Generator<Row> {
     const direction = query.isReverse ? -1 : 1;
-    let change = changes.next().value;
+    let change = first;
     for (const row of this.overlay.hidesLower ? [] : this.lower.rows(query)) {
-      for (; change && direction * Buffer.compare(change.key, row.key) < 0; change = changes.next().value)
+      for (; change && direction * compareBytes(change.key, row.key) < 0; change = changes.next().value)
         if (isRow(change)) yield change;
         else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
       // Skip the row when a change replaces it.
-      if (!change || Buffer.compare(change.key, row.key) !== 0) yield row;
+      if (!change || compareBytes(change.key, row.key) !== 0) yield row;
     }
     for (; change; change = changes.next().value)
       if (isRow(change)) yield change;

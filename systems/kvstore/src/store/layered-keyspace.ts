@@ -32,6 +32,7 @@ import {
   type Row,
   type SplitCause,
   type SplitListener,
+  withoutLimit,
 } from "./keyspace.ts";
 import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
 import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
@@ -164,11 +165,11 @@ export class LayeredKeyspace implements Keyspace {
     return stored !== undefined && !isExpired(stored, this.now);
   }
 
-  *range({ limit, ...span }: RangeQuery, database = 0): Generator<Row> {
-    let left = limit ?? Number.POSITIVE_INFINITY;
+  *range(query: RangeQuery, database = 0): Generator<Row> {
+    let left = query.limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
     const { hasHidden } = this.ownership;
-    for (const row of this.rowsOf(database).rows(span)) {
+    for (const row of this.rowsOf(database).rows(withoutLimit(query))) {
       chargeSteps(ROW_STEPS, row.stored.length);
       if (isExpired(row.stored, this.now) || (hasHidden && this.ownership.isForeign(row.key))) continue;
       if (isWholeAbove(row.stored, LONG_BYTES)) this.suggestSplit(row.key, row.stored.length, "read", database);

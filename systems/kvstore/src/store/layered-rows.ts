@@ -7,7 +7,14 @@
 import { EMPTY } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
-import { checkKeyLength, MAX_ROW_KEY_BYTES, type PartsTable, type RangeQuery, type Row } from "./keyspace.ts";
+import {
+  checkKeyLength,
+  MAX_ROW_KEY_BYTES,
+  type PartsTable,
+  type RangeQuery,
+  type Row,
+  withoutLimit,
+} from "./keyspace.ts";
 import { type ExpiringKey, Layer } from "./layer.ts";
 import type { LmdbTable } from "./lmdb-table.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
@@ -111,10 +118,10 @@ export class LayeredRows implements PartsTable, KeyRows {
     return rowBytes(key, this.#layer.lengthOf(key, hashOf(key)));
   }
 
-  *range({ limit = Number.POSITIVE_INFINITY, ...span }: RangeQuery): Generator<Row> {
-    let left = limit;
+  *range(query: RangeQuery): Generator<Row> {
+    let left = query.limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
-    for (const row of this.#layer.rows(span)) {
+    for (const row of this.#layer.rows(withoutLimit(query))) {
       chargeSteps(ROW_STEPS, row.stored.length);
       chargeMemory(rowMemory(row));
       yield row;

@@ -1,6 +1,6 @@
 /** Reads and writes the rows of one table of LMDB's file. What is read is checked, since LMDB itself checks nothing. */
 import type { Database, RangeOptions } from "lmdb";
-import { copyOf, EMPTY } from "../buffers.ts";
+import { copyOf, copyOfRange, EMPTY } from "../buffers.ts";
 import { uint32At } from "./bytes.ts";
 import { corrupt } from "./damage.ts";
 import { expiringKeyIn } from "./expiry-index.ts";
@@ -32,7 +32,8 @@ export const keyEncoder = {
     target.set(key, start + 1);
     return start + 1 + key.length;
   },
-  readKey: (source: Uint8Array, start: number, end: number): Buffer => Buffer.from(source.subarray(start + 1, end)),
+  readKey: (source: Uint8Array, start: number, end: number): Buffer =>
+    copyOfRange(source as Buffer, start + 1, Math.max(start + 1, end)),
 };
 
 export interface RowTable {
@@ -72,6 +73,7 @@ export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expir
     throw reported(corrupt(dir, `the row of a key of ${key.length} bytes has a wrong checksum`));
   };
   const verified = (key: Uint8Array, row: Buffer): Buffer => verifyChecksum(key, row) ?? damaged(key);
+  const copying = verifying(data, damaged, copyOfRange, ownBytes);
   const find = (key: Uint8Array, from = view()): Buffer | undefined => {
     try {
       return borrow(data, key, from);
@@ -97,13 +99,11 @@ export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expir
       return bytes && bytes.length - CHECKSUM_BYTES;
     },
     *rows(query, transaction = view()?.transaction) {
-      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : data;
+      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : copying;
       const options = optionsOf(query, transaction);
       try {
         if (query.keysOnly) for (const key of walked.getKeys(options)) yield { key, stored: EMPTY };
-        else
-          for (const { key, value } of walked.getRange(options))
-            yield { key, stored: query.reusesBuffers ? value : verified(key, value) };
+        else for (const { key, value } of walked.getRange(options)) yield { key, stored: value };
       } catch (error) {
         throw reported(error);
       }
@@ -130,25 +130,51 @@ export const countOf = (table: Table): number => (table.getStats() as { entryCou
 /** A view of the table for one scan, which reuses one buffer for all keys and one for all verified values. */
 function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Table {
   const [keys, values] = [new ReusedBuffer(), new ReusedBuffer()];
+  return verifying(table, damaged, keys.copyOf.bind(keys), values.copyOf.bind(values));
+}
+
+type Copy = (source: Buffer, start: number, end: number) => Buffer;
+
+/** lmdb gives a row of this length a buffer of its own, unless it marks the buffer as the one that it reuses. */
+const ownBytes: Copy = (row, start, end) =>
+  end > MAX_VERIFIED_BYTES && !("isGlobal" in row) ? row.subarray(start, end) : copyOfRange(row, start, end);
+
+/** A view of the table whose scans yield verified values. lmdb's own copy of a short row takes longer than its search. */
+function verifying(table: Table, damaged: (key: Uint8Array) => never, copyKey: Copy, copyValue: Copy): Table {
   let key: Buffer = EMPTY;
   const readKey: typeof keyEncoder.readKey = (source, start, end) => {
-    key = keys.copyOf(source, start + 1, end);
+    key = copyKey(source as Buffer, start + 1, Math.max(start + 1, end));
     return key;
   };
   // lmdb reads a row's key first. With `decoderCopies`, it passes its own buffer, of which `length` bytes are the row.
-  const decode = (row: Uint8Array, length: number): Buffer => {
+  const decode = (row: Buffer, length: number): Buffer => {
     const end = length - CHECKSUM_BYTES;
-    const stored = end < 0 ? damaged(key) : values.copyOf(row, 0, end);
+    const stored = end < 0 ? damaged(key) : copyValue(row, 0, end);
     return uint32At(row, end) === checksum(key, stored) ? stored : damaged(key);
   };
   return Object.assign(Object.create(table) as Table, { readKey, decoder: { decode }, decoderCopies: true });
 }
 
-const optionsOf = (query: RangeQuery, transaction?: ReadTransaction): RangeOptions => ({
-  ...(query.isReverse ? downwards : upwards)(withShortBounds(query)),
-  ...(query.limit !== undefined && { limit: query.limit }),
-  ...(transaction && { transaction }),
-});
+function optionsOf(query: RangeQuery, transaction?: ReadTransaction): RangeOptions {
+  const {
+    start = FIRST_KEY,
+    afterStart = false,
+    end,
+    includeEnd = true,
+    isReverse = false,
+    limit,
+  } = withShortBounds(query);
+  // In a reverse walk, LMDB's `start` is the upper end.
+  return {
+    reverse: isReverse,
+    start: isReverse ? (end ?? AFTER_ALL_KEYS) : start,
+    exclusiveStart: isReverse ? !includeEnd : afterStart,
+    end: isReverse ? start : end,
+    inclusiveEnd: isReverse ? !afterStart : end !== undefined && includeEnd,
+    limit,
+    transaction,
+  } as RangeOptions;
+}
 
 /** lmdb also throws for a range bound that is longer than any key. A truncated bound selects the same rows. */
 function withShortBounds(query: RangeQuery): RangeQuery {
@@ -164,18 +190,3 @@ function withShortBounds(query: RangeQuery): RangeQuery {
 const FIRST_KEY = EMPTY;
 /** Sorts after every key, even the longest. */
 const AFTER_ALL_KEYS = Buffer.alloc(MAX_KEY_BYTES + 1, 0xff);
-
-const upwards = ({ start, afterStart = false, end, includeEnd = true }: RangeQuery): RangeOptions => ({
-  start: start ?? FIRST_KEY,
-  exclusiveStart: afterStart,
-  ...(end && { end, inclusiveEnd: includeEnd }),
-});
-
-/** In a reverse walk, LMDB's `start` is the upper end. */
-const downwards = ({ start, afterStart = false, end, includeEnd = true }: RangeQuery): RangeOptions => ({
-  reverse: true,
-  start: end ?? AFTER_ALL_KEYS,
-  exclusiveStart: !includeEnd,
-  end: start ?? FIRST_KEY,
-  inclusiveEnd: !afterStart,
-});

@@ -75,7 +75,7 @@ export class LmdbTable implements LowerLayer {
   }
 
   peek(key: Uint8Array): Presence {
-    const stored = this.#content.getHeader(key);
+    const stored = this.getHeader(key, hashOf(key));
     return stored ? { expiresAt: firstExpiryIn(stored) } : "absent";
   }
 

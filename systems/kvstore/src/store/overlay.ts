@@ -5,6 +5,7 @@
 import { fromLatin1 } from "../buffers.ts";
 import { type Span, viewOf } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
+import { KeyDelta } from "./key-delta.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { ExpiringKey, Presence } from "./layer.ts";
@@ -17,11 +18,11 @@ import { firstExpiryIn } from "./value.ts";
 
 /** The approximate cost of a change beyond its bytes, in memory and in LMDB. */
 const CHANGE_BYTES = 120;
-/** If more than one key in this many is new, all keys are sorted again instead of inserting each new one. */
+/** If more than one key in this many is new, ordering them costs about as much as ordering all. */
 const RESORT_RATIO = 8;
-/** The cost (meter.ts) of finding out whether a changed key is new. */
-const PEEK_STEPS = 3;
-/** The cost of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`, or if `isQueued`. */
+/** Once this many keys are new since the last count, nobody seems to ask, and writes no longer keep the count up. */
+const MAX_UNCOUNTED_KEYS = 8192;
+/** The cost (meter.ts) of sorting one changed key. It is only charged above `MAX_FREE_SORT_ROWS`, or if `isQueued`. */
 const SORT_STEPS = 0.5;
 const MAX_FREE_SORT_ROWS = 100_000;
 
@@ -57,8 +58,8 @@ export class Overlay {
   /** Set if it waits behind other overlays. Each may be quick to sort, but a scan sorts them all. */
   isQueued = false;
   #rows = new RowLog();
-  /** Caches whether each changed key exists beneath, and its expiry there. Indexed by the key as text. */
-  #beneath = new Map<string, Presence>();
+  /** Undefined until the keys are counted. */
+  #delta: KeyDelta | undefined;
   #expiryHeap: ExpiryHeap = this.#newExpiryHeap();
   /** The changed keys as sorted text; undefined until a scan needs them. Newer keys wait in `#unsorted`. */
   #sorted: SortedIds | undefined;
@@ -107,16 +108,10 @@ export class Overlay {
    * `peek` returns what was beneath.
    */
   countDelta(peek: (key: Uint8Array) => Presence): { readonly size: number; readonly expiring: number } {
-    chargeSteps(this.#rows.count / 2 + PEEK_STEPS * (this.#hidesLower ? 0 : this.#rows.count - this.#beneath.size));
-    let [size, expiring] = [0, this.#expiring];
-    for (const position of this.#rows.positions()) {
-      const lower = this.#lowerPresenceAt(position, peek);
-      if (this.#rows.isPresentAt(position)) size++;
-      if (lower === "absent") continue;
-      size--;
-      if (lower.expiresAt !== undefined) expiring--;
-    }
-    return { size, expiring };
+    if (!this.#delta) chargeSteps(this.#rows.count);
+    this.#delta ??= new KeyDelta(this.#rows);
+    this.#delta.catchUp(this.#hidesLower ? () => "absent" : peek);
+    return { size: this.#delta.size, expiring: this.#expiring - this.#delta.replacedExpiring };
   }
 
   /** The changes, for a reader that takes them over once this overlay is no longer used. */
@@ -138,6 +133,7 @@ export class Overlay {
   absorb(image: OverlayImage): void {
     if (image.hidesLower) this.clear();
     if (image.count === 0) return;
+    this.#delta = undefined;
     const rows = this.#rows;
     const sorted = image.count * RESORT_RATIO > rows.count ? undefined : this.#sorted;
     [this.#sorted, this.#unsorted] = [sorted, sorted ? this.#unsorted : []];
@@ -175,6 +171,7 @@ export class Overlay {
   #set(key: Uint8Array, stored: Uint8Array | undefined, hash: number): void {
     const oldExpiresAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
     const { count } = this.#rows;
+    if (this.#delta) this.#countChange(this.#delta, key, hash, stored !== undefined);
     this.#rows.set(key, stored, hash);
     if (oldExpiresAt !== undefined) this.#expiring--;
     this.#trackNewKey(key, count);
@@ -189,6 +186,7 @@ export class Overlay {
   allocate(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
+    if (this.#delta) this.#countChange(this.#delta, key, hash, true);
     const valueBuffer = this.#rows.allocate(key, length, hash);
     this.#trackNewKey(key, count);
     return valueBuffer;
@@ -198,6 +196,7 @@ export class Overlay {
   allocateResizable(key: Uint8Array, length: number, hash: number): Buffer {
     chargeChange(key.length + length);
     const { count } = this.#rows;
+    if (this.#delta) this.#countChange(this.#delta, key, hash, true);
     const valueBuffer = this.#rows.allocateResizable(key, length, hash);
     this.#trackNewKey(key, count);
     return valueBuffer;
@@ -229,7 +228,7 @@ export class Overlay {
     this.commit();
     if (!newest && !undoClear) return "unchanged";
     [this.#sorted, this.#unsorted, this.shadowedUntil] = [undefined, [], undefined];
-    this.#beneath.clear();
+    this.#delta = undefined;
     for (let record = newest; record; record = record.earlier) this.#undo(record);
     return "undone";
   }
@@ -254,7 +253,7 @@ export class Overlay {
         [this.#rows, this.#expiryHeap, this.#expiring, this.#hidesLower] = before;
       };
     this.#rows = new RowLog();
-    this.#beneath = new Map();
+    this.#delta = undefined;
     this.#expiryHeap = this.#newExpiryHeap();
     this.#sorted = undefined;
     this.#unsorted = [];
@@ -268,7 +267,10 @@ export class Overlay {
       if (isReverse ? first !== undefined && keyText < first : last !== undefined && keyText > last) return;
       if ((afterStart && keyText === first) || (!includeEnd && keyText === last)) continue;
       const key = fromLatin1(keyText);
-      yield { key, stored: this.#storedOf(key) };
+      const stored = this.#storedOf(key);
+      // Callers charge only the rows that they get, and may pass any number of tombstones for one.
+      if (!stored) chargeSteps(1);
+      yield { key, stored };
     }
   }
 
@@ -286,22 +288,16 @@ export class Overlay {
     return position < 0 ? undefined : this.#rows.storedAt(position);
   }
 
-  #lowerPresenceAt(position: number, peek: (key: Uint8Array) => Presence): Presence {
-    if (this.#hidesLower) return "absent";
-    const keyText = this.#rows.keyTextAt(position);
-    let lower = this.#beneath.get(keyText);
-    if (lower === undefined) {
-      lower = peek(fromLatin1(keyText));
-      this.#beneath.set(keyText, lower);
-    }
-    return lower;
+  #countChange(delta: KeyDelta, key: Uint8Array, hash: number, isPresent: boolean): void {
+    const position = this.#rows.positionOf(key, hash);
+    if (delta.pendingCount >= MAX_UNCOUNTED_KEYS) this.#delta = undefined;
+    else delta.changed(key, position < 0 ? undefined : this.#rows.isPresentAt(position), isPresent);
   }
 
   #newExpiryHeap(): ExpiryHeap {
     return new ExpiryHeap((keyText, expiresAt) => expiryOf(this.#storedOf(fromLatin1(keyText))) === expiresAt);
   }
 
-  /** Inserts a few new keys one by one. Many are appended and sorted, which is fast since the rest is in order. */
   #sortKeys(): SortedIds {
     const rows = this.#rows;
     const areManyNew = this.#unsorted.length * RESORT_RATIO > rows.count;
@@ -310,7 +306,6 @@ export class Overlay {
     if (isLongSort && !this.#isScratch) chargeSteps(SORT_STEPS * rows.count);
     if (!this.#sorted)
       this.#sorted = new SortedIds(Array.from(rows.positions(), (position) => rows.keyTextAt(position)));
-    else if (areManyNew) this.#sorted = new SortedIds([...this.#sorted.upwards(), ...this.#unsorted]);
     else for (const keyText of this.#unsorted) this.#sorted.add(keyText);
     this.#unsorted = [];
     return this.#sorted;

@@ -2,6 +2,7 @@
 import { type Reply, ReplyError, ReplyMap, ReplySet, SimpleString, SYNTAX_ERROR } from "../../reply.ts";
 import { categoriesOf } from "../acl/categories.ts";
 import { type Args, hasArity, keyword } from "../command.ts";
+import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
 import { keysOf } from "../keys-of.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
@@ -19,13 +20,22 @@ export function commandCommand(all: GetCommands): SessionCommand {
     GETKEYS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1)) },
     DOCS: { arity: -2, run: withFewArguments((_: Session, [, ...names]) => docs(all(), names)) },
   });
+  /** By version of RESP. Many clients ask for the whole table each time they connect. */
+  const encodedTables: Reply[] = [];
   return {
     kind: "session",
     name: "command",
     arity: -1,
     summary: "Tells about commands.",
     subcommands,
-    run: (session, args) => (args.length === 0 ? info(all(), []) : run(session, args)),
+    run: (session, args) => {
+      if (args.length > 0) return run(session, args);
+      // In a transaction, a later HELLO may still change the protocol.
+      if (session.transaction.isExecuting) return info(all(), []);
+      const { respVersion } = session;
+      encodedTables[respVersion] ??= encoded(info(all(), []), respVersion);
+      return encodedTables[respVersion];
+    },
   };
 }
 
@@ -43,7 +53,8 @@ function find(commands: readonly Command[], name: Buffer): Command | undefined {
   const fullName = name.toString("latin1").toLowerCase();
   const [parent] = fullName.split("|");
   const command = commands.find((candidate) => candidate.name === parent);
-  return command && [command, ...subcommandsOf(command)].find((candidate) => candidate.name === fullName);
+  if (!command || parent === fullName) return command;
+  return subcommandsOf(command).find((candidate) => candidate.name === fullName);
 }
 
 /** COMMAND LIST [FILTERBY PATTERN glob | ACLCAT category | MODULE name]. There are no modules to find. */
@@ -75,12 +86,7 @@ function keysAmong(commands: readonly Command[], [name, ...args]: Args): Reply {
 /** Describes the named commands in the order of the names, with null for unknown ones. Without names, all. */
 function info(commands: readonly Command[], names: Args): Reply {
   if (names.length === 0) return commands.map(infoOf);
-  const infoByName = new Map<string, Reply>();
-  return names.map((name) => {
-    const id = name.toString("latin1").toLowerCase();
-    if (!infoByName.has(id)) infoByName.set(id, infoOf(find(commands, name)));
-    return infoByName.get(id) ?? null;
-  });
+  return names.map((name) => infoOf(find(commands, name)));
 }
 
 const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
@@ -89,8 +95,15 @@ const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
   session: ["loading", "stale", "fast"],
 };
 
+const DESCRIPTIONS = new Map<string, Reply>();
+
 function infoOf(command: Command | undefined): Reply {
   if (!command) return null;
+  if (!DESCRIPTIONS.has(command.name)) DESCRIPTIONS.set(command.name, describe(command));
+  return DESCRIPTIONS.get(command.name) ?? null;
+}
+
+function describe(command: Command): Reply {
   const { name, arity, kind, channels, keys = channels ?? [0, 0, 0], keysIn } = command;
   const categories = categoriesOf(command, name);
   // Cluster clients look for channels in place of keys if a command has the flag `pubsub`.

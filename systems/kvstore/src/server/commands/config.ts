@@ -24,17 +24,16 @@ const fixedSettings = ({ server }: Session): Readonly<Record<string, string>> =>
 
 const EVENTS = "notify-keyspace-events";
 
-const allSettings = (session: Session): Readonly<Record<string, string>> => ({
-  ...fixedSettings(session),
-  [EVENTS]: session.server.events.flags,
-  ...session.server.config.texts,
-  ...Object.fromEntries(
-    [...EVICTION_CONFIG].map(([name, [key]]) => [name, `${session.server.eviction.settings[key]}`]),
-  ),
-});
+function allSettings(session: Session): ReadonlyMap<string, string> {
+  const { events, config, eviction } = session.server;
+  const all = new Map(Object.entries(fixedSettings(session))).set(EVENTS, events.flags);
+  for (const [name, text] of Object.entries(config.texts)) all.set(name, text);
+  for (const [name, [key]] of EVICTION_CONFIG) all.set(name, `${eviction.settings[key]}`);
+  return all;
+}
 
 function get(session: Session, args: Args): Reply {
-  const settings = Object.entries(allSettings(session));
+  const settings = [...allSettings(session)];
   const found = new Set<string>();
   // Patterns are the outer loop, since switching patterns reloads the matcher's tables (glob.ts).
   for (const pattern of args.slice(1)) {
@@ -71,7 +70,7 @@ function set(session: Session, [, ...words]: Args): Reply {
   const pairs: (readonly [name: string, text: string])[] = [];
   for (let i = 0; i < words.length; i += 2) {
     const name = String(words[i]).toLowerCase();
-    if (!Object.hasOwn(before, name))
+    if (!before.has(name))
       return new ReplyError(`ERR Unknown option or number of arguments for CONFIG SET - '${words[i]}'`);
     if (pairs.some(([other]) => other === name)) return setError(name, "duplicate parameter");
     pairs.push([name, String(words[i + 1])]);
@@ -79,7 +78,7 @@ function set(session: Session, [, ...words]: Args): Reply {
   for (const [i, [name, text]] of pairs.entries()) {
     const why = setOne(session, name, text);
     if (why === undefined) continue;
-    for (const [done] of pairs.slice(0, i)) setOne(session, done, before[done] as string);
+    for (const [done] of pairs.slice(0, i)) setOne(session, done, before.get(done) as string);
     return setError(name, why);
   }
   session.server.tracking.trim();

@@ -12,7 +12,6 @@ import { collectBounded, upTo } from "../../store/collections/bounds.ts";
 import { readList } from "../../store/collections/list.ts";
 import { readSortedBy } from "../../store/collections/sort.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { exemptFromMemoryLimit } from "../../store/meter.ts";
 import { type Args, at, hasWord, keysCounted, readCommand } from "../command.ts";
 import { keysOfSort } from "../keys-of.ts";
 import type { Command } from "../session/command.ts";
@@ -54,11 +53,12 @@ function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Re
   const isReverse = rank < 0;
   const indexes: number[] = [];
   let matchesToSkip = Math.abs(rank) - 1;
-  let index = isReverse ? list.size - 1 : 0;
-  for (const candidate of upTo(maxLength || list.size, exemptFromMemoryLimit(list.from(index, isReverse)))) {
-    if (candidate.equals(item as Buffer) && matchesToSkip-- <= 0) indexes.push(index);
+  const { size } = list;
+  const limit = maxLength || size;
+  for (const index of list.search(item as Buffer, isReverse, limit)) {
+    if ((isReverse ? size - 1 - index : index) >= limit) break;
+    if (matchesToSkip-- <= 0) indexes.push(index);
     if (indexes.length >= (count === undefined ? 1 : count || Number.POSITIVE_INFINITY)) break;
-    index += isReverse ? -1 : 1;
   }
   return count === undefined ? (indexes[0] ?? null) : indexes;
 }

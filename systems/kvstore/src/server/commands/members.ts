@@ -45,10 +45,12 @@ export const scanCommand = (kind: CollectionType, name: string, format: FormatMe
     if (!("count" in options)) return options;
     const page = members.page(Number(cursor), options.count);
     const found = page.members.filter(([name]) => options.match?.matches(name.toString("latin1")) ?? true);
-    return [
-      String(page.next),
-      collectBounded(options.withValues ? found.flatMap(format) : found.map(([name]) => name)),
-    ];
+    const items: Reply[] = [];
+    // `flatMap` would take longer than reading the members.
+    for (const member of found)
+      if (options.withValues) for (const item of format(member)) items.push(item);
+      else items.push(member[0]);
+    return [String(page.next), collectBounded(items)];
   },
 });
 

@@ -3,7 +3,7 @@ import { NULL_ARRAY, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { type Args, integer, keyword, refusal } from "../../store/collections/arguments.ts";
 import { upTo } from "../../store/collections/bounds.ts";
 import { type Group, GroupsReader } from "../../store/collections/streams/groups.ts";
-import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
+import { type Id, textOfId } from "../../store/collections/streams/ids.ts";
 import { boundIn, noGroup, noGroupOf, wrongSubcommand } from "../../store/collections/streams/options.ts";
 import { lagOf } from "../../store/collections/streams/progress.ts";
 import { entryReply } from "../../store/collections/streams/replies.ts";
@@ -48,29 +48,25 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
   const { groups, group } = groupOf(space, key, name);
   if (!span) return summary(groups, group);
   const replies: Reply[] = [];
-  for (const entry of groups.pending(group.name, span.start)) {
+  const { consumer, start } = span;
+  for (const entry of consumer ? groups.pendingFor(group.name, consumer, start) : groups.pending(group.name, start)) {
     if (entry.id > span.end || replies.length >= span.maxCount) break;
     // The store's time may have been set back since.
     const age = Math.max(0, space.now - entry.deliveredAt);
-    if (age < span.minIdle || (span.consumer && Buffer.compare(span.consumer, entry.consumer) !== 0)) continue;
+    if (age < span.minIdle) continue;
     replies.push([textOfId(entry.id), entry.consumer, age, entry.deliveries]);
   }
   return replies;
 };
 
 function summary(groups: GroupsReader, { name }: Group): Reply {
-  let [total, firstId, lastId]: [number, Id, Id] = [0, LAST_ID, 0n];
-  for (const { id } of groups.pending(name)) {
-    total++;
-    if (id < firstId) firstId = id;
-    lastId = id;
-  }
-  if (total === 0) return [0, null, null, NULL_ARRAY];
+  const [first] = groups.pending(name);
+  if (!first) return [0, null, null, NULL_ARRAY];
   const consumers = groups.consumers(name).filter((consumer) => consumer.pending > 0);
   return [
-    total,
-    textOfId(firstId),
-    textOfId(lastId),
+    consumers.reduce((sum, consumer) => sum + consumer.pending, 0),
+    textOfId(first.id),
+    textOfId(groups.lastPendingId(name) ?? first.id),
     consumers.map((consumer) => [consumer.name, String(consumer.pending)]),
   ];
 }

@@ -168,7 +168,11 @@ export class Session {
     try {
       if (kind === "write") this.#write(calls, done);
       else if (kind === "read") answerReads(this, calls, done, failed);
-      else Promise.all(calls.map((call) => this.#runCall(call))).then(done, failed);
+      else {
+        const replies = calls.map((call) => this.#runCall(call));
+        if (replies.some((reply) => reply instanceof Promise)) Promise.all(replies).then(done, failed);
+        else done(replies as Reply[]);
+      }
     } catch (error) {
       failed(error);
     }

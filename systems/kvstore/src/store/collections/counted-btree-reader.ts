@@ -19,11 +19,22 @@
 import { Buffer } from "node:buffer";
 import { allocate, copyOf, EMPTY } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import { type Span, setUint48, spanOf, uint32At, uint48At } from "../bytes.ts";
+import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
 import { Views } from "../views.ts";
 import type { PartsReader } from "./parts.ts";
-import { compareItemAt, compareSpan, copyItems, itemAt, itemEnd, itemIn, itemOffsetIn, itemOffsets } from "./runs.ts";
+import {
+  compareItemAt,
+  compareSpan,
+  copyItems,
+  countItems,
+  indexesInRun,
+  itemAt,
+  itemEnd,
+  itemIn,
+  itemOffsetIn,
+  itemOffsets,
+} from "./runs.ts";
 
 export const NODES = 1;
 export const COUNTS = 2;
@@ -86,6 +97,20 @@ export class CountedBTreeReader {
       for (let i = 0; i < count; i++) yield meteredItem(itemIn(run, starts[isReverse ? count - 1 - i : i] as number));
       next += isReverse ? -count : count;
       left -= count;
+    }
+  }
+
+  /** Searches each leaf where it is, since making its items would take ten times as long. */
+  *search(item: Buffer, isReverse: boolean, limit = Number.POSITIVE_INFINITY): Generator<number> {
+    const { size } = this;
+    for (let searched = 0; searched < Math.min(limit, size); ) {
+      const { leaf, first } = this.#leafAt(isReverse ? size - 1 - searched : searched);
+      const run = viewOf(leaf);
+      const end = first + countItems(run);
+      if (end <= (isReverse ? size - 1 - searched : searched)) throw INCONSISTENT_COLLECTION;
+      const found = indexesInRun(run, item);
+      for (const index of isReverse ? found.reverse() : found) yield first + index;
+      searched = isReverse ? size - first : end;
     }
   }
 

@@ -5,10 +5,11 @@ import { parseInteger } from "../numbers.ts";
 import { lengthIn } from "../strings/read.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, isSplitString, typeOf } from "./head.ts";
-import { isInteger } from "./integers.ts";
+import { areIntegers } from "./integers.ts";
 import { readList } from "./list.ts";
-import { MEMBERS, pairsIn } from "./members.ts";
+import { MEMBERS } from "./members.ts";
 import { PartsReader } from "./parts.ts";
+import { countItems } from "./runs.ts";
 
 /** The longest string that Redis stores in one allocation with its header. */
 const MAX_EMBEDDED_BYTES = 44;
@@ -35,8 +36,7 @@ export function encodingOf(stored: Buffer): string {
   const head = decode(stored);
   if (isPacked(head) && head.fieldTimes) return "listpackex";
   if (kind !== "set" || !isPacked(head)) return NAMES[kind][isPacked(head) ? 0 : 1];
-  const members = pairsIn(head.run);
-  return members.every(([name]) => isInteger(name)) ? "intset" : NAMES.set[members.length > MAX_PACKED_SET ? 1 : 0];
+  return areIntegers(head.run) ? "intset" : NAMES.set[countItems(head.run) / 2 > MAX_PACKED_SET ? 1 : 0];
 }
 
 /** How many members are measured to estimate the size of all, unless the client gives a number. */

@@ -4,12 +4,13 @@
  */
 import { type Reply, ReplyDouble, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
+import { meteredCompare } from "../meter.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { cellsAround, distanceOf, isPoint, type Point, pointOf, rangesAround, scoreOfPoint } from "./geo.ts";
 import { readMembers } from "./members.ts";
 import { scoreBytes, scoreIn } from "./scores.ts";
-import { readSortedSet, type ScoredMember, scoredIn } from "./sorted.ts";
+import { nameIn, readSortedSet, type ScoredMember } from "./sorted.ts";
 
 const UNITS: Readonly<Record<string, number>> = { M: 1, KM: 1000, FT: 0.3048, MI: 1609.34 };
 
@@ -68,7 +69,13 @@ interface Form {
 export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: Form): Result {
   const members = readMembers(space, key as Buffer, "zset");
   const search: Search = {
-    ...{ centre: undefined, shape: undefined, unit: 1, order: undefined, count: 0, isAny: false, shown: new Set() },
+    centre: undefined,
+    shape: undefined,
+    unit: 1,
+    order: undefined,
+    count: 0,
+    isAny: false,
+    shown: new Set(),
     target: form.target && { key: form.target, byDistance: false },
   };
   let hasCentre = false;
@@ -161,22 +168,22 @@ function findInShape(space: ReadableKeyspace, key: Buffer, search: Search): read
   const area = { halfHeight: shape.height / 2, halfWidth: shape.width / 2 };
   let examined = 0;
   for (const [min, max] of rangesAround(centre, area)) {
-    const end = scoreBytes(max);
     for (const item of sorted.from(sorted.rankOf(scoreBytes(min)))) {
-      if (Buffer.compare(item, end) >= 0 || (isAny && found.length >= count)) break;
+      const score = scoreIn(item);
+      if (score >= max || (isAny && found.length >= count)) break;
       checkMemberCount(++examined);
-      const scored = scoredIn(item);
-      const point = pointOf(scored.score);
+      const point = pointOf(score);
       const distance = distanceOf(centre, point);
-      if (isInside(centre, point, distance, shape)) found.push({ ...scored, point, distance });
+      if (isInside(centre, point, distance, shape)) found.push({ name: nameIn(item), score, point, distance });
     }
   }
   const order = search.order ?? (count > 0 && !isAny ? "ASC" : undefined);
-  if (order) found.sort((a, b) => (order === "ASC" ? a.distance - b.distance : b.distance - a.distance));
+  if (order)
+    found.sort(meteredCompare((a, b) => (order === "ASC" ? a.distance - b.distance : b.distance - a.distance)));
   else if (!isAny) {
     // No order was requested, so use the order in which Redis visits the geohash cells.
     const cellOf = cellsAround(centre, area, shape.radius ?? Math.hypot(area.halfHeight, area.halfWidth));
-    found.sort((a, b) => cellOf(a.score) - cellOf(b.score));
+    found.sort(meteredCompare((a, b) => cellOf(a.score) - cellOf(b.score)));
   }
   return count > 0 ? found.slice(0, count) : found;
 }

@@ -21,13 +21,12 @@ export const isPoint = ({ longitude, latitude }: Point): boolean =>
 
 /** The index of the cell that has the value, when the scale is divided into 2^steps equal cells. */
 const cellOf = (value: number, { min, max }: Scale, steps: number): number =>
-  Math.floor(((value - min) / (max - min)) * 2 ** steps);
+  Math.floor(((value - min) / (max - min)) * (1 << steps));
 
 /** Interleaves the bits of the latitude's and the longitude's cell, the longitude's first. */
 function interleave(latitude: number, longitude: number, steps: number): number {
   let bits = 0;
-  for (let i = steps - 1; i >= 0; i--)
-    bits = bits * 4 + (Math.floor(longitude / 2 ** i) % 2) * 2 + (Math.floor(latitude / 2 ** i) % 2);
+  for (let i = steps - 1; i >= 0; i--) bits = bits * 4 + ((longitude >> i) & 1) * 2 + ((latitude >> i) & 1);
   return bits;
 }
 
@@ -36,16 +35,23 @@ export const scoreOfPoint = ({ longitude, latitude }: Point): number =>
 
 /** The middle of the cell that the score denotes. */
 export function pointOf(score: number): Point {
-  let [latitude, longitude] = [0, 0];
-  for (let i = 0, rest = Math.trunc(Math.abs(score)); i < STEPS; i++, rest = Math.floor(rest / 4)) {
-    latitude += (rest % 2) * 2 ** i;
-    longitude += (Math.floor(rest / 2) % 2) * 2 ** i;
-  }
+  const bits = Math.trunc(Math.abs(score));
+  // Bit operations take 32 bits, so the score is read in two halves.
+  const high = Math.floor(bits / (1 << STEPS));
+  const latitude = Number.isFinite(bits) ? (evenBits(high) << (STEPS / 2)) | evenBits(bits) : Number.NaN;
+  const longitude = Number.isFinite(bits) ? (evenBits(high >> 1) << (STEPS / 2)) | evenBits(bits >> 1) : Number.NaN;
   return { longitude: middleOf(longitude, LONGITUDES), latitude: middleOf(latitude, LATITUDES) };
 }
 
+/** Every second one of the lowest `STEPS` bits. */
+function evenBits(bits: number): number {
+  let even = 0;
+  for (let i = 0; i < STEPS / 2; i++) even |= ((bits >> (2 * i)) & 1) << i;
+  return even;
+}
+
 function middleOf(cell: number, { min, max }: Scale): number {
-  const edge = (index: number): number => min + (index / 2 ** STEPS) * (max - min);
+  const edge = (index: number): number => min + (index / (1 << STEPS)) * (max - min);
   return Math.min(max, Math.max(min, (edge(cell) + edge(cell + 1)) / 2));
 }
 
@@ -64,11 +70,10 @@ const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 export function geohashOf({ longitude, latitude }: Point): string {
   const whole = { min: -90, max: 90 };
   const bits = interleave(cellOf(latitude, whole, STEPS), cellOf(longitude, LONGITUDES, STEPS), STEPS);
-  const letters = Array.from(
-    { length: 10 },
-    (_, i) => ALPHABET[Math.floor(bits / 2 ** (STEPS * 2 - 5 * (i + 1))) % 32],
-  );
-  return `${letters.join("")}0`;
+  let text = "0";
+  for (let rest = Math.floor(bits / 4); text.length < 11; rest = Math.floor(rest / 32))
+    text = ALPHABET[rest & 31] + text;
+  return text;
 }
 
 /** In metres. */
@@ -93,18 +98,22 @@ export function rangesAround(centre: Point, { halfHeight, halfWidth }: Area): Sc
     farthest >= 90 ? 1 : Math.sin(Math.min(Math.PI / 2, halfWidth / EARTH_RADIUS_M / 2)) / Math.cos(farthest * RADIANS);
   const width = sine >= 1 ? 180 : (2 * Math.asin(sine)) / RADIANS;
   for (let steps = STEPS; ; steps--) {
-    const [low, high] = [south, north].map((value) => cellOf(clamp(value), LATITUDES, steps)) as [number, number];
-    const [west, east] = [-width, width].map((by) => cellOf(centre.longitude + by, LONGITUDES, steps)) as [
-      number,
-      number,
-    ];
+    const low = cellOf(clamp(south), LATITUDES, steps);
+    const high = cellOf(clamp(north), LATITUDES, steps);
+    const west = cellOf(centre.longitude - width, LONGITUDES, steps);
+    const east = cellOf(centre.longitude + width, LONGITUDES, steps);
     if (steps > 0 && (high - low >= MAX_SIDE || east - west >= MAX_SIDE)) continue;
     const cells = new Set<number>();
-    for (let row = low; row <= Math.min(high, 2 ** steps - 1); row++)
+    for (let row = low; row <= Math.min(high, (1 << steps) - 1); row++)
       for (let column = west; column <= east; column++)
-        cells.add(interleave(row, ((column % 2 ** steps) + 2 ** steps) % 2 ** steps, steps));
+        cells.add(interleave(row, ((column % (1 << steps)) + (1 << steps)) % (1 << steps), steps));
     const scale = 4 ** (STEPS - steps);
-    return [...cells].sort((a, b) => a - b).map((cell) => [cell * scale, (cell + 1) * scale]);
+    const sorted = [...cells].sort((a, b) => a - b);
+    // Each range costs a search, so consecutive cells share one.
+    const ends = sorted.filter((cell) => !cells.has(cell + 1));
+    return sorted
+      .filter((cell) => !cells.has(cell - 1))
+      .map((cell, i) => [cell * scale, ((ends[i] as number) + 1) * scale]);
   }
 }
 
@@ -133,7 +142,7 @@ export function cellsAround(centre: Point, area: Area, radius: number): (score: 
     cellOf(centre.latitude, LATITUDES, steps),
     cellOf(centre.longitude, LONGITUDES, steps),
   ] as const;
-  const side = 2 ** steps;
+  const side = 1 << steps;
   const cells = NEIGHBOUR_OFFSETS.map(([up, right]) =>
     interleave((row + up + side) % side, (column + right + side) % side, steps),
   );
@@ -151,7 +160,7 @@ function stepsFor(centre: Point, { halfHeight, halfWidth }: Area, radius: number
   const width = halfWidth / EARTH_RADIUS_M / RADIANS / Math.cos((latitude + height) * RADIANS);
   const isCovered = (value: number, by: number, scale: Scale): boolean => {
     const cell = cellOf(value, scale, steps);
-    const edge = (index: number): number => scale.min + (index / 2 ** steps) * (scale.max - scale.min);
+    const edge = (index: number): number => scale.min + (index / (1 << steps)) * (scale.max - scale.min);
     return edge(cell - 1) <= value - by && edge(cell + 2) >= value + by;
   };
   const isEnough = isCovered(centre.latitude, height, LATITUDES) && isCovered(centre.longitude, width, LONGITUDES);

@@ -2,12 +2,13 @@
 
 import { EMPTY } from "../../buffers.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { exemptFromMemoryLimit } from "../meter.ts";
+import { Views } from "../views.ts";
+import { upTo } from "./bounds.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, headIn, isPacked, putHead, type UnpackedHead } from "./head.ts";
 import { CollectionParts, newCollection, PartsReader } from "./parts.ts";
-import { countItems, decodeRun, indexesInRun, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
+import { countItems, decodeRun, indexesInRun, itemAt, itemEnd, itemIn, itemOffset, spliceRun } from "./runs.ts";
 
 /** At this size, rewriting the row costs as much as changing a tree. Clients can't tell the two forms apart. */
 const MAX_PACKED_BYTES = 2048;
@@ -20,7 +21,12 @@ export interface ReadableItems {
   from(index: number, isReverse?: boolean): Iterable<Buffer>;
 }
 
-class PackedItems implements ReadableItems {
+export interface ReadableList extends ReadableItems {
+  /** The indexes at which the item occurs, from one end on. The search may stop once it has passed `limit` items. */
+  search(item: Buffer, isReverse: boolean, limit?: number): Iterable<number>;
+}
+
+class PackedItems implements ReadableList {
   readonly #run: Buffer;
 
   constructor(run: Buffer) {
@@ -38,11 +44,19 @@ class PackedItems implements ReadableItems {
   *from(index: number, isReverse = false): Generator<Buffer> {
     const run = this.#run;
     if (isReverse) yield* decodeRun(run.subarray(0, itemOffset(run, index + 1))).reverse();
-    else for (let at = itemOffset(run, index); at < run.length; at = itemEnd(run, at)) yield itemAt(run, at);
+    else {
+      const views = new Views(run);
+      for (let at = itemOffset(run, index); at < run.length; at = itemEnd(run, at)) yield itemIn(views, at);
+    }
+  }
+
+  search(item: Buffer, isReverse: boolean): number[] {
+    const found = indexesInRun(this.#run, item);
+    return isReverse ? found.reverse() : found;
   }
 }
 
-export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableItems {
+export function readList(space: ReadableKeyspace, key: Uint8Array): ReadableList {
   const head = headAt(space, key, "list") ?? { run: EMPTY };
   return isPacked(head)
     ? new PackedItems(head.run)
@@ -89,21 +103,10 @@ export class List implements ReadableItems {
 
   /** Up to `max` indexes at which the item occurs: the first ones or, in reverse, the last ones. */
   indexesOf(item: Buffer, max: number, isReverse: boolean): number[] {
-    if (!this.#unpacked) {
-      const all = indexesInRun(this.#packed, item);
-      return (isReverse ? all.reverse() : all).slice(0, max);
-    }
-    const indexes: number[] = [];
-    let index = isReverse ? this.size - 1 : 0;
-    for (const other of exemptFromMemoryLimit(this.from(index, isReverse))) {
-      if (item.equals(other)) indexes.push(index);
-      if (indexes.length >= max) break;
-      index += isReverse ? -1 : 1;
-    }
-    return indexes;
+    return [...upTo(max, this.#items.search(item, isReverse))];
   }
 
-  get #items(): ReadableItems {
+  get #items(): ReadableList {
     return this.#unpacked?.tree ?? new PackedItems(this.#packed);
   }
 

@@ -9,14 +9,14 @@
  *     checksum (32 bit) | 1 | SHA-256             (length | member) | value: a name above `MAX_SHORT_NAME_BYTES`
  */
 import { createHash } from "node:crypto";
-import { allocate, copyInto, EMPTY } from "../../buffers.ts";
-import { ByteReader, setUint32, sizedLength, writeSized } from "../bytes.ts";
-import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
+import { allocate, copyInto, EMPTY, tailOf } from "../../buffers.ts";
+import { ByteReader, setUint32, sizedLength, uint32At, writeSized } from "../bytes.ts";
+import type { Keyspace, ReadableKeyspace, Row } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
 import { checksum } from "../row-checksum.ts";
 import type { FieldTimes } from "../value.ts";
 import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
-import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "./parts.ts";
+import { CollectionParts, newCollection, PartsReader, PREFIX_BYTES, partValueIn } from "./parts.ts";
 import { countItems, decodeRun, isItemAt, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";
 
 /** The table of parts that holds the members. Each data type may define further tables. */
@@ -242,6 +242,7 @@ class PackedMembers implements ReadableMembers {
   }
 
   get(name: Uint8Array): Buffer | undefined {
+    chargeSteps(0, this.#run.length);
     return packedValueOf(this.#run, name);
   }
 
@@ -254,8 +255,9 @@ class PackedMembers implements ReadableMembers {
   }
 
   randomMember(random: number): Member | undefined {
-    const pairs = pairsIn(this.#run);
-    return pairs[Math.floor(random * pairs.length)];
+    const run = this.#run;
+    const at = itemOffset(run, 2 * Math.floor(random * this.size));
+    return at < run.length ? [itemAt(run, at), itemAt(run, itemEnd(run, at))] : undefined;
   }
 }
 
@@ -273,19 +275,19 @@ class UnpackedMembers implements ReadableMembers {
   }
 
   *all(): Generator<Member> {
-    for (const part of this.#unpacked.range(MEMBERS)) yield memberOf(part);
+    for (const part of this.#unpacked.rows(MEMBERS)) yield memberOf(part);
   }
 
   /** The cursor is the last checksum plus one. Members with the same checksum are returned together. */
   page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
     const members: Member[] = [];
     let [lastChecksum, sizeBytes] = [-1, 0];
-    for (const part of this.#unpacked.range(MEMBERS, { start: checksumBytes(cursor) })) {
-      const checksum = part.key.readUInt32BE(0);
+    for (const part of this.#unpacked.rows(MEMBERS, { start: checksumBytes(cursor) })) {
+      const checksum = uint32At(part.key, PREFIX_BYTES);
       if ((members.length >= count || sizeBytes >= MAX_PAGE_BYTES) && checksum !== lastChecksum)
         return { next: lastChecksum + 1, members };
       members.push(memberOf(part));
-      sizeBytes += part.value.length;
+      sizeBytes += part.stored.length;
       lastChecksum = checksum;
     }
     return { next: 0, members };
@@ -298,8 +300,8 @@ class UnpackedMembers implements ReadableMembers {
   randomMember(random: number): Member | undefined {
     const point = random * CHECKSUM_RANGE;
     let toSkip = Math.floor((point % 1) * Math.min(RANDOM_WINDOW, this.size));
-    for (const from of [{ start: checksumBytes(Math.floor(point)) }, {}])
-      for (const part of this.#unpacked.range(MEMBERS, { ...from, limit: toSkip + 1 }))
+    for (const start of [checksumBytes(Math.floor(point)), EMPTY])
+      for (const part of this.#unpacked.rows(MEMBERS, { start, limit: toSkip + 1 }))
         if (toSkip-- === 0) return memberOf(part);
     return undefined;
   }
@@ -372,8 +374,9 @@ function putMember(parts: CollectionParts, key: Buffer, name: Buffer, value: Buf
   }
 }
 
-function memberOf({ key, value }: Part): Member {
-  if (key[FORM_OFFSET] === SHORT_NAME) return [key.subarray(NAME_OFFSET), value];
+function memberOf(row: Row): Member {
+  const value = partValueIn(row);
+  if (row.key[PREFIX_BYTES + FORM_OFFSET] === SHORT_NAME) return [tailOf(row.key, PREFIX_BYTES + NAME_OFFSET), value];
   const reader = new ByteReader(value);
   const name = reader.sized();
   return [name, value.subarray(sizedLength(name))];

@@ -9,12 +9,12 @@
  */
 
 import { Buffer } from "node:buffer";
-import { allocate, EMPTY } from "../../buffers.ts";
+import { allocate, copyInto, copyOf, EMPTY, tailOf } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
-import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
+import { type PartsTable, type RangeQuery, type ReadablePartsTable, type Row, withBounds } from "../keyspace.ts";
 import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
-import { valueIn } from "../value.ts";
+import { NO_EXPIRY_TAG, valueIn } from "../value.ts";
 
 export const ID_BYTES = 6;
 /** The bytes before the key of a part in its table. */
@@ -28,6 +28,9 @@ export interface Part {
   readonly key: Buffer;
   readonly value: Buffer;
 }
+
+export const partValueIn = ({ stored }: Row): Buffer =>
+  stored[0] === NO_EXPIRY_TAG ? tailOf(stored, 1) : valueIn(stored);
 
 export class PartsReader {
   readonly id: number;
@@ -85,14 +88,17 @@ export class PartsReader {
   }
 
   /** The parts in byte order of their keys, or in reverse. Finish the walk before you change anything. */
-  *range(table: number, { start, end, includeEnd = true, ...query }: RangeQuery = {}): Generator<Part> {
-    const rows = this.#parts.range({
-      ...query,
-      start: partKey(this.id, table, start ?? EMPTY),
-      end: end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY),
-      includeEnd: end !== undefined && includeEnd,
-    });
-    for (const { key, stored } of rows) yield { key: key.subarray(PREFIX_BYTES), value: valueIn(stored) };
+  *range(table: number, query?: RangeQuery): Generator<Part> {
+    for (const row of this.rows(table, query)) yield { key: tailOf(row.key, PREFIX_BYTES), value: partValueIn(row) };
+  }
+
+  /** Like `range`, but each key still begins with `PREFIX_BYTES`, and `partValueIn` gives the value. */
+  rows(table: number, query: RangeQuery = {}): Iterable<Row> {
+    const { start = EMPTY, end, includeEnd = true, limit } = query;
+    const last = end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY);
+    return this.#parts.range(
+      withBounds(query, partKey(this.id, table, start), last, end !== undefined && includeEnd, limit),
+    );
   }
 }
 
@@ -167,9 +173,10 @@ const PIECE_BYTES = 1024 * 1024;
 export function copyParts(parts: PartsTable, id: number, checkpoint: () => void): number {
   const prefix = uint48Bytes(nextId(parts));
   for (let piece = readPiece(parts, id); piece.length > 0; piece = readPiece(parts, id, piece.at(-1)?.key)) {
-    for (const { key, stored } of piece) {
-      const value = valueIn(stored);
-      parts.allocate(Buffer.concat([prefix, key.subarray(ID_BYTES)]), value.length).set(value);
+    for (const row of piece) {
+      const [key, value] = [copyOf(row.key), partValueIn(row)];
+      copyInto(key, prefix, 0);
+      copyInto(parts.allocate(key, value.length), value, 0);
     }
     checkpoint();
   }
@@ -236,6 +243,6 @@ function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
   setUint48(bytes, id, 0);
   bytes[ID_BYTES] = table;
   if (isNumber) setUint48(bytes, key, PREFIX_BYTES);
-  else bytes.set(key, PREFIX_BYTES);
+  else copyInto(bytes, key, PREFIX_BYTES);
   return bytes;
 }

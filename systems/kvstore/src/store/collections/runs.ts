@@ -87,6 +87,7 @@ export function itemAt(run: Buffer, start: number): Buffer {
 export function itemIn(run: Views, start: number): Buffer {
   const from = varintEnd(run.bytes, start);
   if (from > run.bytes.length) throw INCONSISTENT_COLLECTION;
+  if (run.bytes[start] === 0) return EMPTY;
   return run.of(from, Math.min(varintAt(run.bytes, start), run.bytes.length - from));
 }
 

@@ -3,14 +3,15 @@
 import { EMPTY } from "../../buffers.ts";
 import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
+import { varintEnd } from "../bytes.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, count } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";
-import { compareIntegers, isInteger } from "./integers.ts";
+import { areIntegers, compareIntegers, isInteger } from "./integers.ts";
 import { Members, type PackingLimits, readMembers } from "./members.ts";
 import { pickRandom, randomSourceFrom } from "./random.ts";
-import { decodeRun, encodeRun, itemAt, itemEnd } from "./runs.ts";
+import { decodeRun, encodeRun, itemEnd } from "./runs.ts";
 import { difference, intersection, union } from "./set-algebra.ts";
 
 /** A packed set of integers is kept in numeric order, as in Redis. */
@@ -23,20 +24,18 @@ const LIMITS: PackingLimits = {
 
 /** Returns the position in numeric order or, if the set has non-integer members, the end. */
 function insertionPointOfInteger(run: Buffer, name: Buffer): number {
-  let offset = run.length;
-  for (let at = 0; at < run.length; at = itemEnd(run, itemEnd(run, at))) {
-    const other = itemAt(run, at);
-    if (!isInteger(other)) return run.length;
-    if (offset === run.length && compareIntegers(other, name) > 0) offset = at;
-  }
-  return offset;
+  if (!areIntegers(run)) return run.length;
+  let at = 0;
+  while (at < run.length && compareIntegers(run, name, varintEnd(run, at), itemEnd(run, at)) <= 0)
+    at = itemEnd(run, itemEnd(run, at));
+  return at;
 }
 
 /** Sorts the set numerically once its last non-integer member is gone. */
 function sortedIfIntegers(run: Buffer): Buffer {
-  if (run.length > 0 && !isInteger(itemAt(run, 0))) return run;
+  if (!areIntegers(run)) return run;
   const names = decodeRun(run).filter((_, i) => i % 2 === 0);
-  return names.every(isInteger) ? encodeRun(names.sort(compareIntegers).flatMap((name) => [name, EMPTY])) : run;
+  return encodeRun(names.sort(compareIntegers).flatMap((name) => [name, EMPTY]));
 }
 
 const openSet = (space: Keyspace, key: Buffer): Members => new Members(space, key, "set", LIMITS);

@@ -1,6 +1,6 @@
 /** SORT: orders the members of a list, a set or a sorted set by their own values, or by those of other keys. */
 
-import { EMPTY } from "../../buffers.ts";
+import { compareBytes, EMPTY } from "../../buffers.ts";
 import { WRONG_TYPE } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
@@ -14,7 +14,7 @@ import { typeOf } from "./head.ts";
 import { readList } from "./list.ts";
 import { storeList } from "./lists.ts";
 import { readMembers } from "./members.ts";
-import { parseBound } from "./scores.ts";
+import { parseBound, parseDecimal } from "./scores.ts";
 import { readSortedSet, scoredIn } from "./sorted.ts";
 
 interface Options {
@@ -89,18 +89,18 @@ function sortMembers(
   members: readonly Buffer[],
   { by, isAlphabetic, isReverse }: Options,
 ): Buffer[] {
-  chargeSteps(4 * members.length);
+  chargeSteps(members.length);
   const weighted = members.map((member): SortItem => {
     const text = by ? lookUpByPattern(space, by, member) : member;
     if (isAlphabetic || !text) return { member, text, number: 0 };
-    const number = parseBound(text.toString("latin1"));
+    const number = parseDecimal(text) ?? parseBound(text.toString("latin1"));
     if (number === undefined) throw refusal("One or more scores can't be converted into double");
     return { member, text, number };
   });
   const compare = isAlphabetic
     ? (a: SortItem, b: SortItem) =>
-        a.text && b.text ? Buffer.compare(a.text, b.text) : Number(!!a.text) - Number(!!b.text)
-    : (a: SortItem, b: SortItem) => a.number - b.number || Buffer.compare(a.member, b.member);
+        a.text && b.text ? compareBytes(a.text, b.text) : Number(!!a.text) - Number(!!b.text)
+    : (a: SortItem, b: SortItem) => a.number - b.number || compareBytes(a.member, b.member);
   return weighted
     .sort(meteredCompare((a, b) => (isReverse ? compare(b, a) : compare(a, b))))
     .map(({ member }) => member);

@@ -1,5 +1,6 @@
 /** Union, intersection and difference of sorted sets. Members of plain sets count with a score of 1. */
 
+import { compareBytes } from "../../buffers.ts";
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { meteredCompare } from "../meter.ts";
@@ -119,5 +120,5 @@ function* difference([first, ...others]: readonly Source[]): Generator<ScoredMem
 
 export const inOrder = (members: Iterable<ScoredMember>): ScoredMember[] =>
   [...members].sort(
-    meteredCompare((a, b) => (a.score === b.score ? Buffer.compare(a.name, b.name) : a.score < b.score ? -1 : 1)),
+    meteredCompare((a, b) => (a.score === b.score ? compareBytes(a.name, b.name) : a.score < b.score ? -1 : 1)),
   );

@@ -5,17 +5,17 @@
  */
 
 import { Buffer } from "node:buffer";
-import { allocate, copyInto, EMPTY } from "../../buffers.ts";
+import { allocate, compareBytes, copyInto, copyRange, EMPTY, tailOf } from "../../buffers.ts";
+import { varintEnd } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
-import { upTo } from "./bounds.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";
 import { headAt, isPacked } from "./head.ts";
 import type { ReadableItems } from "./list.ts";
-import { type Member, Members, type PackingLimits, pairsIn } from "./members.ts";
+import { type Member, Members, type PackingLimits } from "./members.ts";
 import { PartsReader } from "./parts.ts";
-import { compareItemAt, countItems, itemAt, itemEnd, itemOffset } from "./runs.ts";
+import { compareItemAt, countItems, itemEnd, itemOffset } from "./runs.ts";
 import { SCORE_BYTES, scoreBytes, scoreIn, writeScore } from "./scores.ts";
 
 const LIMITS: PackingLimits = { members: 128, bytes: 64, insertionOffset };
@@ -41,7 +41,7 @@ function itemOf(name: Uint8Array, score: number): Buffer {
   return item;
 }
 
-export const nameIn = (item: Buffer): Buffer => item.subarray(SCORE_BYTES);
+export const nameIn = (item: Buffer): Buffer => tailOf(item, SCORE_BYTES);
 export const scoredIn = (item: Buffer): ScoredMember => ({ name: nameIn(item), score: scoreIn(item) });
 
 /** The offset at which this member belongs. Packed members are stored in order. */
@@ -64,21 +64,28 @@ class PackedSortedSet implements ReadableSortedSet {
   }
 
   at(index: number): Buffer {
-    const at = itemOffset(this.#run, 2 * index);
-    return itemOfMember([itemAt(this.#run, at), itemAt(this.#run, itemEnd(this.#run, at))]);
+    return this.#itemAt(itemOffset(this.#run, 2 * index));
   }
 
-  from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Iterable<Buffer> {
-    return upTo(limit, this.#from(index, isReverse));
-  }
-
-  *#from(index: number, isReverse: boolean): Generator<Buffer> {
+  *from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Generator<Buffer> {
     const run = this.#run;
-    if (isReverse)
-      for (const pair of pairsIn(run.subarray(0, itemOffset(run, 2 * index + 2))).reverse()) yield itemOfMember(pair);
-    else
-      for (let at = itemOffset(run, 2 * index); at < run.length; at = itemEnd(run, itemEnd(run, at)))
-        yield itemOfMember([itemAt(run, at), itemAt(run, itemEnd(run, at))]);
+    const first = isReverse ? Math.max(0, index + 1 - limit) : index;
+    const count = isReverse ? index + 1 - first : limit;
+    const starts: number[] = [];
+    for (let at = itemOffset(run, 2 * first); at < run.length && starts.length < count; at = itemOffset(run, 2, at))
+      starts.push(at);
+    for (const at of isReverse ? starts.reverse() : starts) yield this.#itemAt(at);
+  }
+
+  /** The item of the member that begins at this offset. */
+  #itemAt(at: number): Buffer {
+    const run = this.#run;
+    const nameAt = varintEnd(run, at);
+    const nameEnd = itemEnd(run, at);
+    const item = allocate(SCORE_BYTES + nameEnd - nameAt);
+    copyRange(item, 0, run, nameEnd + 1, nameEnd + 1 + SCORE_BYTES);
+    copyRange(item, SCORE_BYTES, run, nameAt, nameEnd);
+    return item;
   }
 
   rankOf(item: Buffer): number {
@@ -131,11 +138,10 @@ export class SortedSet {
   fill(members: readonly ScoredMember[]): void {
     const items = members.map(({ name, score }) => {
       const item = itemOf(name, score);
-      this.#members.set(name, item.subarray(0, SCORE_BYTES), true);
+      this.#members.set(name, scoreBytes(score), true);
       return { item, score };
     });
-    // Comparing the scores first saves most calls into native code.
-    items.sort(meteredCompare((a, b) => a.score - b.score || Buffer.compare(a.item, b.item)));
+    items.sort(meteredCompare((a, b) => a.score - b.score || compareBytes(a.item, b.item)));
     chargeSteps(2 * items.length);
     this.#buildTree(items.map(({ item }) => item));
   }

@@ -3,11 +3,11 @@
  * of large collections (directory.ts).
  */
 
-import { allocate, EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY, tailOf } from "../../buffers.ts";
 import { setUint48, uint48At } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { CollectionParts, isSystemRow } from "../collections/parts.ts";
-import { MAX_KEY_BYTES, type RangeQuery, type Row } from "../keyspace.ts";
+import { MAX_KEY_BYTES, type RangeQuery, type Row, withBounds } from "../keyspace.ts";
 import type { KeyRows, LayeredRows } from "../layered-rows.ts";
 import { expiryIn } from "../value.ts";
 import { TABLES } from "./directory.ts";
@@ -32,7 +32,7 @@ export function rowKeyOf(physicalDb: number, key: Uint8Array = EMPTY): Buffer {
 export const physicalDbOf = (rowKey: Buffer): number | undefined =>
   rowKey[TABLE_AT] === TABLES.keys && isSystemRow(rowKey) ? uint48At(rowKey, DB_AT) : undefined;
 
-export const keyIn = (rowKey: Buffer): Buffer => rowKey.subarray(DB_PREFIX_BYTES);
+export const keyIn = (rowKey: Buffer): Buffer => tailOf(rowKey, DB_PREFIX_BYTES);
 
 export class PhysicalDbRows implements KeyRows {
   readonly #parts: LayeredRows;
@@ -63,15 +63,12 @@ export class PhysicalDbRows implements KeyRows {
     return this.#parts.bytesOf(rowKeyOf(this.#physicalDb, key));
   }
 
-  *rows({ start, end, includeEnd = true, ...query }: RangeQuery): Generator<Row> {
+  *rows(query: RangeQuery): Generator<Row> {
+    const { start, end, includeEnd = true } = query;
     // A longer bound selects the same keys, and LMDB could not take it.
     const bound = (key: Uint8Array): Buffer => rowKeyOf(this.#physicalDb, key.subarray(0, MAX_KEY_BYTES + 1));
-    const rows = this.#parts.rows({
-      ...query,
-      start: bound(start ?? EMPTY),
-      end: end ? bound(end) : rowKeyOf(this.#physicalDb + 1),
-      includeEnd: end !== undefined && includeEnd,
-    });
+    const last = end ? bound(end) : rowKeyOf(this.#physicalDb + 1);
+    const rows = this.#parts.rows(withBounds(query, bound(start ?? EMPTY), last, end !== undefined && includeEnd));
     for (const { key, stored } of rows) yield { key: keyIn(key), stored };
   }
 

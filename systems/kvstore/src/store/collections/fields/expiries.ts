@@ -45,8 +45,11 @@ interface ExpirySummary {
 export const expiriesOf = (fields: Members): Expiries =>
   fields.parts ? new UnpackedExpiries(fields, fields.typeMeta) : new PackedExpiries(fields);
 
-export const packedTimes = (typeMeta: Buffer): number[] =>
-  Array.from({ length: typeMeta.length / TIME_BYTES }, (_, i) => uint48At(typeMeta, i * TIME_BYTES));
+export function packedTimes(typeMeta: Buffer): number[] {
+  const times: number[] = [];
+  for (let at = 0; at + TIME_BYTES <= typeMeta.length; at += TIME_BYTES) times.push(uint48At(typeMeta, at));
+  return times;
+}
 
 export const packedTimeAt = (typeMeta: Buffer, index: number): number | undefined =>
   index >= 0 && index * TIME_BYTES < typeMeta.length ? uint48At(typeMeta, index * TIME_BYTES) : undefined;
@@ -106,7 +109,7 @@ export class PackedExpiries implements Expiries {
     const [earliest, latest] = [this.#times[0], this.#times.at(-1)];
     if (earliest === undefined || latest === undefined) return undefined;
     const typeMeta = allocate(this.#times.length * TIME_BYTES);
-    for (const [i, time] of this.#times.entries()) setUint48(typeMeta, time, i * TIME_BYTES);
+    for (let i = 0; i < this.#times.length; i++) setUint48(typeMeta, this.#times[i] as number, i * TIME_BYTES);
     return { count: this.#times.length, earliest, latest, typeMeta };
   }
 

@@ -8,7 +8,7 @@
  *     (length | group) | (length | consumer) | id       the same pending entry, by its consumer
  */
 
-import { allocate } from "../../../buffers.ts";
+import { allocate, tailOf } from "../../../buffers.ts";
 import { sizedLength, writeSized } from "../../bytes.ts";
 import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
@@ -86,6 +86,21 @@ export class GroupsReader {
     const prefix = lengthPrefixed(group);
     for (const { key, value } of this.#parts.range(PENDING, prefixRange(prefix, from)))
       yield pendingOf(idIn(key, prefix.length), value);
+  }
+
+  lastPendingId(group: Uint8Array): Id | undefined {
+    const prefix = lengthPrefixed(group);
+    const { start, end } = prefixRange(prefix);
+    const [last] = this.#parts.range(PENDING, { start, end, isReverse: true });
+    return last && idIn(last.key, prefix.length);
+  }
+
+  /** Like `pending`, for one consumer. */
+  *pendingFor(group: Uint8Array, consumer: Uint8Array, from: Id): Generator<PendingEntry> {
+    for (const id of this.owned(group, consumer, from)) {
+      const entry = this.pendingAt(group, id);
+      if (entry) yield entry;
+    }
   }
 
   /** The pending entries of one consumer, in order of id. */
@@ -184,7 +199,7 @@ function groupOf(name: Buffer, value: Buffer): Group {
 
 const pendingOf = (id: Id, value: Buffer): PendingEntry => ({
   id,
-  consumer: value.subarray(10),
+  consumer: tailOf(value, 10),
   deliveredAt: value.readUIntBE(0, 6),
   deliveries: value.readUInt32BE(6),
 });

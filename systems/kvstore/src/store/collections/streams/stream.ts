@@ -5,9 +5,9 @@
 
 import { allocate, copyOf, copyRange } from "../../../buffers.ts";
 import { setUint48, uint48At } from "../../bytes.ts";
-import type { Keyspace, ReadableKeyspace } from "../../keyspace.ts";
+import type { Keyspace, ReadableKeyspace, Row } from "../../keyspace.ts";
 import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
-import { CollectionParts, newCollection, type Part, PartsReader, PREFIX_BYTES } from "../parts.ts";
+import { CollectionParts, newCollection, PartsReader, PREFIX_BYTES, partValueIn } from "../parts.ts";
 import { decodeRun, runBytes, writeRun } from "../runs.ts";
 import { ID_BYTES, type Id, idBytes, idIn, writeId } from "./ids.ts";
 
@@ -63,18 +63,15 @@ export class StreamReader {
   }
 
   /** Finish the walk before you change anything. */
-  *range({ start, end, ...query }: StreamSpan = {}): Generator<StreamEntry> {
+  *range({ start, end, limit, isReverse }: StreamSpan = {}): Generator<StreamEntry> {
     const from = start !== undefined && start > this.meta.firstId ? start : this.meta.firstId;
     if (end !== undefined && from > end) return;
-    const bounds = {
-      start: idBytes(from),
-      ...(end !== undefined && { end: idBytes(end) }),
-    };
-    for (const part of this.parts.range(ENTRIES, { ...query, ...bounds })) yield entryOf(part);
+    const query = { start: idBytes(from), end: end === undefined ? end : idBytes(end), limit, isReverse };
+    for (const row of this.parts.rows(ENTRIES, query)) yield entryOf(row);
   }
 }
 
-const entryOf = ({ key, value }: Part): StreamEntry => ({ id: idIn(key), fields: decodeRun(value) });
+const entryOf = (row: Row): StreamEntry => ({ id: idIn(row.key, PREFIX_BYTES), fields: decodeRun(partValueIn(row)) });
 
 export const EMPTY_META: StreamMeta = { lastId: 0n, maxDeletedId: 0n, added: 0, firstId: 0n };
 
