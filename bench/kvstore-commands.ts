@@ -11,7 +11,7 @@
 import { root } from "@coracle/testing";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, table } from "./harness/report.ts";
-import { sweep } from "./harness/sweep.ts";
+import { STEADY_NODE_FLAGS, sweep } from "./harness/sweep.ts";
 import { sweepReport } from "./harness/sweep-report.ts";
 import { checkCommands, NOT_MEASURED } from "./kvstore-commands/coverage.ts";
 import { holdsReport } from "./kvstore-commands/holds.ts";
@@ -24,7 +24,8 @@ const options = parseOptions({ only: "", scale: 1, batch: 12, holds: false, chec
 await benchmark(async () => {
   checkCommands(TABLES);
   const suites = TABLES.map((each) => suiteOf(each, options.scale));
-  const kvstore = await startKvstore(options);
+  const profiling = options.profile === "" ? [] : ["--cpu-prof", `--cpu-prof-dir=${options.profile}`];
+const kvstore = await startKvstore(options.checkout, [...profiling, ...(options.holds ? [] : STEADY_NODE_FLAGS)]);
   if (options.holds) return holdsReport(kvstore, suites, options.only);
   const results = await sweep([kvstore, await startValkey()], suites, { only: options.only, batchMs: options.batch });
   const exceptions = Object.entries(NOT_MEASURED).map(([why, names]) => [names.join(", "), why]);

@@ -16,6 +16,9 @@ export type Growth = "1" | "log n" | "n" | "n log n" | "n²";
 /** A call may take this many times the peer's CPU time. */
 export const MAX_RATIO = 10;
 
+/** For a server in Node.js. V8 then compiles within one batch, instead of adding its time to many on another thread. */
+export const STEADY_NODE_FLAGS = ["--no-concurrent-recompilation", "--no-concurrent-osr"];
+
 export interface Server {
   readonly pid: number;
   /** Resolves once the server has done what it put off, such as writing changes to its data file. */
@@ -87,8 +90,8 @@ const STILL_WARMING = 0.85;
 const MAX_BATCHES = 7;
 /** A result above the limit is believed only after this many batches. The first may also have started a thread. */
 const BATCHES_TO_CONFIRM = { idle: 4, "after writes": 2 };
-/** A cell takes no third batch once it has used the time of this many. */
-const MAX_BATCH_TIMES = 20;
+/** A call that takes the time of this many batches is repeated less often. */
+const SLOW_BATCHES = 4;
 const SETTLING_SAMPLES = 30;
 
 export const ratioOf = ({ ours, peer }: Cell, threads: keyof Cost = "allThreads"): number =>
@@ -160,18 +163,19 @@ class Trial<S extends Server, R> {
   /** Compilation and other programs only ever add time, so each server's cheapest batch counts. */
   async #cheapest(size: Size, state: State): Promise<Cell> {
     let best: Cell | undefined;
-    let leftMicros = MAX_BATCH_TIMES * this.#batchMicros;
+    
     for (let batches = 1; ; batches++) {
       const cell = await this.#runBatch(size, state);
       const { allThreads } = cell.ours;
       const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : this.result.cells.length === 0;
       best = best ? { size, state, ours: least(best.ours, cell.ours), peer: least(best.peer, cell.peer) } : cell;
-      leftMicros -= allThreads * this.#count;
+      
       const fitting = Math.ceil(this.#batchMicros / Math.max(best.ours.mainThread, best.ours.allThreads / 3));
       const count = Math.min(fitting, this.#workload.maxCalls ?? MAX_CALLS);
       const isUnconfirmed = ratioOf(best) > MAX_RATIO && batches < BATCHES_TO_CONFIRM[state];
       const isInDoubt = isWarming || isUnconfirmed || count > 1.5 * this.#count;
-      const isExhausted = batches === MAX_BATCHES || (leftMicros < 0 && (batches > 1 || state !== "idle"));
+      const isSlow = best.ours.allThreads > SLOW_BATCHES * this.#batchMicros;
+const isExhausted = batches >= (isSlow ? BATCHES_TO_CONFIRM[state] / 2 : MAX_BATCHES);
       this.#count = Math.max(count, state === "idle" ? 1 : this.#count);
       if (!isInDoubt || isExhausted || this.result.problem) return best;
     }

@@ -40,11 +40,7 @@ export async function openPipeline(port: number): Promise<Send> {
   };
 }
 
-export async function startKvstore({
-  checkout,
-  profile,
-}: Record<"checkout" | "profile", string>): Promise<RedisServer> {
-  const execArgv = profile === "" ? [] : ["--cpu-prof", `--cpu-prof-dir=${profile}`];
+export async function startKvstore(checkout: string, execArgv: string[]): Promise<RedisServer> {
   const args = [checkout, "--data-dir", tempDir(), "--port", "0"];
   const child = forkProcess(new URL("./member.js", import.meta.url), args, { execArgv });
   const port = await nextMessage<number>(child);

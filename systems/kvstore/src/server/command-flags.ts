@@ -52,9 +52,7 @@ export type Flag =
   | "deny-oom"
   // Override the default: for LRU and LFU, a read touches all its keys, and a write those that it changes.
   | "touch"
-  | "no-touch"
-  // Safe to run twice if its transaction restarts, and independent of the transaction's reads.
-  | "repeatable";
+  | "no-touch";
 
 /**
  * `none`: the command only reads metadata, such as a key's existence or size, so any permission on the key is enough.

@@ -7,7 +7,7 @@ import { type Args, at, keyword } from "../store/collections/arguments.ts";
 import type { Operation } from "../store/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
-import { isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
+import { checkClock, isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
 import { refusalOf } from "../store/operations.ts";
 import type { CommandTraits, Flag, Group } from "./command-flags.ts";
 import type { ScanCursors } from "./cursors.ts";
@@ -150,6 +150,7 @@ export function runReadMetered(
   args: Args,
   { cursors, workLimits }: { readonly cursors: ScanCursors; readonly workLimits: WorkLimits },
 ): Reply {
+  checkClock();
   const meter = new WorkMeter(workLimits);
   meter.steps = stepsSoFar();
   try {

@@ -19,21 +19,15 @@ import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
 import { type Request, RequestParser } from "../resp/parser.ts";
 import { keepRequestsYoung } from "../store/garbage.ts";
 import { nextTurn, Turn } from "../turns.ts";
+import { type CallGroup, collectGroup } from "./call-groups.ts";
 import { callOf } from "./calls.ts";
-import { hasFlag } from "./command.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call } from "./session/call.ts";
-import { isScript } from "./session/command.ts";
 import { shouldDisconnectInstead, withExternalAddress } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { DROPPED, drained } from "./sockets.ts";
 
-const MAX_GROUP_CALLS = 1024;
-/** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
-const MAX_GROUP_SCRIPTS = 32;
-/** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
-const MAX_GROUP_ACL_STEPS = 5000;
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */
@@ -49,11 +43,7 @@ const LINGER_MS = 2000;
 const TURN_MS = 10;
 
 const READ_AHEAD_BYTES = 16 * 1024;
-
-interface CallGroup {
-  kind: Call["kind"];
-  readonly calls: Call[];
-}
+const MAX_UNCHECKED_BYTES = 256 * 1024;
 
 export class Connection {
   readonly session: Session;
@@ -62,7 +52,9 @@ export class Connection {
   readonly #limits: RequestLimits;
   readonly #output = new OutputBuffer();
   /** A stack of parsed calls left over from the previous group: they were of another kind, or it ended early. */
-  #deferredCalls: Call[] = [];
+  readonly #deferredCalls: Call[] = [];
+  /** The request after a blocking command. It follows `#deferredCalls`. */
+  #uncheckedRequest: Request | undefined;
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
   readonly #aheadChunks: Buffer[] = [];
   #aheadBytes = 0;
@@ -210,7 +202,7 @@ export class Connection {
   }
 
   get #hasRequests(): boolean {
-    return this.#deferredCalls.length > 0 || this.pendingBytes > 0;
+    return this.#deferredCalls.length > 0 || this.#uncheckedRequest !== undefined || this.pendingBytes > 0;
   }
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
@@ -242,7 +234,7 @@ export class Connection {
   #execute(group: CallGroup): boolean {
     let isWaiting = false;
     let isAnswered = false;
-    if (group.kind === "session") this.#turn ??= Turn.byClock(TURN_MS);
+    if (group.kind === "session" || group.calls.length > 1) this.#turn ??= Turn.byClock(TURN_MS);
     this.session.execute(group.kind, group.calls, (replies) => {
       this.#answer(group, replies);
       this.session.pushHeld();
@@ -318,41 +310,22 @@ export class Connection {
     this.#socket.end(() => setTimeout(() => this.#socket.destroy(), lingerMs).unref());
   }
 
-  /**
-   * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
-   * requests are understood. Scripts can't, so consecutive ones share a group, and with it a log entry.
-   */
   #nextGroup(): CallGroup | undefined {
-    if (this.#socket.destroyed) return undefined;
-    const maxCalls = Math.min(MAX_GROUP_CALLS, this.session.server.backend.store.maxOperations);
-    let group: CallGroup | undefined;
-    const { client } = this.session;
-    client.checkSteps = 0;
-    while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_ACL_STEPS)) {
-      const call = this.#nextCall();
-      if (!call) break;
-      const needsOwnGroup =
-        call.kind === "session" ? !isScript(call.command) : call.kind === "read" && !hasFlag(call.command, "fast");
-      if (group && (needsOwnGroup || (call.kind !== group.kind && call.kind !== "reply" && group.kind !== "reply"))) {
-        this.#deferredCalls.push(call);
-        break;
-      }
-      group ??= { kind: call.kind, calls: [] };
-      if (group.kind === "reply") group.kind = call.kind;
-      group.calls.push(call);
-      // CLIENT CACHING applies to one script only.
-      const maxScripts = client.tracking?.isCachingSet ? 1 : MAX_GROUP_SCRIPTS;
-      if (needsOwnGroup || (call.kind === "session" && group.calls.length >= maxScripts)) break;
-    }
-    return group;
+    return this.#socket.destroyed ? undefined : collectGroup(this.session, this.#nextCall, this.#deferredCalls);
   }
 
-  #nextCall(): Call | undefined {
+  readonly #nextCall = (name?: string): Call | undefined => {
     const call = this.#deferredCalls.pop();
     if (call || this.#protocolError || this.session.isEnding) return call;
+    // A parsed request no longer counts as input, so no large one may wait behind a blocked call.
+    if (name !== undefined && this.pendingBytes > MAX_UNCHECKED_BYTES) return undefined;
     try {
       this.#parser.limits = this.session.isAuthenticated ? this.#limits : UNAUTHENTICATED_LIMITS;
       for (let request = this.#nextRequest(); request; request = this.#nextRequest()) {
+        if (name !== undefined && !("args" in request && request.name === name)) {
+          this.#uncheckedRequest = request;
+          break;
+        }
         const found = callOf(request, this.session);
         if (found) return found;
       }
@@ -361,9 +334,12 @@ export class Connection {
       this.#protocolError = error;
     }
     return undefined;
-  }
+  };
 
   #nextRequest(): Request | undefined {
+    const unchecked = this.#uncheckedRequest;
+    this.#uncheckedRequest = undefined;
+    if (unchecked) return unchecked;
     for (;;) {
       const request = this.#parser.next();
       const chunk = request ? undefined : this.#aheadChunks.shift();

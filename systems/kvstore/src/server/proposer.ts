@@ -309,7 +309,8 @@ export class Proposer {
     const estimate = new CostEstimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
     for (const { operations } of queued) {
       if (typeof operations === "function") return false;
-      for (const operation of operations) if (this.#hasManyArgs(operation) || !estimate.add(operation)) return false;
+      for (const operation of operations)
+        if (this.#hasManyArgs(operation) || !estimate.add(operation) || !estimate.isReliable) return false;
     }
     return true;
   }

@@ -13,16 +13,7 @@ import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
 import type { ChangeListener, OperationRunner } from "./keyspace.ts";
-import {
-  LONG,
-  MAX_ATTEMPT_MS,
-  metered,
-  NO_LIMITS,
-  OBJECT_BYTES,
-  unlessLong,
-  type WorkLimits,
-  WorkMeter,
-} from "./meter.ts";
+import { checkClock, LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
 import { type Query, runOperation } from "./operations.ts";
 import { type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
@@ -31,6 +22,10 @@ import type { ScratchKeyspace, Store } from "./store.ts";
 /** A log entry is closed once its commands have used this fraction of the memory limit, or this many steps. */
 export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
+/** The same by the clock, since steps are only an estimate. Each replica takes about as long to apply the entry. */
+const ENTRY_MS = 20;
+/** An entry whose operations took longer is applied on a worker thread. */
+const LONG_MS = 50;
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
@@ -44,6 +39,8 @@ export class DryRun implements OperationRunner {
   #record: DryRunRecord | undefined;
   #replyBytes = 0;
   #steps = 0;
+  /** The time that the operations have taken. */
+  #spentMs = 0;
   /** What the commands before the present one have cost. */
   #earlierCost = { bytes: 0, steps: 0 };
 
@@ -58,7 +55,7 @@ export class DryRun implements OperationRunner {
 
   /** Whether the log entry should take no more commands. */
   get isFull(): boolean {
-    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
+    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS || this.#spentMs > ENTRY_MS;
   }
 
   get steps(): number {
@@ -112,15 +109,15 @@ export class DryRun implements OperationRunner {
     if (staysOnThisThread) return this.attempt(operation);
     const outcome = hasManyArguments(operation, this.#limits)
       ? LONG
-      : unlessLong(this.#limits, () => this.attempt(operation), MAX_ATTEMPT_MS);
+      : unlessLong(this.#limits, () => this.attempt(operation));
     return outcome === LONG ? "long" : outcome;
   }
 
   /** Whether `attemptUnlessLong` would give up. This leaves `space` as it is, so a short operation is run twice. */
   isLong(operation: Operation): boolean {
     const { space } = this;
-    const isCheap = new CostEstimate(space, this.#limits.maxBytes * ENTRY_SHARE).add(operation);
-    if (isCheap) return hasManyArguments(operation, this.#limits);
+    const estimate = new CostEstimate(space, this.#limits.maxBytes * ENTRY_SHARE);
+    if (estimate.add(operation) && estimate.isReliable) return hasManyArguments(operation, this.#limits);
     const scratch = (): ScratchKeyspace => Object.assign(space.scratch(), { now: space.now });
     const probe = new DryRun({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.now);
     return probe.attemptUnlessLong(operation) === "long";
@@ -128,7 +125,8 @@ export class DryRun implements OperationRunner {
 
   /** Whether the operations so far, plus the cost of decoding them again, are too slow for the main thread. */
   areLong({ length }: readonly Operation[]): boolean {
-    return this.#steps + length * ARGUMENT_STEPS > (this.#limits.longSteps ?? Number.POSITIVE_INFINITY);
+    const { longSteps } = this.#limits;
+    return longSteps !== undefined && (this.#steps + length * ARGUMENT_STEPS > longSteps || this.#spentMs > LONG_MS);
   }
 
   /** Merges a worker thread's changes into `space`. Throws `too-large` if the command now exceeds a limit. */
@@ -136,15 +134,19 @@ export class DryRun implements OperationRunner {
     this.space.absorb(changes);
     if (this.space.onChange) replayNotifications(notifications, this.space.onChange);
     this.#steps += steps;
+    // Whatever its steps, it was too slow for the main thread.
+    this.#spentMs = Number.POSITIVE_INFINITY;
     this.#meterSoFar().check();
   }
 
   run(operation: DecodedOperation, perform: (operation: DecodedOperation) => Reply): Reply {
     const limited = this.#meterSoFar();
     limited.check();
+    checkClock();
     // Such an operation often skips the dry run (estimate.ts). For consistency, its own cost never refuses it here.
     const meter = isBoundedByRequest(operation) ? new WorkMeter(NO_LIMITS) : limited;
     const { steps } = meter;
+    const startedAt = performance.now();
     try {
       this.#record?.started(operation);
       const reply = metered(meter, () => perform(operation));
@@ -153,6 +155,7 @@ export class DryRun implements OperationRunner {
       return reply;
     } finally {
       this.#steps += meter.steps - steps;
+      this.#spentMs += performance.now() - startedAt;
       this.peakBytes = Math.max(this.peakBytes, meter.bytes);
     }
   }

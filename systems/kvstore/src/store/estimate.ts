@@ -70,6 +70,13 @@ const ONE_MEMBER_ARGUMENTS = 4;
 /** About the largest packed collection: 512 fields and values of 64 bytes. */
 const MAX_PACKED_BYTES = 64 * 1024;
 
+/** This many operations are quick together even if each takes fifty times as long as usual. */
+const MAX_UNMEASURED_OPERATIONS = 64;
+/** As many arguments as the plain SETs of a full entry have. */
+const MAX_UNMEASURED_ARGUMENTS = 8192;
+/** An argument of an edit may change several rows, and counts as this many. */
+const EDIT_ARGUMENT_WEIGHT = 4;
+
 const text = (arg: Buffer | undefined): string => (arg ? wordOf(arg) : "");
 
 /** Does not look inside a transaction: call this for each of its operations. */
@@ -96,6 +103,9 @@ export const hasManyArguments = (operation: Operation, { longSteps = Number.POSI
 export class CostEstimate {
   readonly #space: ReadableDatabase;
   #leftBytes: number;
+  /** The operations whose time depends on the data. */
+  #dependentOperations = 0;
+  #arguments = 0;
   /** An upper bound on the length of the strings that the operations so far have written. */
   #longestStringBytes = 0;
   /** Whether an operation so far may have removed or replaced a split string. */
@@ -111,6 +121,11 @@ export class CostEstimate {
   constructor(space: ReadableDatabase, maxBytes: number) {
     this.#space = space;
     this.#leftBytes = maxBytes;
+  }
+
+  /** Whether the operations are so few that a wrong estimate does no harm. Otherwise a dry run must time them. */
+  get isReliable(): boolean {
+    return this.#dependentOperations <= MAX_UNMEASURED_OPERATIONS && this.#arguments <= MAX_UNMEASURED_ARGUMENTS;
   }
 
   /** Returns whether all operations so far are known to be cheap together. */
@@ -142,6 +157,9 @@ export class CostEstimate {
   #costOf(space: ReadableDatabase, operation: DecodedOperation): number {
     const { code, args } = operation;
     this.#mayHaveReplaced ||= code === OPERATIONS.edit.code ? text(args[0]) === "clear-keys" : !PATCH_CODES.has(code);
+    if (code !== OPERATIONS.put.code && code !== OPERATIONS.remove.code) this.#dependentOperations++;
+    if (!isRestoreOperation(operation))
+      this.#arguments += args.length * (code === OPERATIONS.edit.code ? EDIT_ARGUMENT_WEIGHT : 1);
     switch (boundOf(operation)) {
       case "request":
         if (code === OPERATIONS.put.code) for (const arg of args) this.#trackStringLength(arg.length);

@@ -81,7 +81,15 @@ let stepTimer = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, callback: (_tak
 
 function advance(steps: number): void {
   stepTimer.leftSteps -= steps;
-  if (stepTimer.leftSteps >= 0) return;
+  if (stepTimer.leftSteps < 0) checkClock();
+}
+
+/**
+ * Runs the callback of `everySteps` early. Call this before each command. Then `unlessLong` stops a series of commands
+ * in time even if they charge far fewer steps than they take.
+ */
+export function checkClock(): void {
+  if (stepTimer.steps === 0) return;
   const takenSteps = stepTimer.steps - stepTimer.leftSteps;
   stepTimer.leftSteps = stepTimer.steps;
   stepTimer.callback(takenSteps);
@@ -106,24 +114,20 @@ function interrupt(): never {
 }
 
 /** The CPU time after which a command moves to another thread, however few steps it has taken. */
-export const MAX_ATTEMPT_MS = 40;
-/** The CPU time is read only every this many steps, since that takes a system call. */
-const UNTIMED_STEPS = 5000;
+const MAX_ATTEMPT_MS = 40;
+/** The clock is read after this many steps, and at each `checkClock`. */
+const UNTIMED_STEPS = 500;
 
 /**
  * Returns the result of `run`, or `LONG` if it is too slow for this thread: after half of `longSteps` (a successful
- * attempt may be repeated for real), or after `maxCpuMs` (steps take longer on a slow machine). `run` is interrupted at
+ * attempt may be repeated for real), or after `MAX_ATTEMPT_MS` (steps take longer on a slow machine). `run` is interrupted at
  * any point, so it must change nothing but a throwaway overlay.
  */
-export function unlessLong<T>(
-  { longSteps = Number.POSITIVE_INFINITY }: WorkLimits,
-  run: () => T,
-  maxCpuMs?: number,
-): T | typeof LONG {
+export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimits, run: () => T): T | typeof LONG {
   const maxSteps = longSteps / 2;
   try {
-    if (maxCpuMs === undefined || !Number.isFinite(maxSteps)) return everySteps(maxSteps, interrupt, run);
-    return everySteps(Math.min(maxSteps, UNTIMED_STEPS), interruptAfter(maxSteps, maxCpuMs), run);
+    if (!Number.isFinite(maxSteps)) return run();
+    return everySteps(Math.min(maxSteps, UNTIMED_STEPS), interruptAfter(maxSteps), run);
   } catch (error) {
     if (error === INTERRUPTION) return LONG;
     throw error;
@@ -131,13 +135,13 @@ export function unlessLong<T>(
 }
 
 /** A callback for `everySteps` that interrupts at either limit. The time counts from its first call. */
-function interruptAfter(maxSteps: number, maxCpuMs: number): (takenSteps: number) => void {
+function interruptAfter(maxSteps: number): (takenSteps: number) => void {
   let leftSteps = maxSteps;
   let turn: Turn | undefined;
   return (takenSteps) => {
     leftSteps -= takenSteps;
-    turn ??= new Turn(maxCpuMs, 0);
-    if (leftSteps <= 0 || turn.isOver()) interrupt();
+    if (leftSteps <= 0 || turn?.isOver()) interrupt();
+    turn ??= new Turn(MAX_ATTEMPT_MS);
   };
 }
 

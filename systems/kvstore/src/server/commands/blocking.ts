@@ -5,15 +5,26 @@
  */
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { itemsOf, NULL_ARRAY, type Reply, ReplyError } from "../../reply.ts";
+import type { RespVersion } from "../../resp/encode.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { LONG, MAX_ATTEMPT_MS, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { LONG, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
-import { type Args, at, type CommandResult, type ExecutionContext, hasFlag, keysCounted } from "../command.ts";
+import {
+  type Args,
+  asCommandResult,
+  at,
+  type CommandResult,
+  type ExecutionContext,
+  hasFlag,
+  keysCounted,
+  type WriteCommand,
+} from "../command.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
-import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
+import { type FirstAttempt, runPlanned, writeNow, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
+import { runUntilBlocked } from "./blocking-pipeline.ts";
 
 export interface BlockingRequest {
   readonly keys: readonly Buffer[];
@@ -28,7 +39,7 @@ export interface BlockingRequest {
   /** One attempt; undefined if there is nothing. A client that already waits ignores keys of other types. */
   take(session: Session, context: ExecutionContext, isWaiting: boolean): CommandResult | undefined;
   /** Runs instead if the first `take` is too slow for the event loop. Returns `timeoutReply` if there is nothing. */
-  readonly takeLong?: (session: Session, context: ExecutionContext) => Promise<CommandResult>;
+  readonly takeLong?: (session: Session, context: ExecutionContext, encoding?: RespVersion) => Promise<CommandResult>;
 }
 
 export interface BlockingDefinition extends Omit<SessionCommand, "kind" | "run" | "plan"> {
@@ -36,6 +47,13 @@ export interface BlockingDefinition extends Omit<SessionCommand, "kind" | "run" 
 }
 
 export function blocking({ parse, ...definition }: BlockingDefinition): SessionCommand {
+  const recordUse = (session: Session, args: Args, { space }: ExecutionContext): void => {
+    session.server.eviction.recordAccess(session, command, args, space.index);
+    if (hasFlag(command, "readonly")) session.server.tracking.readInScript(session, command, args);
+  };
+  /** The user may have lost its rights while this call, or one before it, was waiting. */
+  const denialOf = (session: Session, args: Args): ReplyError | undefined =>
+    session.client.user === DEFAULT_USER ? undefined : session.server.users.denial(session, command, args);
   const tryOnce = (
     request: BlockingRequest,
     session: Session,
@@ -43,8 +61,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
     context: ExecutionContext,
     isWaiting = false,
   ): CommandResult => {
-    session.server.eviction.recordAccess(session, command, args, context.space.index);
-    if (hasFlag(command, "readonly")) session.server.tracking.readInScript(session, command, args);
+    recordUse(session, args, context);
     try {
       const taken = metered(new WorkMeter(session.server.workLimits), () => request.take(session, context, isWaiting));
       return taken ?? { reply: request.timeoutReply, operations: [] };
@@ -65,15 +82,28 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
         ? { reply: request, operations: [] }
         : tryOnce(request, session, args, context);
     },
-    run: async (session, args) => {
+    planYielding: (session, args, context) => {
       const request = parse(args);
+      if (request instanceof ReplyError) return asCommandResult(request);
+      if (!request.takeLong) return tryOnce(request, session, args, context);
+      recordUse(session, args, context);
+      return request.takeLong(session, context);
+    },
+    runPipelined: async (session, calls) =>
+      (await runUntilBlocked(session, calls, (args, context) => {
+        const request = denialOf(session, args) ?? parse(args);
+        if (request instanceof ReplyError) return asCommandResult(request);
+        const { reply, operations } = tryOnce(request, session, args, context);
+        return { reply: reply === request.timeoutReply && request.timeoutMs >= 0 ? undefined : reply, operations };
+      })) ?? [await command.run(session, calls[0] as Args)],
+    run: async (session, args) => {
+      const request = denialOf(session, args) ?? parse(args);
       if (request instanceof ReplyError) return request;
       const first = await firstAttempt(request, session, (context) => tryOnce(request, session, args, context));
       // `timeoutReply` also means that the attempt found nothing.
       if (first !== request.timeoutReply || request.timeoutMs < 0 || session.hasLeft) return first;
       const tryServe = (context: ExecutionContext): CommandResult | undefined => {
-        // The user may have lost its rights while it waited.
-        const denial = session.client.user !== DEFAULT_USER && session.server.users.denial(session, command, args);
+        const denial = denialOf(session, args);
         if (denial) return { reply: denial, operations: [] };
         const outcome = tryOnce(request, session, args, context, true);
         return outcome.reply === request.timeoutReply ? undefined : outcome;
@@ -104,13 +134,13 @@ function firstAttempt(
   if (!takeLong) return runPlanned((_, __, context) => take(context), session, []);
   const { longScript, workLimits } = session.server;
   const tryInTimeSlice: FirstAttempt = (_, __, context) => {
-    const outcome = unlessLong(workLimits, () => take(context), MAX_ATTEMPT_MS);
+    const outcome = unlessLong(workLimits, () => take(context));
     if (outcome !== LONG) return outcome;
     longScript.begin({ name: session.lastCommand, isFunction: false, words: [] }, performance.now());
     return LONG;
   };
   const retryAsync: LongPlanCommand = async (_, __, context) => {
-    const outcome = await takeLong(session, context);
+    const outcome = await takeLong(session, context, session.respVersion);
     longScript.throwIfKilled();
     return outcome;
   };
@@ -146,7 +176,7 @@ export function blockingCommands(find: FindCommand): readonly SessionCommand[] {
   };
   return [
     ...BLOCKING_POPS.map((definition) => blockingPop(definition, write)),
-    ...COMMANDS_WITH_TIMEOUT.map((definition) => withTimeout(definition, write)),
+    ...COMMANDS_WITH_TIMEOUT.map((definition) => withTimeout(definition, write, find)),
   ];
 }
 
@@ -213,7 +243,7 @@ interface TimedDefinition
   readonly argsForKey: (args: Args, key: Buffer) => Args;
 }
 
-const withTimeout = (definition: TimedDefinition, write: Write): SessionCommand => {
+const withTimeout = (definition: TimedDefinition, write: Write, find: FindCommand): SessionCommand => {
   const { baseCommand, isTimeoutFirst, timeoutReply, kind, keysIn, argsForKey, ...rest } = definition;
   return blocking({
     ...rest,
@@ -229,7 +259,19 @@ const withTimeout = (definition: TimedDefinition, write: Write): SessionCommand 
         const isNothing = outcome.reply === null || outcome.reply === NULL_ARRAY;
         return isNothing ? undefined : outcome;
       };
-      return { keys: keysIn(args), timeoutMs, timeoutReply, awaitedType: kind, take };
+      const takeLong: BlockingRequest["takeLong"] = async (session, context, encoding) => {
+        const outcome = await writeOrOffload(session, find(baseCommand) as WriteCommand, args, context, encoding);
+        return outcome.reply === timeoutReply ? asCommandResult(timeoutReply) : outcome;
+      };
+      // Only the commands whose timeout comes first have a COUNT.
+      return {
+        keys: keysIn(args),
+        timeoutMs,
+        timeoutReply,
+        awaitedType: kind,
+        take,
+        ...(isTimeoutFirst && { takeLong }),
+      };
     },
   });
 };

@@ -128,14 +128,14 @@ export const CONNECTION_COMMANDS: readonly SessionCommand[] = [
   sessionCommand({
     name: "ping",
     arity: -1,
-    flags: ["fast", "allow-subscribed", "allow-script", "repeatable", "deny-busy"],
+    flags: ["fast", "allow-subscribed", "allow-script", "deny-busy"],
     summary: "Answers PONG or its argument.",
     run: ping,
   }),
   sessionCommand({
     name: "echo",
     arity: 2,
-    flags: ["fast", "allow-script", "repeatable"],
+    flags: ["fast", "allow-script"],
     summary: "Answers its argument.",
     run: (_, args) => at(args, 0),
   }),

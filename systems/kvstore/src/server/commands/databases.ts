@@ -83,7 +83,7 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     name: "select",
     arity: 2,
     group: "connection",
-    flags: ["fast", "allow-script", "repeatable"],
+    flags: ["fast", "allow-script"],
     summary: "Selects the database, from 0 to 15.",
     run: select,
   },

@@ -6,14 +6,15 @@ import { elementsInPayload, payloadOf } from "../../rdb/payload.ts";
 import { OK, ReplyError } from "../../reply.ts";
 import { at, integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
-import { metered, WorkMeter } from "../../store/meter.ts";
+import { metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
+import { atOnce, inTurns, type Steps } from "../../turns.ts";
 import type { Args, CommandResult, ExecutionContext, WriteCommand } from "../command.ts";
 import { readCommand } from "../command.ts";
-import type { Command, PlanCommand } from "../session/command.ts";
-import { runPlanned, writeNow } from "../session/planned.ts";
+import type { Command, LongPlanCommand, PlanCommand } from "../session/command.ts";
+import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { edit } from "./edits.ts";
 
@@ -74,11 +75,11 @@ function integerUpTo(word: Buffer | undefined, max: number, errorText: string): 
 }
 
 /** Translates RESTORE into ordinary write commands. The arguments are checked in the same order as in Redis. */
-function commandsFor(
+function* commandsFor(
   args: Args,
   { replaces, isAbsolute }: Options,
   { space, now }: ExecutionContext,
-): readonly Words[] {
+): Steps<readonly Words[]> {
   const key = at(args, 0);
   if (space.get(key) && !replaces) throw refusal(BUSY_KEY);
   const ttl = integerUpTo(args[1], Number.POSITIVE_INFINITY, "Invalid TTL value, must be >= 0");
@@ -90,7 +91,10 @@ function commandsFor(
   let isEmpty = true;
   for (const element of elements) {
     if (element.kind === "unsupported") throw refusal(`the payload ${element.reason}; that can't be kept here`);
-    commands.push(...translator.add(element));
+    for (const command of translator.add(element)) {
+      commands.push(command);
+      yield;
+    }
     isEmpty = false;
   }
   if (isEmpty) throw refusal(BAD_FORMAT);
@@ -98,7 +102,7 @@ function commandsFor(
 }
 
 /** Runs the commands on the context's throwaway overlay, all or none of them. */
-function perform(session: Session, commands: readonly Words[], context: ExecutionContext): CommandResult {
+function* perform(session: Session, commands: readonly Words[], context: ExecutionContext): Steps<CommandResult> {
   const operations: Operation[] = [];
   for (const [name, ...rest] of commands) {
     const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
@@ -106,6 +110,7 @@ function perform(session: Session, commands: readonly Words[], context: Executio
     // The earlier commands have already changed the overlay, so throw to have it discarded.
     if (outcome.reply instanceof ReplyError) throw new KvStoreError("ended", outcome.reply.message);
     operations.push(...outcome.operations);
+    yield;
   }
   const sizeBytes = operations.reduce((sum, operation) => sum + operationSize(operation), 0);
   if (sizeBytes > 2 * session.server.maxBulkBytes) throw new KvStoreError("too-large", TOO_LARGE.message);
@@ -113,19 +118,32 @@ function perform(session: Session, commands: readonly Words[], context: Executio
 }
 
 /** RESTORE key ttl payload [options] */
-const plan: PlanCommand = (session, args, context) => {
+function* restoreSteps(session: Session, args: Args, context: ExecutionContext): Steps<CommandResult> {
   try {
     const options = optionsIn(args.slice(3));
-    const commands = metered(new WorkMeter(session.server.workLimits), () => commandsFor(args, options, context));
+    const commands = yield* meteredSteps(new WorkMeter(session.server.workLimits), commandsFor(args, options, context));
     const [database, hasAccess] = [context.space.index, (options.idleMs ?? options.frequency) !== undefined];
     const setAccess = (): void => session.server.eviction.setAccess(database, at(args, 0), options);
-    return { ...perform(session, commands, context), ...(hasAccess && { afterCommit: [setAccess] }) };
+    return { ...(yield* perform(session, commands, context)), ...(hasAccess && { afterCommit: [setAccess] }) };
   } catch (error) {
     const reply = error instanceof KvStoreError && error.code === "bad-snapshot" ? BAD_FORMAT : refusalOf(error);
     if (reply) return { reply, operations: [] };
     throw error;
   }
-};
+}
+
+function* meteredSteps<T>(meter: WorkMeter, steps: Steps<T>): Steps<T> {
+  for (;;) {
+    const next = metered(meter, () => steps.next());
+    if (next.done) return next.value;
+    yield;
+  }
+}
+
+const plan: PlanCommand = (session, args, context) => atOnce(restoreSteps(session, args, context));
+const tryPlan: FirstAttempt = (session, args, context) =>
+  unlessLong(session.server.workLimits, () => plan(session, args, context));
+const planLong: LongPlanCommand = async (session, args, context) => inTurns(restoreSteps(session, args, context));
 
 const restore: Command = {
   kind: "session",
@@ -136,7 +154,9 @@ const restore: Command = {
   keys: [1, 1, 1],
   summary: "Makes a key from what DUMP has returned.",
   plan,
-  run: (session, args) => runPlanned(plan, session, args),
+  planLong,
+  planYielding: (session, args, context) => inTurns(restoreSteps(session, args, context)),
+  run: (session, args) => runPlanned(tryPlan, session, args, planLong),
 };
 
 export const DUMP_COMMANDS: readonly Command[] = [dump, restore];

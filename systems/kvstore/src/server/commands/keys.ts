@@ -4,15 +4,16 @@ import { latin1 } from "../../buffers.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
-import type { RangeQuery, ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import type { ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { peek } from "../../store/strings/read.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
-import { positionBetween, randomBelow, randomPositionBetween, type ScanCursors } from "../cursors.ts";
+import { positionBetween, type ScanCursors } from "../cursors.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 import type { Command } from "../session/command.ts";
+import { randomKey } from "./random-key.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 
 const countExisting = (space: ReadableKeyspace, keys: Args): number =>
@@ -41,20 +42,6 @@ function listKeys(space: ReadableKeyspace, args: Args): Reply {
     keys.push(isText ? text : Buffer.from(text, "latin1"));
   }
   return keys;
-}
-
-/** RANDOMKEY picks among this many keys after a random position. */
-const NEIGHBOURS = 32;
-
-/** RANDOMKEY: seeks to random bytes between the first and the last key. The choice is not uniform. */
-function randomKey(space: ReadableKeyspace): Reply {
-  const keysOf = (query: RangeQuery): Buffer[] =>
-    Array.from(exemptFromMemoryLimit(space.range(query)), ({ key }) => key);
-  const [[first], [last]] = [keysOf({ limit: 1 }), keysOf({ limit: 1, isReverse: true })];
-  if (!first || !last) return null;
-  const following = keysOf({ start: randomPositionBetween(first, last), limit: NEIGHBOURS });
-  const found = [...following, ...keysOf({ limit: NEIGHBOURS - following.length })];
-  return found[randomBelow(found.length)] ?? first;
 }
 
 function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply {

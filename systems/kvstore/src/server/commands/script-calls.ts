@@ -143,6 +143,8 @@ export class ScriptCalls implements ScriptHost {
       this.#allowsOom || this.operations.length > 0 ? undefined : eviction.refusal(this.#session, command, args);
     if (oomError) return oomError;
     if (this.#writtenBytes > MAX_WRITTEN_BYTES && mayWrite(this.#session, command, args)) return WRITE_LIMIT_REACHED;
+    if (command.kind === "session" && command.planYielding && this.#context.offload)
+      return andThen(command.planYielding(this.#session, args, this.#context), (outcome) => this.#record(outcome));
     if (command.kind === "session") {
       const outcome = runSessionCommand(this.#session, command, args, this.#context);
       // A message stays in memory until the script's writes are committed.

@@ -132,7 +132,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
   sessionCommand({
     name: "time",
     arity: 1,
-    flags: ["fast", "allow-script", "repeatable"],
+    flags: ["fast", "allow-script"],
     summary: "Tells the server's time.",
     run: time,
   }),

@@ -1,6 +1,7 @@
 /** Redis' stream commands, such as XADD and XRANGE. Most of this file is XREAD and XREADGROUP, which can block. */
 
 import { MAX_TIMER_MS } from "@coracle/base/async";
+import { fromLatin1 } from "../../buffers.ts";
 import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
@@ -13,14 +14,14 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { orReplyError } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import { abortError } from "../cluster/wrong-slot.ts";
-import type { CommandResult, ReadCommand, WriteCommand } from "../command.ts";
-import { readCommand } from "../command.ts";
+import { asCommandResult, type CommandResult, type ReadCommand, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
-import { writeNow, writeOrOffload } from "../session/planned.ts";
+import { readOrOffload, writeNow, writeOrOffload } from "../session/planned.ts";
 import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";
 import { STREAM_INFO_COMMANDS } from "./stream-info.ts";
+import { ReplyBudget } from "./transaction-replies.ts";
 
 /** XRANGE key start end [COUNT n], and XREVRANGE with `isReverse`. */
 const range =
@@ -118,18 +119,38 @@ const xread = blocking({
       const limit = parsed.count ?? Number.POSITIVE_INFINITY;
       /** Where to start reading, decided at the first attempt. */
       let starts: readonly Id[] | undefined;
+      const streamsIn = (space: ReadableKeyspace, isWaiting: boolean) => {
+        const streams = parsed.keys.map((key, i) => {
+          const isSkipped = isWaiting && !isOfKind(space, key, "stream");
+          const stream = isSkipped ? undefined : readStream(space, key);
+          return { key, stream, start: starts?.[i] ?? startIn(parsed.ids[i], stream) };
+        });
+        starts ??= streams.map(({ start }) => start);
+        return streams;
+      };
       return {
         keys: parsed.keys,
         timeoutMs: timeoutOf(parsed),
         timeoutReply: NULL_ARRAY,
-        take: (_, { space }, isWaiting) => {
-          const streams = parsed.keys.map((key, i) => {
-            const isSkipped = isWaiting && !isOfKind(space, key, "stream");
-            const stream = isSkipped ? undefined : readStream(space, key);
-            return { key, stream, start: starts?.[i] ?? startIn(parsed.ids[i], stream) };
+        takeLong: async (session, context, encoding) => {
+          const streams = orReplyError(() => streamsIn(context.space, false));
+          if (streams instanceof ReplyError) return asCommandResult(streams);
+          const xrange = session.server.findCommand("xrange") as ReadCommand;
+          const count =
+            parsed.count === undefined ? [] : ["COUNT", `${Math.min(parsed.count, Number.MAX_SAFE_INTEGER)}`];
+          const budget = new ReplyBudget(session, []);
+          const outcomes = await mapInTurns(streams, ({ key, start }) => {
+            if (start === LAST_ID) return NO_ENTRIES;
+            const words = [key, ...[textOfId(start + 1n), "+", ...count].map(fromLatin1)];
+            return andThen(
+              budget.read(() => readOrOffload(session, xrange, words, context, encoding)),
+              (reply) => (Array.isArray(reply) && reply.length === 0 ? NO_ENTRIES : asCommandResult(reply)),
+            );
           });
-          starts ??= streams.map(({ start }) => start);
-          const found = streams.flatMap(({ key, stream, start }): [Reply, Reply][] => {
+          return joinOutcomes(parsed.keys, outcomes);
+        },
+        take: (_, { space }, isWaiting) => {
+          const found = streamsIn(space, isWaiting).flatMap(({ key, stream, start }): [Reply, Reply][] => {
             const entries = start === LAST_ID ? [] : [...(stream?.range({ start: start + 1n, limit }) ?? [])];
             return entries.length > 0 ? [[key, entries.map(entryReply)]] : [];
           });
@@ -225,7 +246,7 @@ const xreadgroup = blocking({
         const outcomes = parsed.keys.map((_, i) => readForGroup(parsed, i, context.space, isWaiting, write));
         return joinOutcomes(parsed.keys, outcomes as CommandResult[]);
       };
-      const takeLong: BlockingRequest["takeLong"] = async (session, context) => {
+      const takeLong: BlockingRequest["takeLong"] = async (session, context, encoding) => {
         const { space } = context;
         // Check the groups again: writes that the first attempt saw in its batch may have failed since.
         const indexes = [...parsed.keys.keys()];
@@ -236,7 +257,7 @@ const xreadgroup = blocking({
         });
         const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
-        const write = (editArgs: Args) => writeOrOffload(session, groupCommand, editArgs, context, session.respVersion);
+        const write = (editArgs: Args) => writeOrOffload(session, groupCommand, editArgs, context, encoding);
         const outcomes = await mapInTurns(indexes, (i) => {
           longScript.throwIfKilled();
           return readForGroup(parsed, i, space, false, write);

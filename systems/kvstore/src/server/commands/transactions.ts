@@ -14,7 +14,7 @@ import { peek } from "../../store/strings/read.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";
-import { type Args, fullNameOf, hasFlag, replyToWrite } from "../command.ts";
+import { type Args, fullNameOf, replyToWrite } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
@@ -160,17 +160,19 @@ async function readAll(session: Session, queued: readonly QueuedInDatabase[]): P
   const refusal = await admitRead(session);
   if (refusal) return refusal;
   const mayUseWorker =
-    !session.client.tracking &&
-    queued.every(({ command }) => command.kind === "read" || hasFlag(command, "repeatable"));
+    !session.client.tracking && !queued.some((item) => isTrackingCommand(item) || item.command.name === "hello");
   if (!mayUseWorker) return readOnThisThread(session, queued);
   const reads = queued
     .filter(({ command }) => command.kind === "read")
     .map(({ command, args, database }) => ({ name: command.name, args, database }));
-  const replies =
-    reads.length > MANY_COMMANDS
-      ? LONG
-      : unlessLong(session.server.workLimits, () => readOnThisThread(session, queued));
-  if (replies !== LONG) return replies;
+  // Session commands wait until the reads have succeeded, so that none runs twice.
+  const budget = new ReplyBudget(session, queued);
+  const attempt = () =>
+    queued.map(({ command, args, database }) =>
+      command.kind === "read" ? budget.read(() => session.runRead(command, args, database)) : DEFERRED,
+    );
+  const replies = reads.length > MANY_COMMANDS ? LONG : unlessLong(session.server.workLimits, attempt);
+  if (replies !== LONG) return finish(session, queued, replies, budget);
   const answers = (await answerLongReads(session, reads))?.values();
   if (!answers) return (await admitRead(session)) ?? readOnThisThread(session, queued);
   const repliesSoFar = queued.map(({ command }) =>

@@ -33,7 +33,7 @@ interface RunningScript extends ScriptCall {
 }
 
 /** How long a script may run on the main thread, where it blocks clients and replication. */
-const TIME_SLICE_MS = 80;
+const TIME_SLICE_MS = 50;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
 

@@ -62,6 +62,8 @@ export class CommandStats {
   timed(session: Session, kind: Call["kind"], calls: readonly Call[], done: OnReplies): OnReplies {
     const startedAt = performance.now();
     return (replies) => {
+      // The calls without a reply will be executed, and counted, again.
+      session.server.stats.commands -= calls.length - replies.length;
       const waitedMs = kind === "session" ? session.client.takeWaitedMs() : 0;
       this.#record(session, kind, calls, replies, performance.now() - startedAt - waitedMs);
       done(replies);

@@ -23,3 +23,5 @@ export type Call =
   | { readonly kind: "reply"; readonly reply: Reply; readonly isPlain: boolean };
 
 export type OnReplies = (replies: readonly Reply[]) => void;
+
+export const mayBlock = (call: Call): boolean => call.kind === "session" && call.command.runPipelined !== undefined;

@@ -21,11 +21,13 @@ export interface SessionCommand extends SessionCommandSpec {
   /** Whether `run` always returns a promise. A plan can't wait for that, so it must not start the command. */
   readonly isAsync?: boolean;
   run(session: Session, args: Args): Reply | Promise<Reply>;
+  /** Runs several pipelined calls of this command in one log entry. Answers the first ones, at least one. */
+  readonly runPipelined?: (session: Session, calls: readonly Args[]) => Promise<readonly Reply[]>;
   /** For commands that read and write atomically, such as EVAL. Transactions and scripts call it instead of `run`. */
   readonly plan?: PlanCommand;
   /** An asynchronous `plan`, used if that exceeds its time slice. Meanwhile reads continue and other writes wait. */
   readonly planLong?: LongPlanCommand;
-  /** Replaces `plan` in a transaction that exceeded its time slice and is planned again. May yield to other clients. */
+  /** Replaces `plan` in a transaction or script that exceeded its time slice. May yield to other clients. */
   readonly planYielding?: (session: Session, args: Args, context: ExecutionContext) => MaybePromise<CommandResult>;
   /** Whether `run` may yield to other clients before it is done (turns.ts). */
   readonly mayYield?: (session: Session, args: Args) => boolean;
@@ -46,4 +48,5 @@ export const sessionCommand = (definition: Omit<SessionCommand, "kind">): Sessio
   kind: "session",
 });
 
+/** RESTORE counts too: like a script, it never blocks, and changes nothing about its connection. */
 export const isScript = (command: Command): boolean => command.kind === "session" && command.planLong !== undefined;

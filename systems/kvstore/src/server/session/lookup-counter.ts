@@ -37,6 +37,11 @@ export class LookupCounter implements ReadableKeyspace {
     this.misses = 0;
   }
 
+  /** For lookups that the client has not asked for. */
+  get uncounted(): ReadableKeyspace {
+    return this.#space;
+  }
+
   get now(): number {
     return this.#space.now;
   }

@@ -165,10 +165,11 @@ export function readOrOffload(
   command: ReadCommand,
   args: Args,
   { space, offload }: ExecutionContext,
+  respVersion?: RespVersion,
 ): MaybePromise<Reply> {
   if (!offload) return runReadMetered(command, space, args, server);
   const reply = unlessLong(server.workLimits, () => runReadMetered(command, space, args, server));
-  return reply === LONG ? offload.run(queryOf(command, args, space.index)) : reply;
+  return reply === LONG ? offload.run(queryOf(command, args, space.index), respVersion) : reply;
 }
 
 /** The operation that answers a read. */

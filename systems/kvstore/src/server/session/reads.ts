@@ -4,8 +4,8 @@
  * (long-reads.ts).
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
-import { isTooLarge, LONG, MAX_ATTEMPT_MS, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
-import { nextTurn } from "../../turns.ts";
+import { isTooLarge, LONG, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { nextTurn, Turn } from "../../turns.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead, hasFlag } from "../command.ts";
 import type { LongRead } from "../reads/long-reads.ts";
@@ -15,6 +15,10 @@ import type { Session } from "./session.ts";
 
 /** The work in one time slice, in steps of about a microsecond (store/meter.ts). */
 const SLICE_STEPS = 50_000;
+/** Steps are only an estimate, so the clock is read too, after this many reads. */
+const UNTIMED_READS = 4;
+/** A fast command with more arguments, such as HMGET, may be slow by their number. */
+const FEW_ARGUMENTS = 1000;
 /** `unlessLong` allows half of these steps. */
 const SLICE_LIMITS = { ...NO_LIMITS, longSteps: 2 * SLICE_STEPS };
 /** If the group's ACL checks took more steps than this, other clients are served before its reads run. */
@@ -71,21 +75,23 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
   const meter = new WorkMeter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
   let sizeBytes = 0;
   const answerAll = (): void => {
+    const turn = calls.length > 1 ? Turn.byClock() : undefined;
     for (const call of calls) {
       // Arguments take time even if they touch no row, as for a key that does not exist.
-      if (call.kind === "read" && call.args.length > SLICE_STEPS) break;
+      if (call.kind === "read" && call.args.length > (replies.length > 0 ? FEW_ARGUMENTS : SLICE_STEPS)) break;
       const reply = call.kind === "read" ? answerRead(call.command, space, call.args, cursors) : replyOf(call);
       replies.push(reply);
       if (call.kind === "read") eviction.recordAccess(session, call.command, call.args);
       sizeBytes += replyBytes(reply);
-      if (sizeBytes > MAX_SLICE_REPLY_BYTES) break;
+      if (sizeBytes > MAX_SLICE_REPLY_BYTES || (replies.length % UNTIMED_READS === 0 && turn?.isOver())) break;
     }
   };
   const first = calls[0];
   try {
     // A read that is not fast is alone in its group.
-    if (first?.kind !== "read" || hasFlag(first.command, "fast")) metered(meter, answerAll);
-    else if (unlessLong(SLICE_LIMITS, () => metered(meter, answerAll), MAX_ATTEMPT_MS) === LONG) return "long";
+    if (first?.kind !== "read" || (hasFlag(first.command, "fast") && first.args.length <= FEW_ARGUMENTS))
+      metered(meter, answerAll);
+    else if (unlessLong(SLICE_LIMITS, () => metered(meter, answerAll)) === LONG && replies.length === 0) return "long";
   } catch (error) {
     if (!isTooLarge(error)) throw error;
   }

@@ -18,7 +18,7 @@ import {
 import { type ReadCommand, replyToWrite, runReadMetered, type WriteCommand } from "../command.ts";
 import type { Origin } from "../listeners.ts";
 import type { Proposal, WriteBarrier } from "../proposal.ts";
-import type { Call, OnReplies } from "./call.ts";
+import { type Call, mayBlock, type OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
 import { answerReads, replyOf } from "./reads.ts";
@@ -168,6 +168,7 @@ export class Session {
     try {
       if (kind === "write") this.#write(calls, done);
       else if (kind === "read") answerReads(this, calls, done, failed);
+      else if (calls.length > 1 && calls.some(mayBlock)) this.#runBlocking(calls).then(done, failed);
       else {
         const replies = calls.map((call) => this.#runCall(call));
         if (replies.some((reply) => reply instanceof Promise)) Promise.all(replies).then(done, failed);
@@ -186,6 +187,18 @@ export class Session {
     const reply =
       reportDamage(this.server.backend, error) ?? new ReplyError("ERR internal error; the server's log says more");
     return calls.map(() => reply);
+  }
+
+  /** The calls are of one command, or refused. None may start while an earlier one could still block. */
+  async #runBlocking(calls: readonly Call[]): Promise<readonly Reply[]> {
+    const first = calls[0] as Call;
+    const accepted = calls.filter((call) => call.kind === "session");
+    return first.kind === "session" && first.command.runPipelined && accepted.length === calls.length
+      ? first.command.runPipelined(
+          this,
+          accepted.map(({ args }) => args),
+        )
+      : [await this.#runCall(first)];
   }
 
   #runCall(call: Call): Reply | Promise<Reply> {

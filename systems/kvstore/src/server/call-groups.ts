@@ -1,0 +1,59 @@
+/** Decides which of a client's pipelined calls are executed together (connection.ts). */
+import { hasFlag } from "./command.ts";
+import { type Call, mayBlock } from "./session/call.ts";
+import { isScript } from "./session/command.ts";
+import type { Session } from "./session/session.ts";
+
+const MAX_GROUP_CALLS = 1024;
+/** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
+const MAX_GROUP_SCRIPTS = 32;
+/** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
+const MAX_GROUP_ACL_STEPS = 5000;
+
+export interface CallGroup {
+  kind: Call["kind"];
+  readonly calls: Call[];
+}
+
+/**
+ * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
+ * requests are understood. Scripts can't, so consecutive ones share a group, and with it a log entry. So do the calls
+ * of one blocking command.
+ *
+ * If `next` is given a name, it must leave a request for any other command unchecked: the client may be blocked for
+ * long before that one runs. A call that does not fit is pushed onto `deferred`.
+ */
+export function collectGroup(
+  { client, server }: Session,
+  next: (name?: string) => Call | undefined,
+  deferred: Call[],
+): CallGroup | undefined {
+  const maxCalls = Math.min(MAX_GROUP_CALLS, server.backend.store.maxOperations);
+  let group: CallGroup | undefined;
+  let blockingName: string | undefined;
+  client.checkSteps = 0;
+  while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_ACL_STEPS)) {
+    const call = next(blockingName);
+    if (!call) break;
+    const isAlone = needsOwnGroup(call);
+    const name = call.kind === "session" && mayBlock(call) ? call.name : undefined;
+    const isOtherKind = call.kind !== group?.kind && call.kind !== "reply" && group?.kind !== "reply";
+    if (group && (isAlone || isOtherKind || name !== blockingName)) {
+      deferred.push(call);
+      break;
+    }
+    blockingName = name;
+    group ??= { kind: call.kind, calls: [] };
+    if (group.kind === "reply") group.kind = call.kind;
+    group.calls.push(call);
+    // CLIENT CACHING applies to one command only.
+    const maxSessionCalls = client.tracking?.isCachingSet ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
+    if (isAlone || (call.kind === "session" && group.calls.length >= maxSessionCalls)) break;
+  }
+  return group;
+}
+
+const needsOwnGroup = (call: Call): boolean =>
+  call.kind === "session"
+    ? !isScript(call.command) && !mayBlock(call)
+    : call.kind === "read" && !hasFlag(call.command, "fast");
