@@ -25,7 +25,7 @@ await benchmark(async () => {
   checkCommands(TABLES);
   const suites = TABLES.map((each) => suiteOf(each, options.scale));
   const profiling = options.profile === "" ? [] : ["--cpu-prof", `--cpu-prof-dir=${options.profile}`];
-const kvstore = await startKvstore(options.checkout, [...profiling, ...(options.holds ? [] : STEADY_NODE_FLAGS)]);
+  const kvstore = await startKvstore(options.checkout, [...profiling, ...(options.holds ? [] : STEADY_NODE_FLAGS)]);
   if (options.holds) return holdsReport(kvstore, suites, options.only);
   const results = await sweep([kvstore, await startValkey()], suites, { only: options.only, batchMs: options.batch });
   const exceptions = Object.entries(NOT_MEASURED).map(([why, names]) => [names.join(", "), why]);

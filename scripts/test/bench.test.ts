@@ -5,6 +5,9 @@ import { describe, expect, it } from "vitest";
 import { alternate } from "../../bench/harness/measure.ts";
 import { recordAll } from "../../bench/harness/record.ts";
 import { spread } from "../../bench/harness/report.ts";
+import { checkCommands } from "../../bench/kvstore-commands/coverage.ts";
+import { compareReplies } from "../../bench/kvstore-commands/replies.ts";
+import { TABLES } from "../../bench/kvstore-commands/tables.ts";
 import { withFigures } from "../reference/figures.mjs";
 
 it("a benchmark runs its contenders in turn, and discards the warm-up round", async () => {
@@ -68,4 +71,19 @@ describe("the README's figures", () => {
   it("are refused if a result lacks a row", () => {
     expect(() => withMojave("# mojave\n")).toThrow('"# mojave" has no row /^two in sync/');
   });
+});
+
+it("the sweep has a workload for each command of kvstore, and names those that lack one", () => {
+  checkCommands(TABLES);
+  expect(() => checkCommands(TABLES.filter(({ name }) => name !== "stream"))).toThrow(/XADD, .*XGROUP CREATE, /);
+});
+
+it.each([
+  [":1\r\n:2\r\n", ":2\r\n:1\r\n", undefined, false],
+  [":1\r\n:2\r\n", ":2\r\n:1\r\n", "unordered", true],
+  [":1\r\n:2\r\n", ":2\r\n:3\r\n", "unordered", false],
+  ["$-1\r\n", "$1\r\na\r\n", "form", false],
+  ["-ERR no\r\n", "-ERR no\r\n", undefined, false],
+] as const)("the sweep compares %j with %j (%s): %s", (ours, peers, mode, isAccepted) => {
+  expect(compareReplies(ours, peers, mode) === undefined).toBe(isAccepted);
 });

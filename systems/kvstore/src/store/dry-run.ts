@@ -26,6 +26,8 @@ const ENTRY_STEPS = 50_000;
 const ENTRY_MS = 20;
 /** An entry whose operations took longer is applied on a worker thread. */
 const LONG_MS = 50;
+/** An operation that touches a few rows for each of so few arguments is never long. */
+const FEW_ARGUMENTS = 8;
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
@@ -106,7 +108,8 @@ export class DryRun implements OperationRunner {
   attemptUnlessLong(operation: Operation): boolean | "long" {
     // The cost of a large string is mostly copying, and a worker thread would add more copies.
     const staysOnThisThread = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
-    if (staysOnThisThread) return this.attempt(operation);
+    const isShort = operation.args.length <= FEW_ARGUMENTS && isBoundedByRequest(operation as DecodedOperation);
+    if (staysOnThisThread || isShort) return this.attempt(operation);
     const outcome = hasManyArguments(operation, this.#limits)
       ? LONG
       : unlessLong(this.#limits, () => this.attempt(operation));

@@ -30,16 +30,29 @@ export interface RangeQuery {
   readonly reusesBuffers?: boolean | undefined;
   /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean | undefined;
+  /** Promises that the range lies within one table of one collection, which may then be cached (scan-cache.ts). */
+  readonly isInOneGroup?: boolean | undefined;
 }
 
 /** The query with other bounds. Spreading objects of so many shapes would take longer than the search in LMDB. */
 export const withBounds = (
-  { afterStart, isReverse, keysOnly, reusesBuffers, withRemoved }: RangeQuery,
+  { afterStart, isReverse, keysOnly, reusesBuffers, withRemoved, isInOneGroup }: RangeQuery,
   start: Uint8Array | undefined,
   end: Uint8Array | undefined,
   includeEnd: boolean | undefined,
   limit?: number,
-): RangeQuery => ({ start, afterStart, end, includeEnd, limit, isReverse, keysOnly, reusesBuffers, withRemoved });
+): RangeQuery => ({
+  start,
+  afterStart,
+  end,
+  includeEnd,
+  limit,
+  isReverse,
+  keysOnly,
+  reusesBuffers,
+  withRemoved,
+  isInOneGroup,
+});
 
 export const withoutLimit = (query: RangeQuery): RangeQuery =>
   withBounds(query, query.start, query.end, query.includeEnd);

@@ -309,7 +309,10 @@ export class LmdbStore implements Store {
 
   #replay({ space, notifications, replies }: RecordedEntry): readonly Reply[] {
     [this.#timeMs, this.#space.now] = [space.now, space.now];
+    const isListening = this.isListening();
     for (const { operationIndex, change } of notifications) {
+      // As in savepoint.ts, only removals and expired fields are always reported.
+      if (!isListening && change[1] && !change[2]?.expiredFields) continue;
       this.#applier.operationIndex = operationIndex;
       this.onChange?.(...change);
     }

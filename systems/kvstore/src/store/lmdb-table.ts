@@ -13,6 +13,7 @@ import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { RowCache } from "./row-cache.ts";
 import { cacheBytesFor, memoryLimitBytes } from "./row-cache-size.ts";
+import { ScanCache } from "./scan-cache.ts";
 import { firstExpiryIn } from "./value.ts";
 
 /** The extra cost of a cache miss, for the work limit (meter.ts). */
@@ -28,6 +29,8 @@ export class LmdbTable implements LowerLayer {
    * written are added too.
    */
   readonly #cache = new RowCache(CACHE_BYTES);
+  /** With the same invariant. */
+  readonly #scans = new ScanCache((query) => this.#content.rows(query), CACHE_BYTES / 2);
   readonly #read = (key: Uint8Array): Uint8Array | undefined => {
     chargeSteps(READ_STEPS);
     return this.#content.get(key);
@@ -80,11 +83,12 @@ export class LmdbTable implements LowerLayer {
   }
 
   rows(query: RangeQuery): Iterable<Row> {
-    return this.#content.rows(query);
+    return this.#scans.rows(query);
   }
 
   put(key: Uint8Array, stored: Buffer): void {
     this.#cache.drop(key);
+    this.#scans.drop(key);
     this.#unindex(key);
     this.#content.put(key, stored);
     const expiresAt = firstExpiryIn(stored);
@@ -95,12 +99,13 @@ export class LmdbTable implements LowerLayer {
 
   remove(key: Uint8Array): void {
     this.#cache.drop(key);
+    this.#scans.drop(key);
     this.#unindex(key);
     this.#content.data.removeSync(key as Buffer);
   }
 
   clear(): void {
-    this.#cache.clear();
+    this.forgetAll();
     this.#content.data.clearSync();
     this.#content.expiries.clearSync();
     this.#expiring = 0;
@@ -119,13 +124,15 @@ export class LmdbTable implements LowerLayer {
 
   /** Caches the changes that the writer thread has just flushed. If they began with a clear, so does the cache. */
   adopt({ rows, hidesLower }: Pick<Overlay, "rows" | "hidesLower">): void {
-    if (hidesLower) this.#cache.clear();
+    if (hidesLower) this.forgetAll();
+    if (!this.#scans.isEmpty) rows.forEachRow((key) => this.#scans.drop(key));
     this.#cache.adopt(rows);
   }
 
   /** Call this when another thread is going to remove all rows. Until it has, a layer above must hide them. */
   forgetAll(): void {
     this.#cache.clear();
+    this.#scans.clear();
   }
 
   /** Counts the rows again, since another thread may have written or a transaction may have failed. */

@@ -90,7 +90,7 @@ function partition({ low, ids }: Run): Run[] {
 }
 
 /** Binary search: how many items pass a test that only the first ones pass. */
-function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
+export function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
   let low = 0;
   for (let high = items.length; low < high; ) {
     const middle = (low + high) >> 1;

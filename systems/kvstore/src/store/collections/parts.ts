@@ -12,7 +12,7 @@ import { Buffer } from "node:buffer";
 import { allocate, copyInto, copyOf, EMPTY, tailOf } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
 import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
-import { type PartsTable, type RangeQuery, type ReadablePartsTable, type Row, withBounds } from "../keyspace.ts";
+import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
 import { NO_EXPIRY_TAG, valueIn } from "../value.ts";
 
@@ -77,14 +77,9 @@ export class PartsReader {
 
   /** Up to `limit` full keys, as `keyFor` makes them, from `start` (inclusive) to `end` (exclusive). */
   keysBetween(table: number, start: Uint8Array, end: Uint8Array | undefined, limit: number): Buffer[] {
-    const rows = this.#parts.range({
-      start: partKey(this.id, table, start),
-      end: end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY),
-      includeEnd: false,
-      keysOnly: true,
-      limit,
-    });
-    return Array.from(rows, ({ key }) => key);
+    const keys: Buffer[] = [];
+    for (const { key } of this.rows(table, { start, end, includeEnd: false, keysOnly: true, limit })) keys.push(key);
+    return keys;
   }
 
   /** The parts in byte order of their keys, or in reverse. Finish the walk before you change anything. */
@@ -94,11 +89,18 @@ export class PartsReader {
 
   /** Like `range`, but each key still begins with `PREFIX_BYTES`, and `partValueIn` gives the value. */
   rows(table: number, query: RangeQuery = {}): Iterable<Row> {
-    const { start = EMPTY, end, includeEnd = true, limit } = query;
+    const { start = EMPTY, end, includeEnd = true, afterStart, limit, isReverse, keysOnly } = query;
     const last = end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY);
-    return this.#parts.range(
-      withBounds(query, partKey(this.id, table, start), last, end !== undefined && includeEnd, limit),
-    );
+    return this.#parts.range({
+      start: partKey(this.id, table, start),
+      afterStart,
+      end: last,
+      includeEnd: end !== undefined && includeEnd,
+      limit,
+      isReverse,
+      keysOnly,
+      isInOneGroup: true,
+    });
   }
 }
 

@@ -59,6 +59,19 @@ it("DBSIZE stays exact through changes and flushes, and looks at each changed ke
   }
 });
 
+it("a collection that is scanned often shows each change, also once that is flushed or its id is reused", async () => {
+  for (const [changes, ids] of [
+    [["xadd s 1 f v", "xadd s 2 f v"], "1-0,2-0"],
+    [["xadd s 3 f v", "xdel s 1"], "2-0,3-0"],
+    [["flushall", "xadd s 4 f v"], "4-0"],
+  ] as const) {
+    const unflushed = (await run(...changes, "xrange s - +")).slice(-1);
+    await solo.store.flush();
+    for (const reply of [...unflushed, ...(await run(...times(10, () => "xrange s - +")))])
+      expect(reply.match(/\d-0/g)?.join()).toBe(ids);
+  }
+});
+
 it("RANDOMKEY returns no key that was just deleted, or is in another database", async () => {
   const replies = await run("set a 1", "randomkey", "rename a b", "randomkey", "select 1", "randomkey");
   expect(replies).toEqual(["+OK", "$1 a", "+OK", "$1 b", "+OK", "$-1"]);
