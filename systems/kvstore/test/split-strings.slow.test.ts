@@ -14,7 +14,7 @@ import { hasSplitStrings } from "../src/store/format-mark.ts";
 import { metered, NO_LIMITS, WorkMeter } from "../src/store/meter.ts";
 import { operation, runOperation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { PIECES_TABLE } from "../src/store/strings/read.ts";
+import { PIECES_TABLE } from "../src/store/string-value.ts";
 import { SPLIT_STRINGS_VERSION } from "../src/store/versions.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { redis74, startRedis74 } from "./support/redis-server.ts";

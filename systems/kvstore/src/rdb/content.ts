@@ -14,7 +14,7 @@ import type { ReadableKeyspace, ReadablePartsTable, Row } from "../store/keyspac
 import { libraryIn } from "../store/metadata.ts";
 import { exemptFromMemoryLimit } from "../store/meter.ts";
 import type { SnapshotHeader } from "../store/snapshot.ts";
-import { stringIn } from "../store/strings/read.ts";
+import { stringIn } from "../store/string-value.ts";
 import { expiryIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
 import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";

@@ -13,7 +13,7 @@ import type { ReadableDatabase } from "./keyspace.ts";
 import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
-import { PIECE_BYTES, splitHeadIn } from "./strings/read.ts";
+import { PIECE_BYTES, splitHeadIn } from "./string-value.ts";
 
 /**
  * What bounds an operation's cost:

@@ -39,7 +39,7 @@ import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { KeyspaceChanges } from "./overlay.ts";
 import { Savepoint } from "./savepoint.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
-import { isWholeAbove, LONG_BYTES } from "./strings/read.ts";
+import { isWholeAbove, LONG_BYTES } from "./string-value.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 export class LayeredKeyspace implements Keyspace {

@@ -26,7 +26,7 @@ import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { changeSlots } from "./slots/change.ts";
-import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./strings/read.ts";
+import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./string-value.ts";
 import { moveValue, patchString, putExpiry, putString, splitStrings } from "./strings/write.ts";
 import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
 import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";

@@ -3,7 +3,7 @@ import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
 import { MAX_LONG } from "../../store/collections/arguments.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
-import { peek } from "../../store/strings/read.ts";
+import { peek } from "../../store/string-value.ts";
 import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
 import {
   type Args,

@@ -7,7 +7,7 @@ import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import type { ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { peek } from "../../store/strings/read.ts";
+import { peek } from "../../store/string-value.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";

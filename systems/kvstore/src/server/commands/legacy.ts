@@ -10,7 +10,7 @@ import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../sto
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn } from "../../store/operations.ts";
-import { isString, lengthIn, stringIn } from "../../store/strings/read.ts";
+import { isString, lengthIn, stringIn } from "../../store/string-value.ts";
 import { storedValue } from "../../store/value.ts";
 import { type Args, at, KEY_TOO_LONG, keyword, readCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";

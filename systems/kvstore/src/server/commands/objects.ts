@@ -3,7 +3,7 @@ import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../repl
 import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { peek } from "../../store/strings/read.ts";
+import { peek } from "../../store/string-value.ts";
 import { type Args, at, keyword, type ReadCommand } from "../command.ts";
 import type { Access } from "../eviction/access-tracker.ts";
 import type { Command } from "../session/command.ts";

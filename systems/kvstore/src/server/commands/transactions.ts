@@ -10,7 +10,7 @@ import { encodeOperation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
-import { peek } from "../../store/strings/read.ts";
+import { peek } from "../../store/string-value.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";

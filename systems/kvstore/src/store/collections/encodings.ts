@@ -2,7 +2,7 @@
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { exemptFromMemoryLimit } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
-import { lengthIn } from "../strings/read.ts";
+import { lengthIn } from "../string-value.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, isSplitString, typeOf } from "./head.ts";
 import { areIntegers } from "./integers.ts";

@@ -6,7 +6,7 @@ import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
-import { isString, stringIn } from "../strings/read.ts";
+import { isString, stringIn } from "../string-value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { readHash } from "./hash-reader.ts";

@@ -3,7 +3,7 @@ import { OK } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
-import { lengthIn } from "../strings/read.ts";
+import { lengthIn } from "../string-value.ts";
 import { patchString } from "../strings/write.ts";
 import { expiryIn, storedValue } from "../value.ts";
 import { DENSE_BYTES, raiseRegister, registerAt } from "./dense.ts";

@@ -8,7 +8,7 @@ import { copyInto } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, withTemporaryMemory } from "../meter.ts";
-import { borrowString } from "../strings/read.ts";
+import { borrowString } from "../string-value.ts";
 import { DENSE_BYTES, HEADER_BYTES, mergeDense } from "./dense.ts";
 import { mergeSparse } from "./sparse.ts";
 

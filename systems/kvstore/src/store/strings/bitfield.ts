@@ -7,7 +7,7 @@ import { type Args, at, keyword, refusal } from "../collections/arguments.ts";
 import type { Keyspace, ReadableKeyspace, ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
-import { copyString, isString, lengthIn, peek } from "./read.ts";
+import { copyString, isString, lengthIn, peek } from "../string-value.ts";
 import { type Patch, patchString } from "./write.ts";
 
 /** The size limit of a string, in bits. */

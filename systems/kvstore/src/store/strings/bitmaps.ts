@@ -5,8 +5,8 @@ import { keyword, refusal } from "../collections/arguments.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
+import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "../string-value.ts";
 import { onesInByte, onesInSpan } from "./popcount.ts";
-import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "./read.ts";
 import { putComputed } from "./write.ts";
 
 export const bitIn = (parts: ReadablePartsTable, stored: Buffer | undefined, offset: number): number =>

@@ -1,5 +1,5 @@
 /**
- * Writes strings, and chooses their layout (read.ts). Members compare their rows, so the choice depends only on the data
+ * Writes strings, and chooses their layout (string-value.ts). Members compare their rows, so the choice depends only on the data
  * and the operation, and the limits here must never change. Until the operation `split` has marked the data, all strings
  * stay whole, as earlier versions write them.
  */
@@ -11,8 +11,16 @@ import { DIGESTED_PER_STEP, digestOf } from "../digest.ts";
 import { hasSplitStrings, markSplitStrings } from "../format-mark.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
+import {
+  isWholeAbove,
+  LONG_BYTES,
+  lengthIn,
+  PIECE_BYTES,
+  PIECES_TABLE,
+  pieceOf,
+  splitHeadIn,
+} from "../string-value.ts";
 import { expiryIn, storedPadded, valueIn, withExpiry } from "../value.ts";
-import { isWholeAbove, LONG_BYTES, lengthIn, PIECE_BYTES, PIECES_TABLE, pieceOf, splitHeadIn } from "./read.ts";
 
 /** A longer string is split by a write that would otherwise copy it, such as APPEND. */
 export const MAX_COPIED_BYTES = 4096;
