@@ -1,5 +1,6 @@
 /** Walks mojave's own methods of JSON-RPC. Each needs a row here, with a check of what bounds its bytes and its time. */
 
+import { EXIT_METHODS } from "../src/exit/protocol.ts";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { encodeRlp, encodeWitness } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -11,7 +12,7 @@ import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
 import { submissionMethods } from "../src/sequencer/methods.ts";
 import { methodsOver } from "../src/sequencer/reads.ts";
-import { serveSigner, METHODS as signerMethods } from "../src/signer/server.ts";
+import { serveExit, serveSigner, METHODS as signerMethods } from "../src/signer/server.ts";
 import { Signer } from "../src/signer/signer.ts";
 import { memoryRecords } from "./support/records.ts";
 
@@ -57,8 +58,22 @@ function prover() {
   return { ask: call, send };
 }
 
+/** Its requests are small, and few of them wait. */
+async function checkExitMethod(name: string, method: string) {
+  const service = new Signer({} as never).exitService();
+  const listener = await serveExit(service, { host: "127.0.0.1", port: 0 });
+  onTestFinished(() => listener.close());
+  const client = jsonRpc(`http://127.0.0.1:${listener.port}`, { timeoutMs: 60_000 });
+  expect(await client.call(method, [])).toHaveProperty("refusal");
+  await expect(client.call("moj_sign", [])).rejects.toThrow("does not exist");
+  await expect(client.call(method, ["x".repeat(4 << 10)])).rejects.toMatchObject({ status: 413 });
+  const answers = await Promise.all(Array.from({ length: 17 }, () => service[name]()));
+  expect(answers.at(-1)).toEqual({ refusal: "it has too many requests" });
+}
+
 const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
   moj_getKnownRules: () => expect(reads.moj_getKnownRules([]).length).toBeLessThanOrEqual(32),
+  ...Object.fromEntries(Object.entries(EXIT_METHODS).map(([name, method]) => [method, () => checkExitMethod(name, method)])),
   moj_time: () => expect(reads.moj_time([])).toBeTypeOf("number"),
   moj_takeTransactions: async () => {
     const take = (count: number) => sequencer.call("moj_takeTransactions", [Array(count).fill("0x02")]);
@@ -111,7 +126,7 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
 
 it("every JSON-RPC method has a test of its resource limit", () => {
   expect(Object.keys(BOUNDS).sort()).toEqual(
-    [...new Set([...sequencer.methods, ...Object.keys({ ...reads, ...methods }), ...signerMethods.keys()])].sort(),
+    [...new Set([...sequencer.methods, ...Object.keys({ ...reads, ...methods }), ...signerMethods.keys(), ...Object.values(EXIT_METHODS)])].sort(),
   );
 });
 

@@ -2,6 +2,8 @@
  * Decides whether a signer signs a takeover (`settlement/takeover.ts`). Pure. Two things must hold: its operator has
  * chosen the account, and the sequencers have failed for a day. Without the first, any stranger could take a stalled
  * rollup and stall it again. Without the second, a leftover setting could depose sequencers that work.
+ *
+ * Blocks under a rule that this release lacks are no progress either, or scheduling a made-up rule would close the exit.
  */
 import { type Address, areEqual, toChecksumAddress } from "@coracle/evm";
 import type { Quorum } from "../bridge/vaults.ts";

@@ -102,9 +102,6 @@ function signTakeover(context: ExitContext, encoded: unknown, consent: unknown):
   // The rule has stopped all earlier releases. Their signers would go on paying for the old key's commitments.
   if (!isActive(chain, "takeover", rollup.progress.lastValid.block))
     refuse("the rollup has not switched on the rule takeover");
-  // To a signer that lacks a rule, working sequencers seem silent.
-  const upgradeNeeded = chain.forks.upgradeNeededAt(chain.head.number + 1n);
-  if (upgradeNeeded) refuse(upgradeNeeded);
   // Other readers know the vault only by the activation message.
   if (follower.checker?.status.depositScript !== toHex(cosigner.view.state.vaultScript))
     refuse("the rollup's checks are off, or name another vault");

@@ -67,7 +67,7 @@ async function start(network = WITH_RULES) {
     const guard = await NodeGuard.create({ member: "signer", dir: dirs[index], logger: silentLogger });
     const signer = new Signer({
       ...{ guard, network, bitcoin, custody, key: VAULT.keys[index], successor: addressOfKey(NEW_KEY) },
-      ...{ confirmations: 1, maxFeeRate: 200, pollMs: 5, logger: silentLogger },
+      ...{ confirmations: 1, maxFeeRate: 200, pollMs: 25, logger: silentLogger },
     } as never);
     const stopping = new AbortController();
     const running = signer
@@ -91,8 +91,6 @@ it("a stranger gets a payout once, only at the signers' own fee rate, and despit
   const { service } = signers[0];
   for (const rate of [bitcoin.fee + 0.1, 0.1, Number.NaN])
     expect(await service.signPayout(rate, "")).toEqual({ refusal: expect.stringContaining("signs only for") });
-  const flood = await Promise.all(Array.from({ length: 17 }, () => service.info()));
-  expect(flood.at(-1)).toEqual({ refusal: "it has too many requests" });
   const plan = { ...(await service.planPayout()), feeRate: 100, numbers: [7], vault: HOME.custody };
   expect(await claim(bitcoin, [{ name: "liar", call: async () => plan }, ...signers])).toMatchObject({
     numbers: [0],
