@@ -21,9 +21,15 @@ const OPTIONS = {
   ...BITCOIN_OPTIONS,
   feeRate: setting.integer({
     placeholder: "<satoshis>",
-    help: "the fee on Bitcoin for each virtual byte (default: the Bitcoin node's estimate)",
+    help: "the fee on Bitcoin for each virtual byte (default: the market's rate)",
     min: 1,
     max: 10_000,
+  }),
+  maxFeeRate: setting.integer({
+    placeholder: "<satoshis>",
+    help: "wait until the transaction is mined, and raise its fee (RBF) up to this for each virtual byte",
+    min: 1,
+    max: 1_000,
   }),
 };
 
@@ -40,7 +46,10 @@ export const forceCommand = (): Command =>
 async function force(text: string, settings: Settings): Promise<void> {
   const address = requireBitcoinAddress(settings);
   const { raw, sender, hash } = parseTransaction(text, (await readNetwork(settings.network)).chainId);
-  const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate: settings.feeRate };
+  const { feeRate, maxFeeRate } = settings;
+  const log = (line: string) => process.stderr.write(`${line}\n`);
+  const bumping = maxFeeRate === undefined ? undefined : { maxFeeRate, log };
+  const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate, bumping };
   const { reveal, fee } = await sendForced(options, raw);
   process.stdout.write(
     `transaction ${toHex(hash)} of ${toChecksumAddress(sender)}\n` +

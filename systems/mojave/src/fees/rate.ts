@@ -7,7 +7,8 @@
  * 2. Bids reach the market's rate soon: at once if the node can tell it, and otherwise by geometric steps.
  * 3. A replacement pays at least what nodes require for one, or is not made.
  *
- * Where blocks are not full, the node's estimate is believed, and rule 1 is only as good as that.
+ * Where blocks are not full, or where both they and the node's estimate are below 1, that estimate is believed.
+ * Rule 1 is then only as good as the estimate.
  */
 
 /** What a Bitcoin node knows about fees. */
@@ -68,7 +69,9 @@ function ceilingOf(market: FeeMarket, factor: number): number {
 
 /** The first bid. With no estimate and no full block, it falls back to the mempool's minimum. */
 export function targetRate(market: FeeMarket, maxRate = Number.POSITIVE_INFINITY): number {
-  const estimate = Math.min(market.estimate ?? 0, ceilingOf(market, MAX_ESTIMATE_FACTOR));
+  // Blocks show no rate below 1, so such a market gives no number to which a stale estimate could be cut.
+  const isUseless = blockRate(market) === 0 && (market.estimate ?? 0) >= 1;
+  const estimate = isUseless ? 0 : Math.min(market.estimate ?? 0, ceilingOf(market, MAX_ESTIMATE_FACTOR));
   const rate = Math.max(estimate, blockRate(market) ?? 0, market.minRate, 1 / STEPS_PER_SATOSHI);
   return Math.min(maxRate, roundUp(rate));
 }

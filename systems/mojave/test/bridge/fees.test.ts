@@ -1,6 +1,8 @@
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
+import { deferredWithdrawals, overdueWithdrawal } from "../../src/bridge/health.ts";
 import { pendingPayouts } from "../../src/bridge/payout.ts";
+import { rollupOf } from "../../src/bridge/rollup.ts";
 import { it } from "./fixture.js";
 
 /** After this many blocks, the fee is raised. */
@@ -34,6 +36,19 @@ describe("a withdrawal too small for Bitcoin's current fee rate", () => {
     await fixture.payAll();
     expect(fixture.paid).toEqual([300_000 - 155 * 100, 10_000 - 155 * 2]);
   });
+});
+
+it("a withdrawal that is 12 hours old is a problem, unless it waits for its own limit", async ({ fixture }) => {
+  await fixture.succeed({ maxFeeRate: 200 });
+  await send(fixture, 10_000n);
+  const view = { records: fixture.term.records, rollup: rollupOf(fixture.node.chain) };
+  const after = (hours) => overdueWithdrawal(view, Date.parse(fixture.transfers("0")[0].since) + hours * 3_600_000);
+  expect(after(11)).toEqual([]);
+  expect(after(12)).toEqual([expect.stringContaining("withdrawal 0 is more than 12 hours old")]);
+  fixture.bitcoin.fee = 100;
+  await missBlocks(fixture, 20);
+  expect([...after(12), ...fixture.status.problems]).toEqual([]);
+  expect(deferredWithdrawals(view.records)).toEqual([expect.stringContaining("Withdrawal 0 waits")]);
 });
 
 describe("the fee of a payout", () => {

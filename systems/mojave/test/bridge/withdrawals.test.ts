@@ -27,6 +27,12 @@ describe("withdrawals", () => {
     ]);
   });
 
+  it("name a fee limit after their address, but only once the chain has that rule", () => {
+    const receipts = withdraw(node, payer, 50_000n, "address?maxfee=1000");
+    expect(withdrawalsIn(receipts, true)).toMatchObject([{ to: "address", maxFee: 1_000n }]);
+    expect(withdrawalsIn(receipts, false)).toMatchObject([{ to: "address?maxfee=1000" }]);
+  });
+
   it("that can't be paid make the contract revert, so the sender keeps the coins", () => {
     const before = node.chain.state.account(WITHDRAWALS_ADDRESS).balance;
     for (const [satoshis, to] of [

@@ -1,0 +1,69 @@
+/** The market's rate over time, and what a Bitcoin node can tell of it. */
+import type { Random } from "@coracle/sim";
+import type { FeeMarket } from "../../../src/fees/rate.ts";
+import type { PolicyNetwork } from "./mempool.ts";
+
+/** A node that has neither an estimate nor `getblockstats` is promised to keep up with this multiple of its minimum. */
+const MAX_BLIND_FACTOR = 100;
+
+export class Market {
+  /** What the next block takes. */
+  rate: number;
+  /** What the rate wanders around, during a spike. */
+  spike: number | undefined;
+  estimator: "good" | "none" | "stale" = "good";
+  isPoolFull = false;
+  readonly hasBlockStats: boolean;
+  readonly #network: PolicyNetwork;
+  readonly #base: number;
+  readonly #history: number[];
+
+  constructor(network: PolicyNetwork, random: Random) {
+    network.relayRate = random.pick([1, 0.1]);
+    this.#network = network;
+    this.#base = network.relayRate * random.between(1, 2);
+    this.rate = this.#base;
+    this.#history = Array(10).fill(this.rate);
+    this.hasBlockStats = random.chance(0.7);
+  }
+
+  /** Nobody knows of a fall before blocks have shown it. So a bid is judged by the next block and the last three. */
+  get recentRate(): number {
+    return Math.max(this.rate, ...this.#history.slice(-3));
+  }
+
+  get isBlind(): boolean {
+    return !this.hasBlockStats && this.estimator !== "good";
+  }
+
+  get isOutOfReach(): boolean {
+    return this.isBlind && this.rate > MAX_BLIND_FACTOR * this.#network.relayRate;
+  }
+
+  /** Mines a block, and returns the number of transactions that the mempool then evicts. */
+  advance(random: Random): number {
+    this.#network.mineAt(this.rate);
+    this.#history.push(this.rate);
+    this.rate = (this.spike ?? this.#base) * random.between(1, 1.2);
+    this.#network.poolRate = this.isPoolFull ? Math.floor(600 * (this.spike ?? 0)) / 1000 : 0;
+    return this.#network.trim();
+  }
+
+  view(): FeeMarket {
+    const { relayRate, poolRate } = this.#network;
+    const good = 1.1 * this.#history.at(-1);
+    const stale = this.#history.at(-10);
+    // An estimate that is too high can be found out only by the rates of blocks, which nodes give as whole numbers.
+    const estimates = {
+      good,
+      none: undefined,
+      stale: this.hasBlockStats && stale >= 1 ? stale : Math.min(stale, good),
+    };
+    return {
+      estimate: estimates[this.estimator],
+      minRate: Math.max(relayRate, poolRate),
+      incrementalRate: relayRate,
+      blockRates: this.hasBlockStats ? this.#history.slice(-3).map(Math.floor) : [],
+    };
+  }
+}
