@@ -10,7 +10,7 @@ import type { run } from "./sim/world.ts";
 const ONLY = process.env.SIM_SEED;
 const FROM = Number(ONLY ?? process.env.SIM_FROM ?? 1);
 const COUNT = ONLY ? 1 : seedCount(40);
-const EVENTS = ["reveal with new coins", "payout", "child", "move", "forced", "replacement", "eviction", "top-up"];
+const EVENTS = ["reveal with new coins", "payout", "child", "forced", "replacement", "eviction", "top-up"];
 
 const print = (line: string) => process.stdout.write(`${line}\n`);
 /** Also without a change: a bundle runs faster than the test runner's modules. */

@@ -9,14 +9,12 @@ const MAX_BLIND_FACTOR = 100;
 export class Market {
   /** What the next block takes. */
   rate: number;
-  /** What the rate wanders around, during a spike. */
-  spike: number | undefined;
   estimator: "good" | "none" | "stale" = "good";
-  isPoolFull = false;
   readonly hasBlockStats: boolean;
   readonly #network: PolicyNetwork;
   readonly #base: number;
   readonly #history: number[];
+  readonly #spikes: { from: number; until: number; rate: number; fillsPool: boolean }[] = [];
 
   constructor(network: PolicyNetwork, random: Random) {
     network.relayRate = random.pick([1, 0.1]);
@@ -40,12 +38,20 @@ export class Market {
     return this.isBlind && this.rate > MAX_BLIND_FACTOR * this.#network.relayRate;
   }
 
+  /** Most spikes outlast the promised 12 blocks, so that waiting for their end is not enough. */
+  addSpike(random: Random, afterBlocks: number): void {
+    const from = this.#history.length + afterBlocks;
+    const rate = this.#network.relayRate * random.pick([3, 5, 5, 10, 10, 20, 20, 80, 150, 300]);
+    this.#spikes.push({ from, until: from + random.pick([5, 18, 18]), rate, fillsPool: random.chance(0.3) });
+  }
+
   /** Mines a block, and returns the number of transactions that the mempool then evicts. */
   advance(random: Random): number {
     this.#network.mineAt(this.rate);
-    this.#history.push(this.rate);
-    this.rate = (this.spike ?? this.#base) * random.between(1, 1.2);
-    this.#network.poolRate = this.isPoolFull ? Math.floor(600 * (this.spike ?? 0)) / 1000 : 0;
+    const now = this.#history.push(this.rate);
+    const spike = this.#spikes.findLast(({ from, until }) => from <= now && now < until);
+    this.rate = (spike?.rate ?? this.#base) * random.between(1, 1.2);
+    this.#network.poolRate = spike?.fillsPool ? Math.floor(600 * spike.rate) / 1000 : 0;
     return this.#network.trim();
   }
 

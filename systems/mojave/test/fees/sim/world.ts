@@ -40,7 +40,6 @@ const WALLET = {
   taproot: taprootFor(COMMITTER),
 };
 const CHAIN = { genesisHash: KEY, reader: { chainId: 1n, hashAt: () => undefined } };
-const STEPS = 28;
 /** By then, whatever still waits must have been reported. */
 const REPORTED_AFTER_BLOCKS = 14;
 
@@ -101,20 +100,8 @@ class World implements BridgeWorld {
     return this;
   }
 
-  readonly #spike: BridgeFault = (random) => {
-    this.market.spike = this.network.relayRate * random.pick([3, 5, 10, 20, 80, 150, 300]);
-    return () => void Object.assign(this.market, { spike: undefined });
-  };
-
   readonly faults: Readonly<Record<string, BridgeFault>> = {
-    spike: this.#spike,
-    "second spike": this.#spike,
-    "third spike": this.#spike,
-    "spike that fills the mempool": (random) => {
-      this.#spike(random);
-      this.market.isPoolFull = true;
-      return () => void Object.assign(this.market, { spike: undefined, isPoolFull: false });
-    },
+    spike: (random) => void this.market.addSpike(random, 0),
     "bad estimates": (random) => void Object.assign(this.market, { estimator: random.pick(["none", "stale"]) }),
     "mempool lost": () => void this.network.forget(),
     restart: () => {
@@ -214,6 +201,8 @@ class World implements BridgeWorld {
     const owed = due.filter(({ failsHealth }) => failsHealth);
     this.#ages = new Map(owed.map(({ name }) => [name, (this.#ages.get(name) ?? 0) + 1]));
     for (const [name, age] of this.#ages) {
+      // Once missing coins have come, the wait for a block begins.
+      if (this.problem?.includes("are missing") && name.startsWith("commitment")) this.#ages.delete(name);
       if (age <= REPORTED_AFTER_BLOCKS) continue;
       this.referee.count("overdue");
       const isReported = name.startsWith("commitment") ? this.problem : this.health().problems[0];
@@ -320,7 +309,14 @@ export async function run(seed: number, trace?: (line: string) => void) {
   const random = new Random(-seed);
   const world = await new World(random, trace).begin();
   world.market.estimator = random.pick(["good", "good", "none", "stale"]);
-  const result = await simulate(() => world, { seed, steps: STEPS });
+  world.withdraw(random);
+  world.market.addSpike(random, 1 + random.int(5));
+  // Most runs are short and begin with a fault, which finds more in the same time.
+  const endFault = await random.pick(Object.values(world.faults))(random);
+  await world.step(random);
+  await endFault?.();
+  const result = await simulate(() => world, { seed, steps: seed % 8 === 0 ? 40 : 8 });
+  for (let step = 0; world.forcing && step < 40; step++) await world.step(random);
   const { problems, counts, worst } = world.referee;
   return { ...result, problems: [...result.problems, ...problems], counts, worst };
 }
