@@ -170,7 +170,7 @@ export class Payer {
     });
     await report(this.#context, "payout", verdict === "refused" ? `Bitcoin refuses ${name}: ${reason}` : undefined);
     if (verdict === "dead") return this.#abandon(payout, reason);
-    if (!hasCoins || spends.some((outpoint) => this.#recentBlocks.isSpent(outpoint))) return this.#endWait();
+    if (!hasCoins || spends.some((outpoint) => this.#recentBlocks.isSpent(outpoint))) return this.#endWait(payout);
     const wait = this.#waitOf(name);
     const isDue = isBumpDue(wait, height) || (verdict === "underbid" && wait.reviewedAt !== height);
     const next = encodeWait(isDue && this.#signer.isDue() ? await this.#review(payout, vault, wait) : wait);
@@ -189,8 +189,9 @@ export class Payer {
     return waitFor(decodeWait(records.get(recordNames.payoutWait)), name, scannedHeight(records));
   }
 
-  #endWait(): Promise<void> {
+  #endWait(payout?: NamedPayout): Promise<void> {
     const draft = new Draft(this.#context.records);
+    for (const number of payout?.numbers ?? []) setObstacle(draft, number, undefined);
     for (const name of [recordNames.payoutWait, recordNames.lentCoins, recordNames.bridgeProblem("fee")])
       draft.delete(name);
     return commit(this.#context, draft);

@@ -50,10 +50,10 @@ export const forcingUser = (bitcoin: Bitcoin, funds: Sent, bytes: number, maxFee
 
 /** A dishonest sequencer names any parent, and tries to take more than its own coin. Resolves with what was signed. */
 export async function askForChild(network: PolicyNetwork, signers: Signers, random: Random): Promise<Sent | undefined> {
-  const parent = random.pick([...network.seen.values()].filter(({ outputs }) => outputs.length > 1).slice(-4));
+  const parent = random.pick(network.pool);
   const script = scriptOf(USER);
-  const sponsors = [{ outpoint: `${network.pay([{ amount: 9_000n, script }]).id}:0`, satoshis: 9_000n, script }];
-  const child = encodeChild({ parent, sponsors, change: { script, value: random.pick([8_000n, 20_000n]) } });
+  const sponsors = [{ outpoint: `${network.pay([{ amount: 900_000n, script }]).id}:0`, satoshis: 900_000n, script }];
+  const child = encodeChild({ parent, sponsors, change: { script, value: random.pick([8_000n, 8_000n, 920_000n]) } });
   const decision = await signers.decide(0, { kind: "child", numbers: [], feeRate: 1, child });
   const sent = typeof decision === "string" ? undefined : network.keep(signForVault(decision, true));
   return sent?.fee >= 0n ? sent : undefined;

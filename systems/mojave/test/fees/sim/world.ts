@@ -61,9 +61,10 @@ class World implements BridgeWorld {
   readonly #random: Random;
   readonly #node: Bitcoin;
   readonly #batches: { last: bigint; bytes: number }[] = [];
-  readonly #is = { crashing: false, pinning: false };
+  readonly #is = { crashing: false, pinning: false, cheating: false };
   readonly #trace: ((line: string) => void) | undefined;
   #leader: { bridge: Bridge; submitter: CommitmentSubmitter } | undefined;
+  #keptChild: Sent | undefined;
   #usersCoin: Sent | undefined;
   #ages = new Map<string, number>();
   #truth: { key: string; snapshot: ReturnType<BridgeWorld["snapshot"]> } | undefined;
@@ -126,10 +127,7 @@ class World implements BridgeWorld {
       this.signers.faults(() => this.#elect())["new signers"](random);
       return () => this.#pay(OWN, 400_000n, ACCOUNT);
     },
-    "a dishonest child": async (random) => {
-      const child = this.signers && (await askForChild(this.network, this.signers, random));
-      return child && (() => void (this.network.accept(child) || this.referee.count("dishonest child")));
-    },
+    "a dishonest sequencer": () => void Object.assign(this.#is, { cheating: true }),
   };
 
   deposit(random: Random): void {
@@ -158,6 +156,7 @@ class World implements BridgeWorld {
     const payout = this.#is.pinning && network.pool.find((sent) => kindOf(sent, network) === "payout");
     if (payout && !network.spenderOf({ txid: payout.id, index: 0 }) && network.scoreOf(payout) < market.rate)
       referee.count("pin", Number(pin(network, payout, random)));
+    if (this.#is.cheating && this.signers) await this.#cheat(this.signers, random);
     if (this.isPoor) this.#topUp(random);
     const due = dueTransactions(this);
     this.#requireReports(due);
@@ -208,6 +207,15 @@ class World implements BridgeWorld {
       const isReported = name.startsWith("commitment") ? this.problem : this.health().problems[0];
       if (!isReported) this.referee.problems.push(`${name} has waited for ${age} blocks, and all is called healthy`);
     }
+  }
+
+  /** Keeps a signed child, and later has it mined in the place of whatever spends the same change. */
+  async #cheat(signers: Signers, random: Random): Promise<void> {
+    const { network } = this;
+    const kept = this.#keptChild;
+    if (kept?.spends.every((outpoint) => network.tip.coins.has(outpoint))) {
+      if (random.chance(0.3) && !network.accept(kept)) this.referee.count("dishonest child");
+    } else if (network.pool.length > 0) this.#keptChild = await askForChild(network, signers, random);
   }
 
   /** The operator is slow, and often sends no more than is asked for. */
