@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { uint48At } from "../store/bytes.ts";
 import { collectionIdOf, PREFIX_BYTES } from "../store/collections/parts.ts";
+import { isString, lengthIn, PIECE_BYTES, splitHeadIn } from "../store/collections/strings.ts";
 import type { Row } from "../store/keyspace.ts";
-import { isString, lengthIn, PIECE_BYTES, splitHeadIn } from "../store/string-value.ts";
 import { expiryIn, valueIn } from "../store/value.ts";
 
 /** No string is split that is this short. */

@@ -2,8 +2,8 @@
 import { hash } from "node:crypto";
 import { nextExpiry } from "./collections/fields/expiries.ts";
 import { decode } from "./collections/head.ts";
+import { splitHeadIn } from "./collections/strings.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
-import { splitHeadIn } from "./string-value.ts";
 import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
 /** How many bytes of a value are read and digested per step of the work limit (meter.ts). */

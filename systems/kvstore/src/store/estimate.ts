@@ -8,12 +8,12 @@ import { KvStoreError } from "../errors.ts";
 import { readList } from "./collections/list.ts";
 import { trimmingIn } from "./collections/streams/options.ts";
 import { readStream } from "./collections/streams/stream.ts";
+import { PIECE_BYTES, splitHeadIn } from "./collections/strings.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
 import { OBJECT_BYTES, type WorkLimits } from "./meter.ts";
 import { OPERATIONS, type OperationName } from "./operations.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
-import { PIECE_BYTES, splitHeadIn } from "./string-value.ts";
 
 /**
  * What bounds an operation's cost:

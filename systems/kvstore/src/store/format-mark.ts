@@ -18,7 +18,7 @@ export function markShardsFormat(parts: PartsTable): void {
 export const hasShardsFormat = (parts: LayeredRows): boolean =>
   !parts.isUnused && parts.find(FORMAT_MARK_KEY) !== undefined;
 
-/** A second marker: strings may be split (string-value.ts). The format is then 12 or 13, and snapshots have version 4. */
+/** A second marker: strings may be split. The format is then 12 or 13, and snapshots have version 4. */
 export const SPLIT_STRINGS_KEY = Buffer.of(...FORMAT_MARK_KEY, 1);
 
 export function markSplitStrings(parts: PartsTable): void {

@@ -108,7 +108,7 @@ export type ChangeListener = (
   database?: number,
 ) => void;
 
-/** What has paid for a whole long string, and would be cheaper if it were split (string-value.ts). */
+/** What has paid for a whole long string, and would be cheaper if it were split (collections/strings.ts). */
 export type SplitCause = "read" | "write";
 export type SplitListener = (key: Uint8Array, sizeBytes: number, cause: SplitCause, database: number) => void;
 

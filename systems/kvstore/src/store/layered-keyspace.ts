@@ -9,6 +9,7 @@ import { newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
 import { dispose, hasDisposed, lastCollectionId, reapDisposed } from "./collections/parts.ts";
+import { isWholeAbove, LONG_BYTES } from "./collections/strings.ts";
 import { Database } from "./database.ts";
 import {
   DATABASES,
@@ -39,7 +40,6 @@ import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { KeyspaceChanges } from "./overlay.ts";
 import { Savepoint } from "./savepoint.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
-import { isWholeAbove, LONG_BYTES } from "./string-value.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 export class LayeredKeyspace implements Keyspace {
@@ -369,8 +369,7 @@ export class LayeredKeyspace implements Keyspace {
 
   /**
    * Stores or removes the value, and disposes of the parts of a collection that it replaces. The old value is only read
-   * if it is needed: for its parts or field TTLs, for `onChange`, or to count the keys of a physical database other
-   * than 0.
+   * if it is needed: for its parts or field TTLs, for `onChange`, or for the key count of another database.
    */
   #replace(database: number, key: Uint8Array, stored: Buffer | undefined, before?: Buffer, isHidden = false): void {
     const rows = this.rowsOf(database);

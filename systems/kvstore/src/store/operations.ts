@@ -19,6 +19,7 @@ import {
 import { REWIND_CODE, rewind } from "./clock.ts";
 import type { Args } from "./collections/arguments.ts";
 import { copyValue } from "./collections/copy-value.ts";
+import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./collections/strings.ts";
 import { EDITS } from "./edits.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
@@ -26,7 +27,6 @@ import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { changeSlots } from "./slots/change.ts";
-import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./string-value.ts";
 import { moveValue, patchString, putExpiry, putString, splitStrings } from "./strings/write.ts";
 import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
 import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";

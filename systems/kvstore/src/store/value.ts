@@ -78,7 +78,7 @@ export function valueLengthIn(stored: Buffer): number {
   return stored.length - bodyAt(stored);
 }
 
-/** Also true for a split string. Commands read strings through string-value.ts, which knows both layouts. */
+/** Also true for a split string. Commands read strings through collections/strings.ts, which knows both layouts. */
 export const isCollection = (stored: Buffer): boolean => tagOf(stored) >= IS_COLLECTION;
 
 /** The offset at which a collection's own data begins. Throws `wrong-type` for a string. */

@@ -16,6 +16,6 @@ export const SHARDS_VERSION = 6;
 export const INTEGRITY_VERSION = 7;
 /** A restored shard adopts the slots of a lost one (staged-restore.ts). */
 export const ADOPTION_VERSION = 8;
-/** Strings in pieces (string-value.ts). */
+/** Strings in pieces (collections/strings.ts). */
 export const SPLIT_STRINGS_VERSION = 9;
 export const COMMANDS_VERSION = SPLIT_STRINGS_VERSION;

@@ -1,7 +1,7 @@
 /** Random commands on long strings, each with the reply that plain Buffers give. Offsets gather at the pieces' borders. */
 import { createHash } from "node:crypto";
 import { OK } from "../../src/reply.ts";
-import { PIECE_BYTES } from "../../src/store/string-value.ts";
+import { PIECE_BYTES } from "../../src/store/collections/strings.ts";
 
 export type Words = (string | Buffer)[];
 type Step = readonly [words: (string | number | bigint | Buffer)[], reply: unknown];

@@ -2,11 +2,11 @@
 
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { integer, refusal } from "../../store/collections/arguments.ts";
+import { lengthIn, peek } from "../../store/collections/strings.ts";
 import { pfCount } from "../../store/hyperloglog/count.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
-import { lengthIn, peek } from "../../store/string-value.ts";
 import { readFields } from "../../store/strings/bitfield.ts";
 import { bitIn, countOnes, firstBit } from "../../store/strings/bitmaps.ts";
 import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";

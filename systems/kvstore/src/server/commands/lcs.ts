@@ -3,9 +3,9 @@
 import { EMPTY } from "../../buffers.ts";
 import { type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { integer, readOptions, refusal } from "../../store/collections/arguments.ts";
+import { isString, lengthIn, stringIn } from "../../store/collections/strings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, chargeSteps } from "../../store/meter.ts";
-import { isString, lengthIn, stringIn } from "../../store/string-value.ts";
 import type { Args, ReadCommand } from "../command.ts";
 
 /** The largest table, in cells. Filling it takes about a tenth of a second. */

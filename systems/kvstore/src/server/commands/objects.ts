@@ -1,9 +1,9 @@
 /** Information about a key beyond its value, for redis-cli --memkeys and --hotkeys, and for monitoring. */
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
+import { peek } from "../../store/collections/strings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
-import { peek } from "../../store/string-value.ts";
 import { type Args, at, keyword, type ReadCommand } from "../command.ts";
 import type { Access } from "../eviction/access-tracker.ts";
 import type { Command } from "../session/command.ts";

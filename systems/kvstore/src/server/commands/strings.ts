@@ -12,11 +12,11 @@ import {
   TOO_LARGE_A_REPLY,
   wrongArity,
 } from "../../reply.ts";
+import { isString, lengthIn, peek, rangeIn, stringIn } from "../../store/collections/strings.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
-import { isString, lengthIn, peek, rangeIn, stringIn } from "../../store/string-value.ts";
 import { storedValue } from "../../store/value.ts";
 import { type Args, at, hasWord, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";

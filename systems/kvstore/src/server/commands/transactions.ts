@@ -5,12 +5,12 @@
  * work yields to other clients after each time slice (`Turn`); `LONG` means that an attempt overran its slice.
  */
 import { NULL_ARRAY, OK, type Reply, ReplyError } from "../../reply.ts";
+import { peek } from "../../store/collections/strings.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
 import { encodeOperation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
-import { peek } from "../../store/string-value.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";

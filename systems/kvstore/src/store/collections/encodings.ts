@@ -2,7 +2,6 @@
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { exemptFromMemoryLimit } from "../meter.ts";
 import { parseInteger } from "../numbers.ts";
-import { lengthIn } from "../string-value.ts";
 import { valueIn } from "../value.ts";
 import { decode, isPacked, isSplitString, typeOf } from "./head.ts";
 import { areIntegers } from "./integers.ts";
@@ -10,6 +9,7 @@ import { readList } from "./list.ts";
 import { MEMBERS } from "./members.ts";
 import { PartsReader } from "./parts.ts";
 import { countItems } from "./runs.ts";
+import { lengthIn } from "./strings.ts";
 
 /** The longest string that Redis stores in one allocation with its header. */
 const MAX_EMBEDDED_BYTES = 44;

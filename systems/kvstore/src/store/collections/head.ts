@@ -62,7 +62,7 @@ export function headIn(stored: Buffer | undefined, kind: CollectionType): Head |
   return decode(stored);
 }
 
-/** Whether the value is a string whose bytes are parts (string-value.ts). */
+/** Whether the value is a string whose bytes are parts (collections/strings.ts). */
 export const isSplitString = (stored: Buffer): boolean =>
   isCollection(stored) && stored[collectionAt(stored)] === KINDS.string;
 

@@ -6,7 +6,6 @@ import type { Reply } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
-import { isString, stringIn } from "../string-value.ts";
 import { type Args, at, integer, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { readHash } from "./hash-reader.ts";
@@ -16,6 +15,7 @@ import { storeList } from "./lists.ts";
 import { readMembers } from "./members.ts";
 import { parseBound, parseDecimal } from "./scores.ts";
 import { readSortedSet, scoredIn } from "./sorted.ts";
+import { isString, stringIn } from "./strings.ts";
 
 interface Options {
   by: Buffer | undefined;

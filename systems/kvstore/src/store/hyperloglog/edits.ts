@@ -1,9 +1,9 @@
 /** PFADD and PFMERGE. Members compare their rows, so the bytes depend only on the registers, as in every version. */
 import { OK } from "../../reply.ts";
+import { lengthIn } from "../collections/strings.ts";
 import type { Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
-import { lengthIn } from "../string-value.ts";
 import { patchString } from "../strings/write.ts";
 import { expiryIn, storedValue } from "../value.ts";
 import { DENSE_BYTES, raiseRegister, registerAt } from "./dense.ts";

@@ -6,9 +6,9 @@
  */
 import { copyInto } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
+import { borrowString } from "../collections/strings.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, withTemporaryMemory } from "../meter.ts";
-import { borrowString } from "../string-value.ts";
 import { DENSE_BYTES, HEADER_BYTES, mergeDense } from "./dense.ts";
 import { mergeSparse } from "./sparse.ts";
 

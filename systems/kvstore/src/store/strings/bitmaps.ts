@@ -2,10 +2,10 @@
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { Span } from "../bytes.ts";
 import { keyword, refusal } from "../collections/arguments.ts";
+import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "../collections/strings.ts";
 import type { Edit } from "../edit.ts";
 import type { ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
-import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "../string-value.ts";
 import { onesInByte, onesInSpan } from "./popcount.ts";
 import { putComputed } from "./write.ts";
 

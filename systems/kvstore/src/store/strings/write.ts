@@ -1,16 +1,12 @@
 /**
- * Writes strings, and chooses their layout (string-value.ts). Members compare their rows, so the choice depends only on the data
- * and the operation, and the limits here must never change. Until the operation `split` has marked the data, all strings
- * stay whole, as earlier versions write them.
+ * Writes strings, and chooses their layout (collections/strings.ts). Members compare their rows, so the choice depends
+ * only on the data and the operation, and the limits here must never change. Until the operation `split` has marked the
+ * data, all strings stay whole, as earlier versions write them.
  */
 import { copyInto, copyRange, EMPTY } from "../../buffers.ts";
 import { viewOf } from "../bytes.ts";
 import { encode, type UnpackedHead } from "../collections/head.ts";
 import { CollectionParts, newCollection } from "../collections/parts.ts";
-import { DIGESTED_PER_STEP, digestOf } from "../digest.ts";
-import { hasSplitStrings, markSplitStrings } from "../format-mark.ts";
-import type { Keyspace } from "../keyspace.ts";
-import { chargeSteps } from "../meter.ts";
 import {
   isWholeAbove,
   LONG_BYTES,
@@ -19,7 +15,11 @@ import {
   PIECES_TABLE,
   pieceOf,
   splitHeadIn,
-} from "../string-value.ts";
+} from "../collections/strings.ts";
+import { DIGESTED_PER_STEP, digestOf } from "../digest.ts";
+import { hasSplitStrings, markSplitStrings } from "../format-mark.ts";
+import type { Keyspace } from "../keyspace.ts";
+import { chargeSteps } from "../meter.ts";
 import { expiryIn, storedPadded, valueIn, withExpiry } from "../value.ts";
 
 /** A longer string is split by a write that would otherwise copy it, such as APPEND. */

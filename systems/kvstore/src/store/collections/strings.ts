@@ -1,19 +1,19 @@
 /**
  * Reads strings in both of their layouts (docs/decisions/034). A "whole" string is in its key's row (value.ts). A
- * "split" one is stored like a large collection: a head of the kind `string` (collections/head.ts), whose size is the
- * length, and numbered pieces (collections/parts.ts). So whatever copies, moves or collects parts serves strings too.
+ * "split" one is stored like a large collection: a head of the kind `string` (head.ts), whose size is the
+ * length, and numbered pieces (parts.ts). So whatever copies, moves or collects parts serves strings too.
  *
  * Invariants, which strings/write.ts keeps:
  * 1. Every piece within the length exists, even one of zeros. So a lost row is noticed.
  * 2. Every piece but the last has `PIECE_BYTES`. The last may have zeros after the string's end.
  */
-import { allocate, copyRange, EMPTY } from "../buffers.ts";
-import { type Span, viewOf } from "./bytes.ts";
-import { decode, isSplitString, type UnpackedHead } from "./collections/head.ts";
-import { PartsReader } from "./collections/parts.ts";
-import type { ReadableKeyspace, ReadablePartsTable } from "./keyspace.ts";
-import { chargeLoadedMemory } from "./meter.ts";
-import { isCollection, valueIn, valueLengthIn } from "./value.ts";
+import { allocate, copyRange, EMPTY } from "../../buffers.ts";
+import { type Span, viewOf } from "../bytes.ts";
+import type { ReadableKeyspace, ReadablePartsTable } from "../keyspace.ts";
+import { chargeLoadedMemory } from "../meter.ts";
+import { isCollection, valueIn, valueLengthIn } from "../value.ts";
+import { decode, isSplitString, type UnpackedHead } from "./head.ts";
+import { PartsReader } from "./parts.ts";
 
 /** Fills four of LMDB's pages, with their header and the row's checksum. A stored format. */
 export const PIECE_BYTES = 16 * 1024 - 32;
