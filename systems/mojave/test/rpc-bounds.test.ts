@@ -1,12 +1,12 @@
 /** Walks mojave's own methods of JSON-RPC. Each needs a row here, with a check of what bounds its bytes and its time. */
 
-import { EXIT_METHODS } from "../src/exit/protocol.ts";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { encodeRlp, encodeWitness } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { withTransfers } from "../src/bridge/methods.ts";
 import type { RollupView } from "../src/bridge/rollup.ts";
 import { withDeposits } from "../src/deposits/methods.ts";
+import { EXIT_METHODS } from "../src/exit/protocol.ts";
 import { namespaces } from "../src/options/rpc.ts";
 import { methods, proverMethods } from "../src/prover/methods.ts";
 import { ProofQueue } from "../src/prover/queue.ts";
@@ -73,7 +73,9 @@ async function checkExitMethod(name: string, method: string) {
 
 const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
   moj_getKnownRules: () => expect(reads.moj_getKnownRules([]).length).toBeLessThanOrEqual(32),
-  ...Object.fromEntries(Object.entries(EXIT_METHODS).map(([name, method]) => [method, () => checkExitMethod(name, method)])),
+  ...Object.fromEntries(
+    Object.entries(EXIT_METHODS).map(([name, method]) => [method, () => checkExitMethod(name, method)]),
+  ),
   moj_time: () => expect(reads.moj_time([])).toBeTypeOf("number"),
   moj_takeTransactions: async () => {
     const take = (count: number) => sequencer.call("moj_takeTransactions", [Array(count).fill("0x02")]);
@@ -126,7 +128,14 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
 
 it("every JSON-RPC method has a test of its resource limit", () => {
   expect(Object.keys(BOUNDS).sort()).toEqual(
-    [...new Set([...sequencer.methods, ...Object.keys({ ...reads, ...methods }), ...signerMethods.keys(), ...Object.values(EXIT_METHODS)])].sort(),
+    [
+      ...new Set([
+        ...sequencer.methods,
+        ...Object.keys({ ...reads, ...methods }),
+        ...signerMethods.keys(),
+        ...Object.values(EXIT_METHODS),
+      ]),
+    ].sort(),
   );
 });
 
