@@ -41,6 +41,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   http2: {},
   up: { needs: ["kubectl", "valkey-server", "redis-benchmark"] },
   kvstore: { args: ["--keys", "4000000"], needs: ["valkey-server", "redis-benchmark"] },
+  "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-shards": { needs: ["valkey-server"] },
   backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },

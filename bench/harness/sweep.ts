@@ -90,7 +90,7 @@ const STILL_WARMING = 0.85;
 const MAX_BATCHES = 7;
 /** A result above the limit is believed only after this many batches. The first may also have started a thread. */
 const BATCHES_TO_CONFIRM = { idle: 4, "after writes": 2 };
-/** A call that takes the time of this many batches is repeated less often. */
+/** A call that takes the time of this many batches is repeated only once. */
 const SLOW_BATCHES = 4;
 const SETTLING_SAMPLES = 30;
 
@@ -163,19 +163,19 @@ class Trial<S extends Server, R> {
   /** Compilation and other programs only ever add time, so each server's cheapest batch counts. */
   async #cheapest(size: Size, state: State): Promise<Cell> {
     let best: Cell | undefined;
-    
+
     for (let batches = 1; ; batches++) {
       const cell = await this.#runBatch(size, state);
       const { allThreads } = cell.ours;
       const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : this.result.cells.length === 0;
       best = best ? { size, state, ours: least(best.ours, cell.ours), peer: least(best.peer, cell.peer) } : cell;
-      
+
       const fitting = Math.ceil(this.#batchMicros / Math.max(best.ours.mainThread, best.ours.allThreads / 3));
       const count = Math.min(fitting, this.#workload.maxCalls ?? MAX_CALLS);
       const isUnconfirmed = ratioOf(best) > MAX_RATIO && batches < BATCHES_TO_CONFIRM[state];
       const isInDoubt = isWarming || isUnconfirmed || count > 1.5 * this.#count;
       const isSlow = best.ours.allThreads > SLOW_BATCHES * this.#batchMicros;
-const isExhausted = batches >= (isSlow ? BATCHES_TO_CONFIRM[state] / 2 : MAX_BATCHES);
+      const isExhausted = batches >= (isSlow ? 2 : MAX_BATCHES);
       this.#count = Math.max(count, state === "idle" ? 1 : this.#count);
       if (!isInDoubt || isExhausted || this.result.problem) return best;
     }

@@ -49,7 +49,14 @@ export async function startKvstore(checkout: string, execArgv: string[]): Promis
   const [pid = 0, send] = [child.pid, await openPipeline(port)];
   // V8 compiles the code that all commands share.
   for (let round = 0; round < 30; round++)
-    for (const template of ["SET <member> value", "GET <member>", "PING"]) await send(repeat(template, 500));
+    for (const template of [
+      "SET <member> value",
+      "EXPIRE <member> 9000",
+      "GET <member>",
+      "GETRANGE <member> 0 1",
+      "PING",
+    ])
+      await send(repeat(template, 500));
   const settlingMicros = await measureSettling(pid, () => send([["INCR", "a"]]), settle);
   return { isPeer: false, pid, port, send, settle, settlingMicros };
 }
