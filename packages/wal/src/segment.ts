@@ -3,9 +3,10 @@
  * zeros are preallocated, to make syncs cheaper and to let appends go on when the disk fills up. A sparse index in
  * memory maps some records to their offsets, and reads walk forward from the nearest one.
  */
-import { constants, write } from "node:fs";
+import { constants, write, writev } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isNoSpace } from "@coracle/base";
 import { corrupt } from "./errors.ts";
 import { RECORD_HEADER_BYTES, readHeader, readIndex, recordBytesAt, verifyRecord, writeIndex } from "./record.ts";
 import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
@@ -28,6 +29,8 @@ const OPEN = constants.O_RDWR | DURABLE_WRITES;
  */
 const PREALLOCATE_MIN_BYTES = 4096;
 const PREALLOCATE_MAX_BYTES = 256 << 10;
+/** After a batch of this size, zeros ahead would hardly last for the next one, and every byte would be written twice. */
+const LARGE_BATCH_BYTES = PREALLOCATE_MAX_BYTES / 2;
 /**
  * Zeros at the end that no record may take. On a full disk, the log can only shrink by beginning a new segment. These
  * bytes are freed for that segment's header, so they cover at least one whole file system block.
@@ -37,6 +40,8 @@ const SPARE_BYTES = 8192;
 /** Never written to, so it takes no memory. */
 const ZEROS = Buffer.alloc(2 << 20);
 const zeros = (length: number): Buffer => (length > ZEROS.length ? Buffer.alloc(length) : ZEROS.subarray(0, length));
+
+const aheadBytesAt = (end: number): number => Math.min(Math.max(end, PREALLOCATE_MIN_BYTES), PREALLOCATE_MAX_BYTES);
 
 const segmentName = (firstIndex: number): string => `${firstIndex.toString(16).padStart(14, "0")}.wal`;
 const firstIndexOf = (path: string): number => Number.parseInt(basename(path), 16);
@@ -63,6 +68,7 @@ export class Segment {
   #fileBytes: number;
   /** Bytes of zeros to keep after the records at all times. */
   readonly #reserveBytes: number;
+  #wasShortOfSpace = false;
   /** False from `openUnscanned` until `scan` has built the sparse index and found the end of the records. */
   #isScanned = true;
   #scanning: Promise<void> | undefined;
@@ -184,10 +190,35 @@ export class Segment {
   /** Appends encoded records, and resolves once they are durable. If it rejects, the segment's end is unchanged. */
   async append(batch: Buffer): Promise<void> {
     const end = this.end + batch.length;
-    if (end + this.#reserveBytes + SPARE_BYTES > this.#fileBytes) await this.#preallocate(end);
-    await this.#writeAll(batch, this.end);
+    const fits = end + this.#reserveBytes + SPARE_BYTES <= this.#fileBytes;
+    await (fits ? this.#writeAll(batch, this.end) : this.#growWith(batch));
     if (DURABLE_WRITES === 0) await this.#file.datasync();
     for (const start = this.end; this.end < end; ) this.#advance(recordBytesAt(batch, this.end - start));
+  }
+
+  /** Writes the records and the zeros after them with one sync. If space is short, it makes sure of the zeros first. */
+  async #growWith(batch: Buffer): Promise<void> {
+    const end = this.end + batch.length;
+    // A reserve lies between the records and the new zeros.
+    if (this.#reserveBytes === 0 && !this.#wasShortOfSpace) {
+      const padding = zeros(SPARE_BYTES + (batch.length < LARGE_BATCH_BYTES ? aheadBytesAt(end) : 0));
+      this.#wasShortOfSpace = (await this.#writeWhatFits([batch, padding])) < batch.length + padding.length;
+      // The part that was written may have taken the spare bytes, so it is zeroed again.
+      this.#fileBytes = this.#wasShortOfSpace ? this.end : end + padding.length;
+      if (!this.#wasShortOfSpace) return;
+    }
+    await this.#preallocate(end);
+    await this.#writeAll(batch, this.end);
+  }
+
+  /** Resolves with how many bytes were written after the last record. */
+  #writeWhatFits(parts: readonly Buffer[]): Promise<number> {
+    return new Promise((resolve, reject) => {
+      writev(this.#file.fd, parts, this.end, (error, count) => {
+        if (error && !isNoSpace(error)) reject(error);
+        else resolve(error ? 0 : count);
+      });
+    });
   }
 
   /**
@@ -196,8 +227,7 @@ export class Segment {
    */
   async #preallocate(needed: number): Promise<void> {
     const from = this.#fileBytes;
-    const aheadBytes = Math.min(Math.max(needed, PREALLOCATE_MIN_BYTES), PREALLOCATE_MAX_BYTES);
-    const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytes;
+    const to = needed + this.#reserveBytes + SPARE_BYTES + aheadBytesAt(needed);
     this.#fileBytes = to;
     await this.#writeAll(zeros(to - from), from).catch(async (error: unknown) => {
       // Record the file's real size, so that the next append tries again to fill the reserve.

@@ -12,6 +12,7 @@ import { damageIn, type Pace, partOf } from "@coracle/base/integrity";
 import type { DurableEnd } from "./durable-end.ts";
 import { WalError } from "./errors.ts";
 import { lockFolder } from "./lock.ts";
+import type { Operation } from "./operation.ts";
 import { RecordEncoder } from "./record.ts";
 import { type Recovered, recover, refuseLostTail } from "./recover.ts";
 import { syncFolder } from "./replace.ts";
@@ -39,19 +40,6 @@ export async function openWal(options: WalOptions): Promise<OpenWal> {
     await unlock();
     throw error;
   }
-}
-
-/** A queued operation. With `records` it is an append, which may share its sync with neighbouring appends. */
-interface Operation extends AppendOptions {
-  readonly records?: readonly Uint8Array[];
-  readonly firstIndex: number;
-  readonly run?: () => Promise<void>;
-  /** Whether this operation may free space, and so may overtake appends that wait for space. */
-  readonly makesRoom?: boolean;
-  /** The first index that this operation removes. Waiting appends from there on need not be written. */
-  readonly dropsFrom?: number;
-  readonly resolve: () => void;
-  readonly reject: (error: unknown) => void;
 }
 
 class SegmentedWal implements OpenWal {
@@ -161,8 +149,14 @@ class SegmentedWal implements OpenWal {
     });
   }
 
-  dropBefore(index: number): Promise<void> {
-    return this.#enqueue({ firstIndex: 0, makesRoom: true, run: () => this.#drop(index) });
+  /** A file's blocks are freed when it is closed. That is slow, so appends don't wait for it. */
+  async dropBefore(index: number): Promise<void> {
+    const removed: Segment[] = [];
+    try {
+      await this.#enqueue({ firstIndex: 0, makesRoom: true, run: () => this.#drop(index, removed) });
+    } finally {
+      for (const segment of removed) await segment.close();
+    }
   }
 
   roll(): Promise<void> {
@@ -369,9 +363,9 @@ class SegmentedWal implements OpenWal {
       await this.#lastSegment.truncateAfter(Math.max(index, this.#lastSegment.firstIndex - 1));
   }
 
-  async #drop(index: number): Promise<void> {
+  async #drop(index: number, leftOpen?: Segment[]): Promise<void> {
     while (this.#segments.length > 1 && (this.#segments[1] as Segment).firstIndex <= index)
-      await this.#remove(this.#segments.shift() as Segment);
+      await this.#remove(this.#segments.shift() as Segment, leftOpen);
   }
 
   async #reset(nextIndex: number): Promise<void> {
@@ -388,8 +382,9 @@ class SegmentedWal implements OpenWal {
     this.#durableEnd.raise(this.#durableIndex);
   }
 
-  async #remove(segment: Segment): Promise<void> {
-    await segment.close();
+  async #remove(segment: Segment, leftOpen?: Segment[]): Promise<void> {
+    if (leftOpen) leftOpen.push(segment);
+    else await segment.close();
     await rm(segment.path, { force: true });
     await syncFolder(this.#options.dir);
   }

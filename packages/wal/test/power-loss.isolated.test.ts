@@ -105,7 +105,7 @@ describe("power loss", () => {
     disk.watch(dir);
     const wal = await openWal({ dir });
     // There is no room for zeros after the record, so only the cut keeps the old records away.
-    disk.faults = ["ENOSPC"];
+    disk.faults = ["ENOSPC", "ENOSPC"];
     await wal.append([Buffer.from("other!")]);
     await expectWithin(disk.image(), { first: 1, records: ["kept", "other!"], least: 2 }, "after the cut");
     await wal.close();
@@ -123,6 +123,15 @@ describe("a write", () => {
     await wal.append([Buffer.from("in several parts")]);
     expect(disk.faults).toEqual([]);
     await expectWithin(disk.image(), { first: 1, records: ["in several parts"], least: 1 }, "parts");
+    await wal.close();
+  });
+
+  it("of a large record takes one sync, and no zeros are written in its place first", async () => {
+    const wal = await openWal({ dir });
+    const written = vi.spyOn(disk, "written");
+    for (let i = 0; i < 3; i++) await wal.append([Buffer.alloc(300_000, 1)]);
+    expect(written.mock.calls.map(([, { length }]) => length)).toEqual(Array(3).fill(20 + 300_000 + 8192));
+    written.mockRestore();
     await wal.close();
   });
 
@@ -170,7 +179,7 @@ describe("a write", () => {
     await wal.append([Buffer.from("old")]);
     const { size } = await stat(join(dir, "00000000000001.wal"));
     // The file can't grow, but what it has would hold the record.
-    disk.faults = ["ENOSPC"];
+    disk.faults = ["ENOSPC", "ENOSPC"];
     await wal.append([Buffer.alloc(size - wal.sizeBytes - 4096)]);
     expect(told).toEqual([true, false]);
     await wal.close();

@@ -174,7 +174,11 @@ export function watchedFs(real: Fs): Fs {
       done(error, written);
     });
   };
-  return { ...real, write: write as Fs["write"] };
+  const writev = (fd: number, parts: readonly Buffer[], position: number, done: Done) => {
+    const bytes = Buffer.concat(parts);
+    write(fd, bytes, 0, bytes.length, position, done);
+  };
+  return { ...real, write: write as Fs["write"], writev: writev as Fs["writev"] };
 }
 
 type Done = (error: NodeJS.ErrnoException | null, written: number) => void;
