@@ -117,3 +117,34 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   }
   return a.length - b.length;
 }
+
+/** From this length on, `fill` is faster than `set` for shared memory. */
+const LONG_SHARED_BYTES = 256;
+
+/** Like `target.set(bytes)`, if one of them may be in shared memory. V8 would copy that byte by byte. */
+export function copyShared(target: Buffer, bytes: Uint8Array): void {
+  if (bytes.length < LONG_SHARED_BYTES) target.set(bytes);
+  else target.fill(bytes, 0, bytes.length);
+}
+
+const SLAB_BYTES = 256 * 1024;
+let slab = new ArrayBuffer(0);
+let slabUsedBytes = SLAB_BYTES;
+
+/**
+ * Like `copyOf`, for bytes that are not kept for long: the copy may keep a whole slab in memory. For some kilobytes, an
+ * ArrayBuffer of their own costs more than copying them.
+ */
+export function transientCopyOf(bytes: Uint8Array): Buffer {
+  const { length } = bytes;
+  if (length < POOL_BYTES / 4 || length > SLAB_BYTES / 4) return copyOf(bytes);
+  if (slabUsedBytes + length > SLAB_BYTES) {
+    slab = new ArrayBuffer(SLAB_BYTES);
+    slabUsedBytes = 0;
+    markAsUntransferable(slab);
+  }
+  const copy = new BufferView(slab, slabUsedBytes, length);
+  slabUsedBytes += length;
+  copy.set(bytes);
+  return copy;
+}

@@ -48,7 +48,8 @@ const setField = (name: string) => operation("edit", "hset", "hash", name, "valu
 const setString = (name: string) => operation("put", name, value);
 
 it.each([
-  ["strings that keep changing", 1, setString, Infinity],
+  ["strings that keep changing", 10, setString, Infinity],
+  ["strings that stop changing", 1, setString, 0],
   ["a large hash that keeps changing", 10, setField, Infinity],
   ["a large hash that changes for three delays", 4, setField, 3],
 ])("the background flush of %s begins after %i times writeDelayMs", async (_, expected, change, busyDelays) => {

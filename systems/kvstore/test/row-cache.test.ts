@@ -6,7 +6,7 @@ import { LmdbTable } from "../src/store/lmdb-table.ts";
 import { RowCache } from "../src/store/row-cache.ts";
 import { cacheBytesFor } from "../src/store/row-cache-size.ts";
 import { RowLog } from "../src/store/row-log.ts";
-import { newestRows } from "../src/store/row-sort.ts";
+import { newestRows, rowsAfter } from "../src/store/row-sort.ts";
 import { storedValue } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 
@@ -142,7 +142,7 @@ describe("frequently overwritten rows of a RowLog", () => {
       expect([other, found?.length, found?.at(-1)]).toEqual([other, expected?.length, expected?.at(-1)]);
     }
     expect(log.sizeBytes).toBeLessThan(7 * 400_000 + 1_000_000);
-    const copied = [...newestRows(log.copy())].map(({ key, stored }) => [String(key), stored?.length]);
+    const copied = [...newestRows(log.compacted().list())].map(({ key, stored }) => [String(key), stored?.length]);
     expect(copied).toEqual([...newest.keys()].sort().map((key) => [key, newest.get(key)?.length]));
   });
 });
@@ -155,7 +155,9 @@ it.each([
 ])("rows are written to LMDB in key order, whether or not they were set in it (%#)", (...keys) => {
   const log = new RowLog();
   for (const key of keys.map((text) => bytes(text, "latin1"))) log.set(key, key, hashOf(key));
-  expect(Array.from(newestRows(log.copy()), ({ stored }) => stored?.toString("latin1"))).toEqual(keys.toSorted());
+  expect(Array.from(newestRows(log.compacted().list()), ({ stored }) => stored?.toString("latin1"))).toEqual(
+    keys.toSorted(),
+  );
 });
 
 it.each([1, 2, 3])("thousands of rows with shared prefixes are written in key order (seed %i)", (seed) => {
@@ -164,7 +166,9 @@ it.each([1, 2, 3])("thousands of rows with shared prefixes are written in key or
   const keys = Array.from({ length: 4000 }, () => Array.from({ length: random.int(8) }, piece).join(""));
   const log = new RowLog();
   for (const key of keys.map((text) => bytes(text, "latin1"))) log.set(key, key, hashOf(key));
-  expect(Array.from(newestRows(log.copy()), ({ key }) => key.toString("latin1"))).toEqual([...new Set(keys)].sort());
+  expect(Array.from(newestRows(log.compacted().list()), ({ key }) => key.toString("latin1"))).toEqual(
+    [...new Set(keys)].sort(),
+  );
 });
 
 describe("rows whose length changes in place", () => {
@@ -188,7 +192,7 @@ describe("rows whose length changes in place", () => {
       expect(log.storedAt(log.positionOf(key, hash), 1)?.equals(next)).toBe(true);
     }
     expect(log.sizeBytes).toBeLessThan(20 * 2100 + 100_000);
-    const copied = [...newestRows(log.copy())];
+    const copied = [...newestRows(log.compacted().list())];
     expect(copied.map(({ key }) => String(key))).toEqual([...wanted.keys()].sort());
     for (const { key, stored } of copied) expect(stored?.subarray(1).equals(wanted.get(String(key)))).toBe(true);
   });
@@ -234,4 +238,17 @@ it.each([10, 50_000])("a row of %d bytes stays intact when LMDB reuses its read 
   const row = new RowCache(100_000).get(Buffer.from("k"), () => reused, undefined, 1);
   reused.fill(2);
   expect(row?.equals(Buffer.alloc(length - 1, 1))).toBe(true);
+});
+
+it("the rows after a key are complete and in order across the sampled windows", () => {
+  const log = new RowLog();
+  const keys = Array.from({ length: 20_000 }, (_, i) => `${i}`);
+  for (const key of keys) log.set(bytes(key), undefined, hashOf(bytes(key)));
+  const found = Array.from(rowsAfter(log.list(), bytes("11")), ({ key }) => String(key));
+  expect(found.join()).toBe(
+    keys
+      .filter((key) => key > "11")
+      .sort()
+      .join(),
+  );
 });

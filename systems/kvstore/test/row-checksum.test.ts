@@ -16,3 +16,11 @@ it("a long set or hash member's checksum is its CRC-32, even if the empty value 
   const name = Buffer.alloc(1000, "x");
   expect(checksum(name, Buffer.from(new ArrayBuffer(0)))).toBe(crc32(name));
 });
+
+it.each([2047, 2048, 70_001])("a row of %i bytes in shared memory gets zlib's checksum", (length) => {
+  const key = Buffer.from("name");
+  const stored = Buffer.from(new SharedArrayBuffer(length + 3), 3).fill("abcdefg");
+  const row = withChecksum(key, stored);
+  expect(row.subarray(0, length).equals(stored)).toBe(true);
+  expect(row.readUInt32BE(length)).toBe(crc32(Buffer.concat([key, stored])));
+});

@@ -9,3 +9,4 @@
 export { type BeforeOpenOptions, checkBeforeOpen, type OpenGuard } from "./before-open.ts";
 export { type CheckOptions, type CheckRow, checkLmdbFile, type LmdbEnvironment, scrubLmdbFile } from "./check.ts";
 export { asLmdbDamage, dataFileIn } from "./data-file.ts";
+export { readAhead } from "./read-ahead.ts";

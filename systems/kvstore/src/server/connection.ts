@@ -26,7 +26,7 @@ import type { Call } from "./session/call.ts";
 import { shouldDisconnectInstead, withExternalAddress } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
-import { DROPPED, drained } from "./sockets.ts";
+import { DROPPED, drained, writePieces } from "./sockets.ts";
 
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
@@ -363,13 +363,7 @@ export class Connection {
   #send(): void {
     if (this.#output.sizeBytes === 0) return;
     this.session.server.stats.bytesOut += this.#output.sizeBytes;
-    const pieces = this.#output.take();
-    if (pieces.length === 1) this.#socket.write(pieces[0] as Uint8Array);
-    else {
-      this.#socket.cork();
-      for (const piece of pieces) this.#socket.write(piece);
-      this.#socket.uncork();
-    }
+    writePieces(this.#socket, this.#output.take());
     this.session.server.outputBudget.update(this);
   }
 }

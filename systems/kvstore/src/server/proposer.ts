@@ -20,6 +20,7 @@ import type { WorkLimits } from "../store/meter.ts";
 import type { Query } from "../store/operations.ts";
 import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
+import { batchLength, MAX_ENTRY_OPERATIONS } from "./batch-size.ts";
 import { GroupCommitDelay } from "./group-commit-delay.ts";
 import { MAX_ENTRY_BYTES, planBatch, refuse, withoutDelayed } from "./planning.ts";
 import type {
@@ -36,7 +37,6 @@ import type {
 import { pauseMsAfter } from "./write-throttle.ts";
 import type { LongWrites, ReplyMode } from "./writes/long-writes.ts";
 
-const MAX_ENTRY_OPERATIONS = 4096;
 const THROTTLE_POLL_MS = 10;
 /** With more changes than this waiting to be flushed to LMDB, a write with very many arguments waits for the flush. */
 const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
@@ -246,16 +246,8 @@ export class Proposer {
 
   /** As many proposals as fit into one entry, but at least one. */
   #takeBatch(): readonly QueuedWrite[] {
-    const maxOperations = this.#maxOperations;
-    let [count, operations, sizeBytes] = [0, 0, 0];
-    for (const item of this.#queue) {
-      operations += typeof item.operations === "function" ? 1 : item.operations.length;
-      sizeBytes += item.sizeBytes;
-      if (count > 0 && (operations > maxOperations || sizeBytes > MAX_ENTRY_BYTES)) break;
-      count++;
-      this.#queuedBytes -= item.sizeBytes;
-      if (item.proposal.endsBatch) break;
-    }
+    const count = batchLength(this.#queue, this.#maxOperations);
+    for (let i = 0; i < count; i++) this.#queuedBytes -= (this.#queue[i] as QueuedWrite).sizeBytes;
     if (count < this.#queue.length) return this.#queue.splice(0, count);
     const all = this.#queue;
     this.#queue = [];

@@ -42,3 +42,33 @@ export function drained(socket: Socket): Promise<void> {
     else socket.on("drain", done).on("close", done);
   });
 }
+
+/** Up to this size, joining pieces costs less than passing each through Node's stream. */
+const MAX_JOINED_BYTES = 40 * 1024;
+
+let joined: Buffer | undefined;
+
+/** Sends the pieces with one system call. */
+export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void {
+  if (pieces.length === 1) return void socket.write(pieces[0] as Uint8Array);
+  const sizeBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+  if (sizeBytes <= MAX_JOINED_BYTES && socket.writableLength === 0 && !isEncrypted(socket)) {
+    writeJoined(socket, pieces);
+    return;
+  }
+  socket.cork();
+  for (const piece of pieces) socket.write(piece);
+  socket.uncork();
+}
+
+function writeJoined(socket: Socket, pieces: readonly Uint8Array[]): void {
+  joined ??= Buffer.alloc(MAX_JOINED_BYTES);
+  let end = 0;
+  for (const piece of pieces) {
+    joined.set(piece, end);
+    end += piece.length;
+  }
+  socket.write(joined.subarray(0, end));
+  // The kernel has not taken all of it, so the socket keeps the buffer.
+  if (socket.writableLength > 0) joined = undefined;
+}

@@ -7,12 +7,15 @@
  * far it has got. After a crash, the entry is resumed from there. It stays atomic for clients: nothing else runs while
  * it is applied, and a store that opens with a part of an entry answers no reads until it has the rest.
  */
-import type { Position } from "@coracle/lease-log";
+
+import type { Entry, Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { type DecodedOperation, decodeEntry } from "./entry.ts";
+import { reportApplied } from "./garbage.ts";
 import type { OperationRunner } from "./keyspace.ts";
 import { OPERATIONS } from "./operations.ts";
+import { warmUp } from "./warm-up.ts";
 import { withoutGuards } from "./watch-guards.ts";
 
 /** How much of the entry at this position is done. */
@@ -44,11 +47,13 @@ export class EntryApplier implements OperationRunner {
 
   /** Calls `run` for each operation that `resumed` does not count as done. The answers of the others are null. */
   apply(
-    entry: Position,
+    entry: Entry,
     operations: readonly DecodedOperation[],
     resumed: EntryProgress | undefined,
     run: (operation: DecodedOperation) => Reply,
   ): readonly Reply[] {
+    reportApplied(entry.command.length);
+    warmUp(operations.length);
     this.#entry = entry;
     return operations.map((operation, index) => {
       if (resumed && index < resumed.place) return null;

@@ -5,24 +5,44 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { memoryLimitBytes } from "./row-cache-size.ts";
 
 /** More than ordinary writes leave in one piece, so they never pay for a collection. */
 const COLLECT_AFTER_BYTES = 48 * 1024 * 1024;
 
-let collect: (() => void) | undefined;
+type Collect = (options?: { readonly type: "minor" }) => void;
+
+let exposed: Collect | undefined;
+
+function collector(): Collect {
+  if (!exposed) setFlagsFromString("--expose-gc");
+  exposed ??= runInNewContext("gc") as Collect;
+  return exposed;
+}
 
 /** Call this when so many bytes have just become garbage on this thread. */
 export function reportGarbage(bytes: number): void {
-  if (bytes < COLLECT_AFTER_BYTES) return;
-  if (!collect) {
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as () => void;
-  }
-  collect();
+  if (bytes >= COLLECT_AFTER_BYTES) collector()();
 }
 
-/** How much garbage a stream may leave between two full collections. */
-const STREAM_GARBAGE_BYTES = 32 * 1024 * 1024;
+/** More than two batches of writes, so that none is promoted by surviving two collections. */
+const SCAVENGE_AFTER_BYTES = 2.25 * 1024 * 1024;
+
+let appliedBytes = 0;
+
+/**
+ * Call this for each applied entry, which leaves some dead copies of its bytes. V8 would let them pile up until they
+ * start a full collection, although one of the young generation frees them for a fraction of the work.
+ */
+export function reportApplied(entryBytes: number): void {
+  appliedBytes += entryBytes;
+  if (appliedBytes < SCAVENGE_AFTER_BYTES) return;
+  appliedBytes = 0;
+  setImmediate(collector(), { type: "minor" }).unref();
+}
+
+/** How much garbage a stream may leave between two full collections: less below the manifest's memory limit. */
+const STREAM_GARBAGE_BYTES = ((memoryLimitBytes() ?? Number.POSITIVE_INFINITY) < 2 ** 30 ? 32 : 64) * 1024 * 1024;
 const STREAM_MS = 2000;
 const MIN_GROWTH_PERCENT = 50;
 /** V8 would itself let a heap grow by up to so much. */

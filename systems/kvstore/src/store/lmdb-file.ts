@@ -10,6 +10,7 @@
  * for the disk, large ones belong in the thread of lmdb-writer.ts.
  */
 import { type Damage, damageIn } from "@coracle/base/integrity";
+import { readAhead } from "@coracle/base/lmdb";
 import { open, type RootDatabase } from "lmdb";
 import { KvStoreError } from "../errors.ts";
 import { asDamage } from "./damage.ts";
@@ -17,8 +18,18 @@ import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
 import { expiryRange } from "./expiry-index.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
-import { countOf, keyEncoder, type RowTable, read, rowTableOf, type Table, type View } from "./lmdb-rows.ts";
+import {
+  countOf,
+  KEY_PREFIX,
+  keyEncoder,
+  type RowTable,
+  read,
+  rowTableOf,
+  type Table,
+  type View,
+} from "./lmdb-rows.ts";
 import { type FileUse, useOf } from "./pages.ts";
+import { ReadAhead } from "./read-ahead.ts";
 
 export interface ReadableTable {
   getBinary(key: Buffer): Buffer | undefined;
@@ -37,6 +48,12 @@ const ABORTABLE = 1;
  * makes a larger one and keeps the old one. Each map has page tables of its own, and its pages count as resident again.
  */
 const FIRST_MAP_BYTES = 2 ** 30;
+
+/**
+ * The kernel would read up to megabytes around each missing page. Once the data exceeds the memory, that saturates the
+ * disk and evicts the pages in use. read-ahead.ts serves the reads that do need more. lmdb's types omit this option.
+ */
+const NO_READAHEAD = { noReadAhead: true };
 
 const TABLE_OPTIONS = { encoding: "binary", cache: false, keyEncoder } as const;
 
@@ -96,6 +113,7 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     path: dir,
     noSubdir: false,
     noSync,
+    ...NO_READAHEAD,
     maxDbs: 16,
     maxReaders: 64,
     // Windows would make the file as large as the map.
@@ -116,7 +134,12 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     return error;
   };
   const rowTable = (index: TableIndex): RowTable =>
-    rowTableOf({ dir, view: () => view, reported }, table(TABLE_NAMES.data[index]), table(TABLE_NAMES.expiries[index]));
+    rowTableOf(
+      { dir, view: () => view, reported },
+      table(TABLE_NAMES.data[index]),
+      table(TABLE_NAMES.expiries[index]),
+      readAheadIn(dir, TABLE_NAMES.data[index]),
+    );
   const tables = [rowTable(0), rowTable(1), rowTable(2), rowTable(3)] as const;
   const allTables = [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])];
   const renew = (): void => {
@@ -164,6 +187,9 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     },
   };
 }
+
+const readAheadIn = (dir: string, table: string): ReadAhead =>
+  new ReadAhead((key, budgetBytes) => readAhead(dir, table, Buffer.concat([Buffer.of(KEY_PREFIX), key]), budgetBytes));
 
 function freeze(meta: Table, tables: PerTable<RowTable>): FrozenView {
   const transaction = meta.useReadTransaction();

@@ -6,6 +6,7 @@ import { corrupt } from "./damage.ts";
 import { expiringKeyIn } from "./expiry-index.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
+import type { ReadAhead } from "./read-ahead.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
 import { CHECKSUM_BYTES, checksum, verifyChecksum, withChecksum } from "./row-checksum.ts";
 import { firstExpiryIn, isCollection, MAX_HEADER_BYTES } from "./value.ts";
@@ -68,7 +69,12 @@ export const read = (table: Table, key: Uint8Array, view?: View): Buffer | undef
 const borrow = (table: Table, key: Uint8Array, view?: View): Buffer | undefined =>
   key.length > MAX_ROW_KEY_BYTES ? undefined : (table.getBinaryFast as unknown as Read).call(table, key, view);
 
-export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expiries: Table): RowTable {
+export function rowTableOf(
+  { dir, view, reported }: OpenFile,
+  data: Table,
+  expiries: Table,
+  readAhead: ReadAhead,
+): RowTable {
   const damaged = (key: Uint8Array): never => {
     throw reported(corrupt(dir, `the row of a key of ${key.length} bytes has a wrong checksum`));
   };
@@ -76,7 +82,10 @@ export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expir
   const copying = verifying(data, damaged, copyOfRange, ownBytes);
   const find = (key: Uint8Array, from = view()): Buffer | undefined => {
     try {
-      return borrow(data, key, from);
+      readAhead.beforeLookup(key);
+      const row = borrow(data, key, from);
+      readAhead.afterLookup(row?.length ?? 0);
+      return row;
     } catch (error) {
       throw reported(error);
     }
@@ -101,9 +110,14 @@ export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expir
     *rows(query, transaction = view()?.transaction) {
       const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : copying;
       const options = optionsOf(query, transaction);
+      const onRow = query.isReverse ? undefined : readAhead.beginScan();
       try {
         if (query.keysOnly) for (const key of walked.getKeys(options)) yield { key, stored: EMPTY };
-        else for (const { key, value } of walked.getRange(options)) yield { key, stored: value };
+        else
+          for (const { key, value } of walked.getRange(options)) {
+            onRow?.(key, value.length);
+            yield { key, stored: value };
+          }
       } catch (error) {
         throw reported(error);
       }
@@ -121,7 +135,26 @@ export function rowTableOf({ dir, view, reported }: OpenFile, data: Table, expir
         throw reported(error);
       }
     },
-    put: (key, stored) => void data.putSync(key as Buffer, withChecksum(key, stored)),
+    put: putterOf(data),
+  };
+}
+
+const APPEND = { append: true };
+const PUTS_PER_APPEND_ATTEMPT = 64;
+
+/**
+ * Rows that come in key order at the table's end, as in a restore, are appended. That needs no search, and fills each
+ * page instead of splitting it. LMDB refuses to append any other row, so after a refusal it is only tried now and then.
+ */
+function putterOf(table: Table): RowTable["put"] {
+  let putsUntilAttempt = 0;
+  return (key, stored) => {
+    const row = withChecksum(key, stored);
+    if (putsUntilAttempt > 0) putsUntilAttempt--;
+    // lmdb's types omit the result.
+    else if ((table.putSync(key as Buffer, row, APPEND) as unknown) === true) return;
+    else putsUntilAttempt = PUTS_PER_APPEND_ATTEMPT;
+    table.putSync(key as Buffer, row);
   };
 }
 

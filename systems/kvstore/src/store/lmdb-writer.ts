@@ -15,7 +15,8 @@ import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import { damagedError } from "./damage.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import type { StoreMetadata } from "./meta-table.ts";
-import type { RowCopy } from "./row-format.ts";
+import type { RowList } from "./row-format.ts";
+import { StagingBuffer } from "./staging-buffer.ts";
 import { waitForMessage } from "./wait-for-message.ts";
 
 const THREAD = compiledPath("./lmdb-writer-thread.js", import.meta.url);
@@ -26,7 +27,7 @@ const PRIORITY_BOOST_MS = 30_000;
 const YOUNG_GENERATION_MIB = 6;
 
 export interface TableChanges {
-  readonly rows: RowCopy;
+  readonly rows: RowList;
   /** Whether everything in that table is removed first. */
   readonly clears: boolean;
 }
@@ -81,6 +82,7 @@ function finishAll(): void {
 export class LmdbWriter {
   readonly #dir: string;
   #thread: Thread | undefined;
+  #staging = new StagingBuffer();
   #done: WriteCallback | undefined;
   #urgentUntil = 0;
   /** Settles when all threads that were told to end have ended. */
@@ -100,8 +102,8 @@ export class LmdbWriter {
   }
 
   /**
-   * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The buffers of
-   * the changes are transferred to the thread.
+   * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The thread gets
+   * a copy of the changes.
    */
   write(task: CommitTask | SweepTask, done: WriteCallback): void {
     const isUrgent = performance.now() < this.#urgentUntil;
@@ -113,10 +115,17 @@ export class LmdbWriter {
     this.#done = done;
     if (busyWriters.size === 0) process.prependListener("exit", finishAll);
     busyWriters.add(this);
-    const arrays = "changes" in task ? task.changes.flatMap(({ rows }) => [...rows.parts, rows.positions]) : [];
-    this.#thread.port.postMessage(
-      task satisfies Task,
-      arrays.map(({ buffer }) => buffer),
+    if ("changes" in task) this.#postCopy(this.#thread.port, task);
+    else this.#thread.port.postMessage(task satisfies Task);
+  }
+
+  #postCopy(port: MessagePort, task: CommitTask): void {
+    this.#staging.clear();
+    const changes = task.changes.map(({ rows, clears }) => ({ rows: this.#staging.copy(rows), clears }));
+    const buffers = changes.flatMap(({ rows }) => rows.parts.map(({ buffer }) => buffer));
+    port.postMessage(
+      { ...task, changes } satisfies Task,
+      buffers.filter((buffer) => buffer instanceof ArrayBuffer),
     );
   }
 
@@ -126,7 +135,11 @@ export class LmdbWriter {
     if (!thread || !this.#done) return;
     const answer = waitForMessage<WriterAnswer>(thread.port, thread.answered, TIMEOUT_MS);
     if (answer) this.#onAnswer(answer);
-    else this.#completeWrite(writerFailure("it has not answered for two minutes"));
+    else {
+      // The thread may still be reading its rows.
+      this.#staging = new StagingBuffer();
+      this.#completeWrite(writerFailure("it has not answered for two minutes"));
+    }
   }
 
   /** Like `finish`, for a process that is ending: `done` is not called, since it would begin the next write. */

@@ -10,7 +10,7 @@ import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { ExpiringKey, Presence } from "./layer.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
-import { type ChangedRow, copyOfImage, keyIn, type RowCopy, type RowImage, valueSpanIn } from "./row-format.ts";
+import { type ChangedRow, copyOfImage, keyIn, type RowImage, valueSpanIn } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
 import type { UndoRecord } from "./undo-log.ts";
@@ -117,11 +117,6 @@ export class Overlay {
   /** The changes, for a reader that takes them over once this overlay is no longer used. */
   get rows(): RowLog {
     return this.#rows;
-  }
-
-  /** A copy of all changes, for the thread that writes to LMDB. */
-  copy(): RowCopy {
-    return this.#rows.copy();
   }
 
   /** Shares this overlay's buffers: see `RowLog.image`. */

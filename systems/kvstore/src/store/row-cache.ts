@@ -7,15 +7,16 @@
  * when its room is needed. More generations would keep the rows in use more exactly, but searching a log costs a miss
  * of the processor's cache, and those are the largest part of a read.
  */
-import { copyOf } from "../buffers.ts";
+import { copyOf, transientCopyOf } from "../buffers.ts";
 import { type Span, spanOf } from "./bytes.ts";
 import { hashOf } from "./key-hash.ts";
+import type { RowImage } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 
 /** The approximate cost of a row beyond its bytes. */
 const ROW_BYTES = 24;
-/** When at least this many rows were written, their buffers are taken over. Those of fewer rows are mostly empty. */
-const MIN_ADOPTED_ROWS = 16_384;
+/** When at least this much was written, its buffers are taken over. Smaller ones would become too many. */
+const MIN_ADOPTED_BYTES = 128 * 1024;
 /** The share of the cache that a generation may fill. Rows that fit into it are all found in the first search. */
 const GENERATION_SHARE = 3 / 4;
 /**
@@ -30,12 +31,14 @@ type Read = (key: Uint8Array) => Uint8Array | undefined;
 
 export class RowCache {
   readonly #maxBytes: number;
+  readonly #maxRowBytes: number;
   #young = new RowLog();
   #old = new RowLog();
   #hasEvicted = false;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
+    this.#maxRowBytes = maxBytes / 32;
   }
 
   /**
@@ -71,9 +74,11 @@ export class RowCache {
 
   /** Takes over the rows that were just written to LMDB, including removals. They replace older cached rows. */
   adopt(written: RowLog): void {
-    if (memoryOf(written) > this.#maxBytes) this.clear();
-    else if (written.count < MIN_ADOPTED_ROWS) written.forEachRow((key, stored, hash) => this.#add(key, stored, hash));
-    else this.#youngWithRoom(memoryOf(written)).absorb(written.image);
+    const rows = memoryOf(written) > this.#maxBytes ? written : written.compacted();
+    if (memoryOf(rows) > this.#maxBytes) this.clear();
+    else if (rows.sizeBytes < MIN_ADOPTED_BYTES || rows.sizeBytes > rows.count * this.#maxRowBytes)
+      rows.forEachRow((key, stored, hash) => this.#add(key, stored, hash));
+    else this.#youngWithRoom(memoryOf(rows)).absorb(trimmed(rows.image));
   }
 
   clear(): void {
@@ -87,7 +92,7 @@ export class RowCache {
     const position = this.#old.positionOf(key, hash);
     if (position < 0 && !read) return undefined;
     const row = position < 0 ? read?.(key) : this.#old.storedAt(position);
-    if (position < 0 && row && skipped === 0 && !this.#admits(row)) return copyOf(row);
+    if (position < 0 && row && skipped === 0 && !this.#admits(row)) return transientCopyOf(row);
     // Only rows of large collections are read with `skipped`. A miss there is not cached: a write usually follows.
     if (row || skipped === 0) this.#add(key, row, hash);
     if (!row) return undefined;
@@ -101,7 +106,7 @@ export class RowCache {
 
   #add(key: Uint8Array, row: Uint8Array | undefined, hash: number): void {
     const sizeBytes = ROW_BYTES + key.length + (row?.length ?? 0);
-    if (sizeBytes > this.#maxBytes / 32) this.drop(key, hash);
+    if (sizeBytes > this.#maxRowBytes) this.drop(key, hash);
     else this.#youngWithRoom(sizeBytes).set(key, row, hash);
   }
 
@@ -120,3 +125,13 @@ export class RowCache {
 }
 
 const memoryOf = ({ sizeBytes, count }: RowLog): number => sizeBytes + ROW_BYTES * count;
+
+/** The cache counts only the bytes of rows, so a chunk with much room left is replaced by a copy without it. */
+const trimmed = (image: RowImage): RowImage => ({
+  ...image,
+  parts: image.parts.map((chunk) =>
+    8 * chunk.usedBytes >= 7 * chunk.bytes.length
+      ? chunk
+      : { ...chunk, bytes: new Uint8Array(chunk.bytes.subarray(0, chunk.usedBytes)) },
+  ),
+});

@@ -4,13 +4,17 @@
  * other members, as if they were real data.
  */
 import { crc32 } from "node:zlib";
+import { crc32 as vectorCrc32 } from "@node-rs/crc32";
+import { copyShared } from "../buffers.ts";
 import { setUint32, uint32At } from "./bytes.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
 
 export const CHECKSUM_BYTES = 4;
 
-/** Up to this many bytes, JavaScript is faster than two calls into native code. */
+/** Up to this many bytes, JavaScript is faster than a call into native code. */
 const SHORT_BYTES = 200;
+/** From here on, the processor's vector instructions make up for a slower call. Node 20's zlib does not use them. */
+const LONG_BYTES = 2048;
 /**
  * For the polynomial 0xedb88320, as in zlib's crc32. Entry `256 * n + byte` is for a byte that n others follow, so four
  * bytes take one step ("slicing by four").
@@ -23,9 +27,9 @@ const TABLE = Int32Array.from({ length: 4 * 256 }, (_, index) => {
 
 /** The CRC-32 of the key followed by the value. */
 export function checksum(key: Uint8Array, stored: Uint8Array): number {
-  if (key.length + stored.length <= SHORT_BYTES) return ~advance(advance(-1, key), stored) >>> 0;
-  // An empty buffer may have no address, and for a null pointer zlib returns 0 instead of the CRC so far.
-  return stored.length === 0 ? crc32(key) : crc32(stored, crc32(key));
+  const ofKey = advance(-1, key);
+  if (stored.length <= SHORT_BYTES) return ~advance(ofKey, stored) >>> 0;
+  return (stored.length < LONG_BYTES ? crc32 : vectorCrc32)(stored, ~ofKey >>> 0);
 }
 
 function advance(crc: number, bytes: Uint8Array): number {
@@ -47,7 +51,7 @@ const ROW = new ReusedBuffer();
 /** The row is valid until the next call. */
 export function withChecksum(key: Uint8Array, stored: Uint8Array): Buffer {
   const row = ROW.ofLength(stored.length + CHECKSUM_BYTES);
-  row.set(stored);
+  copyShared(row, stored);
   setUint32(row, checksum(key, stored), stored.length);
   return row;
 }

@@ -49,10 +49,10 @@ export function writePaddedSize(bytes: Buffer, valueSize: number, at: number): v
 export const isResizableAt = (bytes: Buffer, valueSizeAt: number): boolean =>
   (bytes[valueSizeAt] as number) >= 0x80 && (bytes[valueSizeAt + 1] as number) >= 0x80 && bytes[valueSizeAt + 2] === 0;
 
-/** The copy for the thread that writes to LMDB. */
-export interface RowCopy {
+/** A RowLog's current rows, in no order. */
+export interface RowList {
   /** The chunks. */
-  readonly parts: readonly Uint8Array<ArrayBuffer>[];
+  readonly parts: readonly Uint8Array[];
   readonly positions: Int32Array<ArrayBuffer>;
 }
 

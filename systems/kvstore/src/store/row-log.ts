@@ -19,8 +19,8 @@ import {
   keyTextIn,
   PADDED_SIZE_BYTES,
   RESIZABLE_BYTES,
-  type RowCopy,
   type RowImage,
+  type RowList,
   rowLengthAt,
   valueSpanIn,
   writePaddedSize,
@@ -220,15 +220,17 @@ export class RowLog {
     }
   }
 
-  /** Copies the chunks for another thread. They may include replaced rows; `positions` lists the current ones. */
-  copy(): RowCopy {
-    if (2 * this.#staleBytes > this.#sizeBytes) return this.#withoutStale().copy();
-    const chunks = this.#chunks.map(({ bytes, usedBytes }) => {
-      const copy = Buffer.alloc(usedBytes);
-      bytes.copy(copy, 0, 0, usedBytes);
-      return copy;
-    });
-    return { parts: chunks, positions: this.positions() };
+  /** This log, or a copy without the replaced rows if those are most of it. */
+  compacted(): RowLog {
+    return 2 * this.#staleBytes > this.#sizeBytes ? this.#withoutStale() : this;
+  }
+
+  /** Views of the chunks. They may include replaced rows; `positions` lists the current ones. */
+  list(): RowList {
+    return {
+      parts: this.#chunks.map(({ bytes, usedBytes }) => bytes.subarray(0, usedBytes)),
+      positions: this.positions(),
+    };
   }
 
   /** The log itself, for another thread. Once its buffers are transferred, it can't be used here any more. */

@@ -3,7 +3,7 @@
  * each of their bytes about once. A comparison sort would read the long prefix that most keys share again and again.
  */
 import { varintAt } from "./bytes.ts";
-import { CHUNK_BITS, CHUNK_BYTES, type ChangedRow, keyStartIn, type RowCopy, valueSpanIn } from "./row-format.ts";
+import { CHUNK_BITS, CHUNK_BYTES, type ChangedRow, keyStartIn, type RowList, valueSpanIn } from "./row-format.ts";
 import { Views } from "./views.ts";
 
 /** A digit is a key's byte plus 1, or 0 after its end. */
@@ -11,10 +11,10 @@ const DIGITS = 257;
 /** Fewer rows than this are sorted by insertion. */
 const MIN_RADIX_ROWS = 16;
 
-/** The newest row of each key after `after`, in key order, as views. It sorts only as far as the rows are read. */
-export function* newestRows({ parts: chunks, positions }: RowCopy, after?: Buffer): Generator<ChangedRow> {
+/** The newest row of each key, in key order, as views. It sorts only as far as the rows are read. */
+export function* newestRows({ parts: chunks, positions }: RowList): Generator<ChangedRow> {
   const views = chunks.map((chunk) => new Views(chunk));
-  const sorter = new RowSorter(views, positions, after);
+  const sorter = new RowSorter(views, positions);
   for (let rank = 0; rank < sorter.count; rank++) {
     const position = sorter.at(rank);
     const chunk = views[position >>> CHUNK_BITS] as Views;
@@ -22,6 +22,43 @@ export function* newestRows({ parts: chunks, positions }: RowCopy, after?: Buffe
     const value = valueSpanIn(chunk.bytes, position & (CHUNK_BYTES - 1), 0);
     yield { key, stored: value && chunk.of(value.start, value.end - value.start) };
   }
+}
+
+/** `rowsAfter` samples one row in so many. */
+const SAMPLE_STRIDE = 64;
+const FIRST_WINDOW_SAMPLES = 48;
+
+/**
+ * Like `newestRows` from after a key on, for a reader that stops after a few thousand rows. A sample tells about where
+ * those end, so the others are only compared with that key.
+ */
+export function* rowsAfter({ parts, positions }: RowList, after: Buffer | undefined): Generator<ChangedRow> {
+  const chunks = parts.map((chunk) => new Views(chunk).bytes);
+  const between = (low: Buffer | undefined, high: Buffer | undefined, stride: number): Iterable<ChangedRow> => {
+    const found: number[] = [];
+    for (let i = 0; i < positions.length; i += stride) {
+      const position = positions[i] as number;
+      const chunk = chunks[position >>> CHUNK_BITS] as Buffer;
+      if (!(high && isAfter(chunk, position, high)) && (!low || isAfter(chunk, position, low))) found.push(position);
+    }
+    return newestRows({ parts, positions: new Int32Array(found) });
+  };
+  let [low, samples, windowEnd] = [after, 0, FIRST_WINDOW_SAMPLES];
+  for (const { key } of between(after, undefined, SAMPLE_STRIDE)) {
+    if (++samples < windowEnd) continue;
+    yield* between(low, key, 1);
+    [low, windowEnd] = [key, 4 * windowEnd];
+  }
+  yield* between(low, undefined, 1);
+}
+
+function isAfter(chunk: Buffer, position: number, key: Buffer): boolean {
+  const start = keyStart(chunk, position);
+  const length = keyLength(chunk, position);
+  const shared = Math.min(length, key.length);
+  for (let i = 0; i < shared; i++)
+    if (chunk[start + i] !== key[i]) return (chunk[start + i] as number) > (key[i] as number);
+  return length > key.length;
 }
 
 /** The keys of the rows `from` (inclusive) to `to` (exclusive) agree in their first `depth` bytes. */
@@ -37,9 +74,8 @@ class RowSorter {
   readonly #scratch: Int32Array;
   readonly #offsets = new Int32Array(DIGITS);
 
-  constructor(chunks: readonly Views[], all: Int32Array, after: Buffer | undefined) {
+  constructor(chunks: readonly Views[], positions: Int32Array) {
     this.#chunks = chunks.map(({ bytes }) => bytes);
-    const positions = after ? all.filter((position) => this.#isAfter(position, after)) : all;
     this.count = positions.length;
     // The sort is stable, so from this order on, every pass walks forward through memory.
     this.#positions = positions.toSorted();
@@ -55,14 +91,6 @@ class RowSorter {
       else this.#split(from, to, this.#commonPrefixLength(from, to, depth));
     }
     return this.#positions[rank] as number;
-  }
-
-  #isAfter(position: number, key: Buffer): boolean {
-    const chunk = this.#chunks[position >>> CHUNK_BITS] as Buffer;
-    const [start, length] = [keyStart(chunk, position), keyLength(chunk, position)];
-    for (let i = 0; i < length && i < key.length; i++)
-      if (chunk[start + i] !== key[i]) return (chunk[start + i] as number) > (key[i] as number);
-    return length > key.length;
   }
 
   #commonPrefixLength(from: number, to: number, depth: number): number {

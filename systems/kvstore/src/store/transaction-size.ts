@@ -13,15 +13,26 @@ const MEMORY_SHARE = 1 / 4;
 const DEFAULT_LIMIT_BYTES = 2 ** 30;
 /** Each pending transaction is a memtable that reads must search, so there must not be many. */
 const MIN_CHANGES = 16_384;
+/**
+ * The same two bounds for data that exceeds the memory. A transaction's pages then push the rows in use out of the page
+ * cache, and each may have to be read from the disk first.
+ */
+const COLD_MEMORY_SHARE = 1 / 32;
+const MIN_COLD_CHANGES = 4096;
+/** With so many pending transactions, the larger size applies again. Only a replica gets there: it can't slow writes. */
+const MAX_COLD_PENDING = 8;
 
 export function maxTransactionChanges(
   { sizeBytes, reusableBytes }: FileUse,
   hasExpiries: boolean,
   memoryLimitBytes = DEFAULT_LIMIT_BYTES,
+  pending = 0,
 ): number {
   const maxBytes = memoryLimitBytes * MEMORY_SHARE;
   if (sizeBytes - reusableBytes <= maxBytes) return Number.POSITIVE_INFINITY;
   // A key that expires is also in an index.
   const pagesPerChange = hasExpiries ? 2 : 1;
+  if (sizeBytes - reusableBytes > memoryLimitBytes && pending < MAX_COLD_PENDING)
+    return Math.max(MIN_COLD_CHANGES, (memoryLimitBytes * COLD_MEMORY_SHARE) / PAGE_BYTES / pagesPerChange);
   return Math.max(MIN_CHANGES, maxBytes / PAGE_BYTES / pagesPerChange);
 }

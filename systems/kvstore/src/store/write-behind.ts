@@ -7,7 +7,7 @@
  *
  * Bounds:
  * - A generation is written `delayMs` after its first change, or as soon as it reaches `FLUSH_COUNT` or `FLUSH_BYTES`,
- *   but only after the one before it is done. While collections keep changing, it may wait `MAX_DELAYS` times as long.
+ *   but only after the one before it is done. While many rows keep changing, it may wait `MAX_DELAYS` times as long.
  * - Over a large file, a generation is sealed once it is as large as a transaction should be (transaction-size.ts), and
  *   waits in a queue. An entry is never divided for this.
  * - `fill` tells how much has accumulated meanwhile; the primary slows its writes by it. At `LIMIT_BYTES`, the thread that
@@ -40,10 +40,15 @@ import { maxTransactionChanges } from "./transaction-size.ts";
 const FLUSH_COUNT = 65_536;
 const FLUSH_BYTES = 16 * 1024 * 1024;
 const MAX_DELAYS = 10;
-/** A generation with fewer bytes of collections' parts is cheap to write. */
+/** A generation below both of these is cheap to write. */
 const MIN_POSTPONED_BYTES = 256 * 1024;
+const MIN_POSTPONED_COUNT = 256;
 /** A generation with more changes is slow to count and to sort. */
 const MAX_POSTPONED_COUNT = 32_768;
+/** `fill` is also 1 when this many transactions wait, so that the time to write them is bounded too. */
+const FULL_TRANSACTIONS = 4;
+/** From this `fill` on, clients soon wait for the writer thread, which must then no longer give way to others. */
+const URGENT_FILL = 0.5;
 /** `fill` is 1 when this much has accumulated while another generation is being written. */
 const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
@@ -124,7 +129,8 @@ export class WriteBehind {
     if (this.#sealed.length === 0) return 0;
     const { count, sizeBytes } = this.#backlog;
     const { maxChanges, maxChangeBytes } = this.#limits;
-    return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / (2 * maxChanges)));
+    const fullCount = Math.min(2 * maxChanges, FULL_TRANSACTIONS * this.#maxTransactionChanges);
+    return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / fullCount));
   }
 
   /** The size of the sealed generations behind the oldest one. */
@@ -217,7 +223,10 @@ export class WriteBehind {
     if (this.#sealed.length === 0) this.#seal();
     if (!this.#sealed[0]) return;
     const { position, timeMs, restoreState, features, progress } = this.#sealed[0].state;
-    const changes = this.#layers.map(({ oldest }) => ({ rows: oldest.copy(), clears: oldest.hidesLower }));
+    const changes = this.#layers.map(({ oldest }) => ({
+      rows: oldest.rows.compacted().list(),
+      clears: oldest.hidesLower,
+    }));
     this.#writer.write({ changes, position, timeMs, restoreState, features, progress }, (failure) =>
       this.#onFlushed(failure),
     );
@@ -244,6 +253,7 @@ export class WriteBehind {
 
   #onFlushed(failure: KvStoreError | undefined): void {
     const { state, sizeBytes } = this.#sealed[0] as Generation;
+    if (this.fill >= URGENT_FILL) this.#writer.raisePriority();
     this.#problem = failure;
     if (failure) this.#retryAt = performance.now() + RETRY_MS;
     else {
@@ -279,10 +289,13 @@ export class WriteBehind {
     return this.#sealed.length > 1 ? sumOf([...this.#sealed.slice(1), this.#topSize]) : this.#topSize;
   }
 
-  get #isTransactionFull(): boolean {
+  get #maxTransactionChanges(): number {
     const hasExpiries = this.#layers.some(({ lmdb }) => lmdb.expiring > 0);
-    const maxChanges = maxTransactionChanges(this.#layers[0].lmdb.use, hasExpiries, MEMORY_LIMIT_BYTES);
-    return this.#topSize.count >= (this.#transactionChanges ?? maxChanges);
+    return maxTransactionChanges(this.#layers[0].lmdb.use, hasExpiries, MEMORY_LIMIT_BYTES, this.#sealed.length);
+  }
+
+  get #isTransactionFull(): boolean {
+    return this.#topSize.count >= (this.#transactionChanges ?? this.#maxTransactionChanges);
   }
 
   get #isFlushDue(): boolean {
@@ -327,14 +340,13 @@ export class WriteBehind {
   }
 
   /**
-   * Changes of a large collection rewrite the same few thousand B-tree leaves again and again. Each generation copies
-   * them all several times, so one that lasts longer costs hardly more.
+   * Steady writes change the same pages again and again, so a generation that lasts longer costs hardly more. And each
+   * one delays a few batches of writes, since its sync competes with the log's.
    */
   get #isWorthPostponing(): boolean {
-    const parts = this.#layers[partsOf(this.#writtenRestoreState.live)].top.overlay;
-    const { count } = this.#topSize;
-    const isMostlyParts = 2 * parts.count > count && parts.sizeBytes >= MIN_POSTPONED_BYTES;
-    return isMostlyParts && count <= MAX_POSTPONED_COUNT && this.#sealed.length === 0 && !this.#writer.isBusy;
+    const { count, sizeBytes } = this.#topSize;
+    const isCostly = count >= MIN_POSTPONED_COUNT || sizeBytes >= MIN_POSTPONED_BYTES;
+    return isCostly && count <= MAX_POSTPONED_COUNT && this.#sealed.length === 0 && !this.#writer.isBusy;
   }
 
   #scheduleFlush(delays = 1): void {
