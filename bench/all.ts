@@ -3,11 +3,11 @@
  * bench -- all [name …]
  */
 import { spawnSync } from "node:child_process";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { findProgram } from "./harness/processes.ts";
-import { recordAll, sampleBusyCores } from "./harness/record.ts";
+import { pageFor, recordAll, sampleBusyCores } from "./harness/record.ts";
 import { OUT } from "./harness/report.ts";
 import { trackSteal } from "./harness/steal.ts";
 
@@ -20,6 +20,7 @@ const PROGRAMS = {
   etcdctl: "",
   "kube-apiserver": "KUBE_APISERVER",
   "valkey-server": "VALKEY",
+  kvrocks: "KVROCKS",
   weed: "WEED",
   anvil: "ANVIL",
   bcoin: "BCOIN",
@@ -42,6 +43,8 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   up: { needs: ["kubectl", "valkey-server", "redis-benchmark"] },
   kvstore: { args: ["--keys", "4000000"], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-commands": { needs: ["valkey-server"] },
+  "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
+  "kvstore-large": { needs: ["kvrocks"] },
   "kvstore-shards": { needs: ["valkey-server"] },
   backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
@@ -63,6 +66,12 @@ function refuse(reason: string): never {
 const runNode = (file: string, args: readonly string[] = []): boolean =>
   spawnSync(process.execPath, [join(root, file), ...args], { stdio: "inherit" }).status === 0;
 
+function save(name: string): void {
+  const pathOf = (page: string): string => join(root, "bench/results", `${page}.md`);
+  const recorded = existsSync(pathOf(name)) ? readFileSync(pathOf(name), "utf8") : "";
+  copyFileSync(join(OUT, `${name}.md`), pathOf(pageFor(name, recorded, process.versions.node)));
+}
+
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(RECORDED);
 const unknown = names.find((name) => !Object.hasOwn(RECORDED, name));
 if (unknown !== undefined) refuse(`No result is kept for ${unknown}. There are: ${Object.keys(RECORDED).join(", ")}.`);
@@ -77,7 +86,7 @@ const problems = await recordAll(names, {
   busyCores: sampleBusyCores,
   trackSteal,
   run: (name) => runNode(`bench/${name}.js`, RECORDED[name]?.args),
-  save: (name) => copyFileSync(join(OUT, `${name}.md`), join(root, "bench/results", `${name}.md`)),
+  save,
 });
 if (problems.size < names.length && !runNode("scripts/reference.mjs")) process.exitCode = 1;
 for (const [name, problem] of problems) console.error(`${name} was not recorded: ${problem}.`);

@@ -89,7 +89,7 @@ async function comparison(): Promise<string[]> {
     memory.push(memoryLine(when, pair));
   }
   return [
-    `${valkeyVersion()}: \`appendfsync always\`, two replicas; except with \`WAITAOF\`, it answers before its replicas have the write.`,
+    `${valkeyVersion()}: \`appendfsync always\`, two replicas; it answers before its replicas have the write.`,
     "kvstore: three processes; sync answers when the disks of all three have it, async when the primary's has. The limits: bare Node.js answers without reading the request, and the bare group copies it to three disks first. Client and servers share the processors.",
     "Unless a row says otherwise: 50 clients with one command under way each, 100,000 random keys or members, and values of a few bytes.",
     `Medians of ${options.rounds} rounds; the ratio is the median of the rounds' own ratios. CPU time is microseconds per command, with what kvstore writes behind after a round. With a core for each thread, the serving thread's time bounds the rate.`,

@@ -86,4 +86,8 @@ export function memoryBytes(pid: number, field = "VmRSS"): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
 }
 
+/** The bytes read from, or written to, all disks. A process's own count takes a partly changed folio for a whole one. */
+export const diskBytes = (direction: "in" | "out"): number =>
+  1024 * Number(new RegExp(`^pgpg${direction} (\\d+)`, "m").exec(readFileSync("/proc/vmstat", "utf8"))?.[1]);
+
 export const residentMb = (pid: number): number => Math.round(memoryBytes(pid) / 2 ** 20);

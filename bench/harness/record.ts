@@ -60,3 +60,9 @@ async function whyBusy({ busyCores }: Recorder): Promise<string | undefined> {
       return `other programs use ${cores.toFixed(1)} cores, and at most ${MAX_BUSY_CORES} may be in use`;
   }
 }
+
+/** A run on another major version of Node.js than the `recorded` page's is kept beside that page. */
+export function pageFor(name: string, recorded: string, nodeVersion: string): string {
+  const [major] = nodeVersion.split(".");
+  return (/Node v(\d+)/.exec(recorded)?.[1] ?? major) === major ? name : `${name}-node${major}`;
+}

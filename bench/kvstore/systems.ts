@@ -1,21 +1,24 @@
 /** Starts the systems that are compared, and connects to them. This process holds kvstore's Lease. */
 import { execFileSync } from "node:child_process";
 import { connect, type Socket } from "node:net";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { eventually } from "@coracle/testing";
 import { type MemberProcess, ProcessGroup } from "../../systems/kvstore/dist/testing/process-group.js";
 import { defer, tempDir } from "../harness/cleanup.ts";
 import { inParallel, pluck } from "../harness/measure.ts";
 import { findProgram, forkProcess, nextMessage } from "../harness/processes.ts";
-import { callRedis, DURABLE, startRedis } from "../parts/redis.ts";
+import { callRedis, DURABLE, type Settings, startRedis, startServer } from "../parts/redis.ts";
 
 export const HOST = "127.0.0.1";
 const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
-/** What a pod gets with the manifest's memory limit of 1 GiB. */
-export const HEAP_FLAG = "--max-old-space-size=512";
+const KVROCKS = findProgram("kvrocks", "KVROCKS") ?? "kvrocks";
+/** What a pod gets with this memory limit. */
+export const heapFlagFor = (limitMib: number): string => `--max-old-space-size=${limitMib / 2}`;
+/** For the manifest's limit. */
+export const HEAP_FLAG = heapFlagFor(1024);
 
 export interface System {
-  readonly name: "Valkey" | "kvstore sync" | "kvstore async" | "bare Node.js" | "bare group";
+  readonly name: "Valkey" | "Kvrocks" | "kvstore sync" | "kvstore async" | "baseline" | "bare Node.js" | "bare group";
   readonly port: number;
   /** The primary's process comes first. */
   readonly pids: readonly number[];
@@ -31,17 +34,39 @@ export async function startValkey(): Promise<System> {
   return { name: "Valkey", port, pids: [pid, ...pluck(replicas, "pid")] };
 }
 
+export const kvrocksVersion = (): string => String(execFileSync(KVROCKS, ["--version"])).trim();
+
+/** It syncs each write to its log, and does not wait for its replicas. */
+export async function startKvrocks(members = 3, more: Settings = {}): Promise<System> {
+  const settings = { "rocksdb.write_options.sync": "yes", ...more };
+  const { port, pid } = await startServer(settings, KVROCKS);
+  const replicas = await inParallel(members - 1, () =>
+    startServer({ ...settings, slaveof: `${HOST} ${port}` }, KVROCKS),
+  );
+  await callRedis(port, "SET", "replicated", "yes");
+  for (const replica of replicas) await eventually(() => callRedis(replica.port, "GET", "replicated"), Boolean);
+  return { name: "Kvrocks", port, pids: [pid, ...pluck(replicas, "pid")] };
+}
+
+/** kvstore as it is built in the checkout that `BASELINE` names. None without that variable. */
+export async function startBaseline(members = 3, heapFlag = HEAP_FLAG): Promise<System[]> {
+  if (!process.env.BASELINE) return [];
+  const other = await import(resolve(process.env.BASELINE, "systems/kvstore/dist/testing/process-group.js"));
+  return [{ ...(await startKvstore("sync", members, other.ProcessGroup, heapFlag)), name: "baseline" }];
+}
+
 /** `Group` may be that of another checkout. */
 export async function startKvstore(
   mode: "sync" | "async",
   members = 3,
   Group = ProcessGroup,
+  heapFlag = HEAP_FLAG,
 ): Promise<System & { readonly group: ProcessGroup }> {
   const group = new Group({
     dir: tempDir(),
     leaseMs: 15_000,
     flags: ["--replication-mode", mode],
-    nodeFlags: [HEAP_FLAG],
+    nodeFlags: [heapFlag],
   });
   defer(() => group[Symbol.asyncDispose]());
   for (let i = 0; i < members; i++) await group.start(`kvstore-${i}`);

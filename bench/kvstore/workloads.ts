@@ -1,10 +1,11 @@
 /** The work that each system does in a round. Unless a name says otherwise, there are 50 clients. */
-import { inParallel, type Throughput, throughput, timed } from "../harness/measure.ts";
+import { type Throughput, throughput, timed } from "../harness/measure.ts";
 import { hasBullMq, runJobs } from "../parts/bullmq.ts";
 import { redisBenchmark } from "../parts/redis.ts";
-import { HOST, linesOf, open, type System } from "./systems.ts";
+import { HOST, type System } from "./systems.ts";
 
-type Result = Pick<Throughput, "perSecond" | "p50Ms" | "p99Ms">;
+/** Has `count` if the round may end before all of its operations. */
+type Result = Omit<Throughput, "count"> & { readonly count?: number };
 
 export interface Workload {
   readonly name: string;
@@ -16,28 +17,7 @@ export interface Workload {
 
 const CLIENTS = 50;
 const KEYS = 100_000;
-const SAFE_WRITES = 15_000;
 const JOBS = 2000;
-
-/** Each client has one write under way. Valkey gets SET and WAITAOF in one packet, and both replies are waited for. */
-async function safeWrites({ name, port }: System): Promise<Result> {
-  const [barrier, lines] = name === "Valkey" ? ["WAITAOF 1 2 0\r\n", 4] : ["", 1];
-  const latencies: number[] = [];
-  let left = SAFE_WRITES;
-  const one = async (): Promise<void> => {
-    const socket = await open(port);
-    while (left-- > 0) {
-      const key = `key:${String(Math.floor(Math.random() * KEYS)).padStart(12, "0")}`;
-      const sentAt = performance.now();
-      socket.write(`*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$3\r\nxxx\r\n${barrier}`);
-      await linesOf(socket, lines);
-      latencies.push(performance.now() - sentAt);
-    }
-    socket.destroy();
-  };
-  const { seconds } = await timed(() => inParallel(CLIENTS, one));
-  return throughput(latencies, seconds);
-}
 
 async function jobs({ port }: System): Promise<Result> {
   const { result, seconds } = await timed(() => runJobs(port, JOBS));
@@ -45,7 +25,7 @@ async function jobs({ port }: System): Promise<Result> {
 }
 
 /** `flags` are those of redis-benchmark, and override the defaults. `words` follow them. */
-const workload = (name: string, operations: number, flags: string, ...words: string[]): Workload => ({
+export const workload = (name: string, operations: number, flags: string, ...words: string[]): Workload => ({
   name,
   operations,
   run: ({ port }) =>
@@ -54,12 +34,6 @@ const workload = (name: string, operations: number, flags: string, ...words: str
 
 /** Strings of 3 bytes, a hash and a sorted set, each with up to 100,000 random names. */
 export const COMMON: readonly Workload[] = [
-  {
-    name: "SET on three disks: Valkey with `WAITAOF 1 2`",
-    operations: SAFE_WRITES,
-    run: safeWrites,
-    also: ["bare group"],
-  },
   { ...workload("SET, 50 clients", 30_000, "-t set"), also: ["kvstore async", "bare group"] },
   { ...workload("SET, pipeline of 16", 150_000, "-t set -P 16"), also: ["kvstore async", "bare group"] },
   { ...workload("SET, 2 clients", 2000, "-t set -c 2"), also: ["bare group"] },

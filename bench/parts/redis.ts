@@ -1,4 +1,4 @@
-/** Redis or Valkey as a peer, and redis-benchmark as a client. */
+/** Redis, Valkey or Kvrocks as a peer, and redis-benchmark as a client. */
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -7,6 +7,8 @@ import { callOnce } from "../../systems/kvstore/dist/index.js";
 import { tempDir } from "../harness/cleanup.ts";
 import { startProcess } from "../harness/processes.ts";
 
+export type Settings = Record<string, string | number>;
+
 /** Settings with which Redis syncs each write to its log before it answers. */
 export const DURABLE = { appendonly: "yes", appendfsync: "always" };
 
@@ -14,9 +16,9 @@ export const callRedis = (port: number, ...words: string[]) =>
   callOnce({ host: "127.0.0.1", port, timeoutMs: 30_000 }, ...words);
 
 /** Resolves once the server answers. */
-export async function startRedis(settings: Record<string, string | number>, program = "redis-server") {
+export async function startServer(settings: Settings, program: string) {
   const port = await freePort();
-  const all = { bind: "127.0.0.1", port, dir: tempDir(), save: "", ...settings };
+  const all = { bind: "127.0.0.1", port, dir: tempDir(), ...settings };
   const flags = Object.entries(all).flatMap(([name, value]) => [`--${name}`, `${value}`]);
   const { pid = 0 } = startProcess(program, flags);
   const info = String(await eventually(() => callRedis(port, "INFO", "server")));
@@ -24,10 +26,13 @@ export async function startRedis(settings: Record<string, string | number>, prog
   return { port, pid };
 }
 
+export const startRedis = (settings: Settings, program = "redis-server") =>
+  startServer({ save: "", ...settings }, program);
+
 export async function redisBenchmark(host: string, port: number, words: readonly string[]) {
   const { stdout } = await promisify(execFile)("redis-benchmark", ["-h", host, "-p", `${port}`, "--csv", ...words]);
   // The first column repeats the command, which may contain commas. So take the last seven.
   const cells = (stdout.trim().split("\n").at(-1) ?? "").split(",").slice(-7);
-  const [perSecond = 0, , , p50Ms = 0, , p99Ms = 0] = cells.map((cell) => Number(cell.replaceAll('"', "")));
-  return { perSecond, p50Ms, p99Ms };
+  const [perSecond = 0, , , p50Ms = 0, , p99Ms = 0, maxMs = 0] = cells.map((cell) => Number(cell.replaceAll('"', "")));
+  return { perSecond, p50Ms, p99Ms, maxMs };
 }

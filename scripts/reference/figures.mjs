@@ -11,6 +11,9 @@ export function withFigures(readme, read = (name) => readFileSync(join(root, "be
   if (after === undefined) throw new TypeError(`The README lacks the line ${NOTE}`);
   const rows = [
     ...kvstoreRows(read("kvstore")),
+    ...ifRecorded(read, "kvstore-disk", (page, name) => [waitaofRow(page), ...kvrocksRows(page, name)]),
+    ...ifRecorded(read, "kvstore-disk-node26", kvrocksRows),
+    ...ifRecorded(read, "kvstore-large", largeDataRows),
     ...upRows(read("up")),
     ...whitewaterRows(read("whitewater")),
     ...evmRows(read("evm")),
@@ -19,6 +22,16 @@ export function withFigures(readme, read = (name) => readFileSync(join(root, "be
   const lines = rows.map(([workload, ours = "", peer = ""]) => `| ${workload} | ${ours} | ${peer} |`);
   const table = ["| workload | Coracle | peer |", "|---|---:|---:|", ...lines].join("\n");
   return `${before}${NOTE}\n\n${table}\n${after.replace(/^(\|.*\n)*/, "")}`;
+}
+
+/** For the pages that not every machine can record. */
+function ifRecorded(read, name, rowsOf) {
+  try {
+    return rowsOf(read(name), name);
+  } catch (error) {
+    if (error.code === "ENOENT") return [];
+    throw error;
+  }
 }
 
 const numbersIn = (text) => (text.match(/\d[\d,]*(\.\d+)?/g) ?? []).map((each) => Number(each.replaceAll(",", "")));
@@ -61,7 +74,6 @@ function kvstoreRows(page) {
     rates("GET, pipeline of 16"),
     rates("ZRANGE of 10 members, pipeline of 4", "ZRANGE"),
     rates("SET", "SET, 50 clients"),
-    rates(`SET, when ${peer} also waits for three disks (\`WAITAOF\`)`, "SET on three"),
     rates("SET of 16 KiB"),
     rates("Lua script with one INCR", "EVAL"),
     rates("BullMQ jobs, added and processed", "job of BullMQ"),
@@ -69,6 +81,45 @@ function kvstoreRows(page) {
     memory("memory of the primary, after the load", "After the load"),
   ];
 }
+
+const rowOf = (workload, who) => new RegExp(`^${workload}.*\\| ${who} `);
+
+/** The lowest and the highest rate of all rounds, cold and warm, since no single ratio holds. */
+function waitaofRow(page) {
+  const range = (who) => {
+    const rates = cells(page, rowOf("SET on three disks", who), "per second").flatMap(numbersIn);
+    return `${rounded(Math.min(...rates))}–${perSecond(Math.max(...rates))}`;
+  };
+  const label = "SET, when Valkey also [waits for three disks](bench/results/kvstore-disk.md) (`WAITAOF`), all rounds";
+  return [label, range("kvstore sync"), range("Valkey")];
+}
+
+const kvrocksOf = (page) => `Kvrocks ${/kvrocks version (\d+\.\d+)/.exec(page)[1]}`;
+const besideKvrocks = (page, workload, column) =>
+  ["kvstore sync", "Kvrocks"].map((who) => median(page, rowOf(workload, who), column));
+const kvrocksRates = (page, workloads) =>
+  workloads.map((each) => [each, ...besideKvrocks(page, each, "per second").map(perSecond)]);
+
+function kvrocksRows(page, name) {
+  return [
+    heading(`kvstore, three members, on Node.js ${/Node v(\d+)/.exec(page)[1]}`, name, kvrocksOf(page)),
+    ...kvrocksRates(page, [
+      "GET of 3 bytes",
+      "SET of 3 bytes",
+      "HSET",
+      "ZADD",
+      "SET of 1 KiB",
+      "GET of 16 KiB",
+      "SET of 16 KiB",
+    ]),
+    ["p99 of SET", ...besideKvrocks(page, "SET of 3 bytes", "p99 ms").map((ms) => `${rounded(ms, 2)} ms`)],
+  ];
+}
+
+const largeDataRows = (page, name) => [
+  heading("kvstore, one member, data of four times its memory", name, kvrocksOf(page)),
+  ...kvrocksRates(page, ["skewed, 5 % writes", "skewed, 50 % writes", "uniform, only writes"]),
+];
 
 function upRows(page) {
   const ms = (row) => Math.max(...medians(page, row, "measured"));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { alternate } from "../../bench/harness/measure.ts";
-import { recordAll } from "../../bench/harness/record.ts";
+import { pageFor, recordAll } from "../../bench/harness/record.ts";
 import { spread } from "../../bench/harness/report.ts";
 import { checkCommands } from "../../bench/kvstore-commands/coverage.ts";
 import { compareReplies } from "../../bench/kvstore-commands/replies.ts";
@@ -25,6 +25,11 @@ it("a benchmark figure is the median with its range; after a single round it has
 });
 
 describe("recording results", () => {
+  it("keeps a run on another version of Node.js beside the first", () => {
+    const pages = ["", "Node v26.1.0", "Node v20.20.2"].map((recorded) => pageFor("a", recorded, "26.3.0"));
+    expect(pages).toEqual(["a", "a", "a-node26"]);
+  });
+
   it.each([
     { what: "an idle machine records every benchmark", cores: [0, 0, 0], run: "ab", saved: "ab" },
     { what: "a busy machine runs no benchmark", cores: [1, 1, 1], run: "", saved: "" },
