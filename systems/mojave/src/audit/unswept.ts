@@ -22,6 +22,8 @@ export interface OutsideCoin {
   readonly to: string;
   readonly satoshis: bigint;
   readonly height: number;
+  /** Whether it is at its account's own address. */
+  readonly isAtAccount?: boolean;
 }
 
 /** A coin for an account that was spent, but neither forwarded nor refunded. `height` is that of the spend. */
@@ -67,18 +69,21 @@ export class UnsweptScan {
     for (const [index, { script, value: satoshis }] of transaction.outputs.entries()) {
       if (vaultScript && areEqual(script, vaultScript)) continue;
       const named = () => (vaultScript ? namedAccount(transaction) : "");
-      const to = this.#isVault(script) ? named() : this.#addresses.accountAt(script);
+      const isAtAccount = !this.#isVault(script);
+      const to = isAtAccount ? this.#addresses.accountAt(script) : named();
       const id = `${transaction.id}:${index}`;
-      if (to !== undefined) this.unspent.set(id, { id, to, satoshis, height });
+      if (to !== undefined) this.unspent.set(id, { id, to, satoshis, height, isAtAccount });
     }
   }
 
   #spend(coin: OutsideCoin, transaction: BitcoinTransaction, height: number): void {
     this.unspent.delete(coin.id);
-    const output = transaction.inputs.length === 1 ? transaction.outputs[0] : undefined;
+    const [first, ...others] = transaction.outputs;
+    const output = transaction.inputs.length === 1 && others.every(({ value }) => value === 0n) ? first : undefined;
     const isMostOfIt = output !== undefined && 2n * output.value >= coin.satoshis;
     const isForAccount = recipientOf(namedAccount(transaction)) === recipientOf(coin.to);
-    if (isMostOfIt && this.#isVault(output.script) && isForAccount) return;
+    const isFeeAllowed = isMostOfIt && (!coin.isAtAccount || 10n * output.value >= 9n * coin.satoshis);
+    if (isFeeAllowed && this.#isVault(output.script) && isForAccount) return;
     if (isMostOfIt && payoutTagIn(transaction)?.first === REFUND)
       this.refunds.push({ id: coin.id, script: toHex(output.script) });
     else if (coin.to) this.taken.push({ ...coin, by: transaction.id, height });

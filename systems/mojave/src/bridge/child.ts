@@ -7,11 +7,14 @@
  * 2. No withdrawal is paid twice. The parent spends the coin that the next payout must spend, so its change is the next
  *    such coin, and the child's last output the one after. The bridge's transactions stay one chain.
  * 3. It pays no withdrawal: it has no tag, and an input that is not the bridge's.
+ * 4. It has no child of its own. A leader could otherwise spend each change before it has its confirmations, for ever,
+ *    and signers would never see a coin from which to pay.
  */
 import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinOutput, type BitcoinTransaction, outpointOf } from "../bitcoin/block.ts";
 import { type FeeForSize, fund, MIN_COIN, type Shortage } from "../fees/funding.ts";
 import { sumOf } from "./coins.ts";
+import { payoutTagIn } from "./payout-tag.ts";
 import { KEY_INPUT_SIZE, type Sponsor, type UnsignedTransaction, virtualSize } from "./plan.ts";
 import type { Vault } from "./vaults.ts";
 
@@ -29,14 +32,11 @@ export interface FeeFunds {
 
 export const changeOf = ({ id, outputs }: BitcoinTransaction) => ({ txid: id, index: outputs.length - 1 });
 
-/** Whether the transaction spends this coin of the vault, and leaves its change there. */
-export const canHaveChild = (
-  { inputs, outputs }: BitcoinTransaction,
-  head: string | undefined,
-  vault: Vault,
-): boolean =>
-  inputs.some((input) => outpointOf(input) === head) &&
-  outputs.slice(-1).some(({ script }) => areEqual(script, vault.script));
+/** Whether the transaction is no child, spends this coin of the vault, and leaves its change there. */
+export const canHaveChild = (parent: BitcoinTransaction, head: string | undefined, vault: Vault): boolean =>
+  payoutTagIn(parent) !== undefined &&
+  parent.inputs.some((input) => outpointOf(input) === head) &&
+  parent.outputs.slice(-1).some(({ script }) => areEqual(script, vault.script));
 
 /** Check `canHaveChild` first. */
 export function planChild(parent: BitcoinTransaction, { sponsors, change }: Sponsorship): UnsignedTransaction {

@@ -38,6 +38,7 @@ import { bitcoinReferenceOf } from "../leader/epoch.ts";
 import { type Activation, activationIn } from "../records/activation.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { GWEI_PER_SATOSHI } from "../records/mints.ts";
+import { isActive } from "../rules/rules.ts";
 import { amountIn, type CheckerStore, checkerStoreIn, type Deficit, deficitOf, names } from "./accounting.ts";
 import { depositScript, readToTip, scannedHeight } from "./bitcoin.ts";
 import { applyMint, applyWithdrawal, firstWithdrawal, type MintRules } from "./mints.ts";
@@ -47,6 +48,8 @@ export interface CheckSettings {
   readonly isRequired?: boolean | undefined;
   /** The network's test coins. Default: none. */
   readonly testCoins?: bigint | undefined;
+  /** Only for signers: see `isSignersToPay`. It applies to withdrawals under the rule `takeover`. */
+  readonly mustPay?: (number: bigint, script: Bytes) => boolean;
 }
 
 export interface CheckerOptions extends CheckSettings, Partial<Pick<MintRules, "scriptOf">> {
@@ -122,7 +125,9 @@ export class Checker {
     this.#rollup = rollupOf(node.chain);
     this.#yieldNow = yieldNow;
     const scripts = options.scriptOf ?? ((address, chain) => scriptOf(address, networkOf(chain)));
-    this.#rules = { isRequired, testGwei: testCoins * 10n ** 9n, scriptOf: scripts };
+    const mustPay = (number: bigint, script: Bytes, height: bigint) =>
+      options.mustPay?.(number, script) === true && isActive(node.chain, "takeover", height);
+    this.#rules = { isRequired, testGwei: testCoins * 10n ** 9n, scriptOf: scripts, mustPay };
   }
 
   /**

@@ -1,5 +1,5 @@
 /** Adds the rollup's mints and withdrawals to the sums in `accounting.ts`. Refuses nothing: `deficitOf` judges. */
-import { areEqual, type Bytes, fromInteger, type Withdrawal as Mint, toHex, toInteger } from "@coracle/evm";
+import { areEqual, type Bytes, fromHex, fromInteger, type Withdrawal as Mint, toHex, toInteger } from "@coracle/evm";
 import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { type Activation, activationIn, appendActivationPiece } from "../records/activation.ts";
@@ -15,6 +15,8 @@ export interface MintRules {
   readonly testGwei: bigint;
   /** The script of an address on the chain of this name. */
   readonly scriptOf: (address: string, chain: string) => Bytes | undefined;
+  /** Whether the withdrawal with this number, script and block must not be returned. Default: any may be. */
+  readonly mustPay?: (number: bigint, script: Bytes, height: bigint) => boolean;
 }
 
 export interface StoredWithdrawal {
@@ -88,6 +90,10 @@ function applyRefund(
   draft.set(names.withdrawal(number), encodeJson({ ...withdrawal, isReturned: true }));
   const script = scriptFor(rules, activation, withdrawal);
   if (script === undefined) return;
+  if (rules.mustPay?.(number, fromHex(script), BigInt(withdrawal.height ?? 0))) {
+    addTo(draft, names.unbacked, amount);
+    return;
+  }
   addTo(draft, names.returned(script), amount);
   draft.set(names.recheck("script", script), PRESENT);
 }

@@ -11,6 +11,7 @@ import type { Payment } from "../bridge/payments.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
 import type { PendingWithdrawal } from "../bridge/plan.ts";
 import { refundedDeposit } from "../bridge/refunds.ts";
+import { type Vaults, vaultWith } from "../bridge/vaults.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import type { VaultSpend, VaultState } from "./reader.ts";
@@ -74,6 +75,19 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
     unnamed,
     unexplained: unbackedMints.find(({ origin }) => firstForSigners === 0n || origin !== origins.returned),
   };
+}
+
+/**
+ * Whether a withdrawal to a valid address must not be returned. Signers refuse a block that does it. If they took the
+ * block, sequencers could repeat that with the same coins, and leave a shortfall of any size that no takeover undoes.
+ */
+export function isSignersToPay(
+  state: VaultState,
+  vaults: Vaults["list"],
+  { number, script }: Pick<PendingWithdrawal, "number" | "script">,
+): boolean {
+  const isTheirs = vaults[0].quorum !== undefined || (state.scripts.length > 1 && number >= state.firstWithdrawal);
+  return isTheirs && !vaultWith(vaults, script);
 }
 
 /** A deposit for the withdrawal contract is a donation, since coins never leave that contract. */

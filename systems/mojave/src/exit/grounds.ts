@@ -4,6 +4,8 @@
  * rollup and stall it again. Without the second, a leftover setting could depose sequencers that work.
  *
  * Blocks under a rule that this release lacks are no progress either, or scheduling a made-up rule would close the exit.
+ * An unpaid withdrawal is a failure too. Sequencers can keep claims from working while they make progress: by an invalid
+ * commitment after each valid one, or by outbidding each claim with a payout of their own.
  */
 import { type Address, areEqual, toChecksumAddress } from "@coracle/evm";
 import type { Quorum } from "../bridge/vaults.ts";
@@ -18,6 +20,8 @@ export const MAX_VALIDITY_BLOCKS = 144;
 export interface TakeoverView {
   readonly chainId: bigint;
   readonly progress: RollupProgress;
+  /** See `oldestUnpaidBlock`. */
+  readonly unpaidBlock: bigint | undefined;
   /** Of the vault that holds the coins now. */
   readonly quorum: Pick<Quorum, "threshold" | "keys">;
   /** The account that the signer's operator has chosen. */
@@ -26,8 +30,10 @@ export interface TakeoverView {
 }
 
 /** How many more blocks the sequencers have. New sequencers get the full time, whatever they have inherited. */
-export function blocksUntilTakeover({ bitcoinHeight, lastValid, forcedHeight, takeover }: RollupProgress): number {
-  const since = Math.min(lastValid.height, forcedHeight ?? lastValid.height);
+export function blocksUntilTakeover(progress: RollupProgress, unpaidBlock: bigint | undefined): number {
+  const { bitcoinHeight, lastValid, forcedHeight, takeover } = progress;
+  const unpaidHeight = unpaidBlock === undefined ? undefined : progress.committedAt(unpaidBlock);
+  const since = Math.min(lastValid.height, forcedHeight ?? Infinity, unpaidHeight ?? Infinity);
   return Math.max(0, Math.max(since, takeover?.height ?? 0) + SILENCE_BLOCKS - bitcoinHeight);
 }
 
@@ -42,8 +48,9 @@ export function whyNoTakeover(view: TakeoverView, terms: TakeoverTerms): string 
     return "the rollup has that key already, or has had it";
   if (!successor || !areEqual(successor, terms.account))
     return `its operator has not set SEQUENCER_SUCCESSOR=${toChecksumAddress(terms.account)}`;
-  const left = blocksUntilTakeover(progress);
-  if (left > 0) return `the sequencers have ${left} more blocks of Bitcoin to commit, or to include what was forced`;
+  const left = blocksUntilTakeover(progress, view.unpaidBlock);
+  if (left > 0)
+    return `the sequencers have ${left} more blocks of Bitcoin to commit, to pay, or to include what was forced`;
   const isTooLong = terms.expiry > progress.bitcoinHeight + confirmations + MAX_VALIDITY_BLOCKS;
   return isTooLong ? `it has read Bitcoin only up to block ${progress.bitcoinHeight}` : undefined;
 }

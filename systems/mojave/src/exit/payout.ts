@@ -6,6 +6,7 @@
 import { planPayout } from "../bridge/plan.ts";
 import { vaultWith } from "../bridge/vaults.ts";
 import { orderOf, type SignerView } from "../custody/decide.ts";
+import { OVERDUE_BLOCKS } from "../fees/wait.ts";
 import type { ExitPlan } from "./protocol.ts";
 
 /** The proposal, or why there is none. */
@@ -29,6 +30,26 @@ export function exitProposal(
   const numbers = (payout ?? consolidation)?.withdrawals.map(({ number }) => Number(number));
   if (!numbers) return `the unpaid withdrawals can't afford ${feeRate} sat/vB, or the vault has too few coins`;
   return { kind: payout ? "payout" : "merge", numbers, feeRate };
+}
+
+/** The block of the oldest unpaid withdrawal that can afford the highest rate. Others may wait by their own choice. */
+export function oldestUnpaidBlock(view: SignerView): bigint | undefined {
+  // Signers don't know what the sequencers' key has paid.
+  if (!vaultWith(view.vaults, view.state.vaultScript)?.quorum) return undefined;
+  const proposal = exitProposal(view, view.maxFeeRate);
+  const [number] = typeof proposal === "string" ? [] : proposal.numbers;
+  return number === undefined ? undefined : view.liabilities.due.get(BigInt(number))?.height;
+}
+
+/**
+ * While the coins should move to a new vault, the leader has the first turn at each head. Otherwise the thief of one key
+ * could keep them in the old vault, by always claiming first. `height` is that of the last block that was read.
+ */
+export function whyMoveComesFirst({ state, vaults }: SignerView, height: number): string | undefined {
+  const head = state.coins.get(state.head ?? "");
+  if (!head || vaultWith(vaults, state.vaultScript) === vaults.at(-1)) return undefined;
+  const left = head.height + OVERDUE_BLOCKS - height;
+  return left > 0 ? `the sequencers have ${left} more blocks to move the coins to the new vault` : undefined;
 }
 
 /** A higher rate would waste users' coins, and a much lower one block the head. The range lets nodes differ. */

@@ -1,6 +1,6 @@
 /** How far the sequencers have come, as a node that follows Bitcoin alone sees it. Signers act on this when they fail. */
 import { type Address, areEqual, type Chain, EMPTY } from "@coracle/evm";
-import type { CommitmentReader, TransactionLocation } from "../settlement/reader.ts";
+import type { CommitmentReader, MinedCommitment, TransactionLocation } from "../settlement/reader.ts";
 import type { MinedTakeover } from "../settlement/takeover.ts";
 
 export interface RollupProgress {
@@ -14,6 +14,8 @@ export interface RollupProgress {
   /** Bitcoin's height of the oldest forced transaction that is overdue. */
   readonly forcedHeight: number | undefined;
   readonly takeover: MinedTakeover | undefined;
+  /** Bitcoin's height of the first valid commitment with this block. */
+  committedAt(block: bigint): number | undefined;
 }
 
 /** Undefined until a commitment is verified. */
@@ -22,11 +24,10 @@ export function rollupProgress(
   chain: Chain,
   forcedHeight: number | undefined,
 ): RollupProgress | undefined {
+  const commitments = reader.commitments();
+  const isValid = ({ batch }: MinedCommitment) => areEqual(chain.reader.hashAt(batch.last) ?? EMPTY, batch.hash);
   // The sort is stable, so of those that end with the same block, the oldest comes first.
-  const valid = reader
-    .commitments()
-    .toSorted((a, b) => Number(b.batch.last - a.batch.last))
-    .find(({ batch }) => areEqual(chain.reader.hashAt(batch.last) ?? EMPTY, batch.hash));
+  const valid = commitments.toSorted((a, b) => Number(b.batch.last - a.batch.last)).find(isValid);
   if (!valid) return undefined;
   const { txid, height, hash, batch, sequencer: first, keyHistory } = valid;
   const takeover = reader.lastTakeover;
@@ -38,5 +39,6 @@ export function rollupProgress(
     first,
     forcedHeight,
     takeover,
+    committedAt: (block) => commitments.find((each) => each.batch.last >= block && isValid(each))?.height,
   };
 }

@@ -12,7 +12,7 @@ import type { SignAnswer } from "../custody/protocol.ts";
 import { custodyText } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { whyNoTakeover } from "../exit/grounds.ts";
-import { exitProposal, whyNotAtRate } from "../exit/payout.ts";
+import { exitProposal, oldestUnpaidBlock, whyMoveComesFirst, whyNotAtRate } from "../exit/payout.ts";
 import type { ExitInfo, ExitPlan, ExitService, Refusal } from "../exit/protocol.ts";
 import { bidAgainst } from "../fees/rate.ts";
 import { type BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
@@ -78,7 +78,8 @@ async function ownRate({ bitcoin, cosigner: { view } }: ExitContext): Promise<nu
 }
 
 function proposalAt({ cosigner, follower }: ExitContext, feeRate: number) {
-  return orRefuse(follower.payoutLag ?? exitProposal(cosigner.view, feeRate));
+  const delay = follower.payoutLag ?? whyMoveComesFirst(cosigner.view, cosigner.status().height ?? 0);
+  return orRefuse(delay ?? exitProposal(cosigner.view, feeRate));
 }
 
 async function planPayout(context: ExitContext): Promise<ExitPlan> {
@@ -105,7 +106,8 @@ function signTakeover(context: ExitContext, encoded: unknown, consent: unknown):
   // Other readers know the vault only by the activation message.
   if (follower.checker?.status.depositScript !== toHex(cosigner.view.state.vaultScript))
     refuse("the rollup's checks are off, or name another vault");
-  const refusal = whyNoTakeover({ ...rollup, successor, confirmations }, terms);
+  const unpaidBlock = oldestUnpaidBlock(cosigner.view);
+  const refusal = whyNoTakeover({ ...rollup, unpaidBlock, successor, confirmations }, terms);
   if (refusal) return { refusal };
   return {
     key: key.publicKey,

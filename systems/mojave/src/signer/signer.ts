@@ -10,12 +10,14 @@ import { BitcoinError } from "../bitcoin/errors.ts";
 import { confirmed } from "../bitcoin/follow.ts";
 import type { SignerStatus, VaultStatus } from "../custody/client.ts";
 import { Cosigner, type CosignerOptions } from "../custody/cosigner.ts";
+import { isSignersToPay } from "../custody/liabilities.ts";
 import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
 import { VaultReader } from "../custody/reader.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { settledTransfers } from "../custody/transfers.ts";
 import { MojaveError } from "../errors.ts";
 import { blocksUntilTakeover } from "../exit/grounds.ts";
+import { oldestUnpaidBlock } from "../exit/payout.ts";
 import type { ExitService } from "../exit/protocol.ts";
 import { hasGenesisCoins, type Network } from "../network/network.ts";
 import { BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
@@ -71,6 +73,7 @@ export class Signer {
   #read: (() => Promise<unknown>) | undefined;
   /** As of the last complete reading. */
   #vault: VaultStatus | undefined;
+  #unpaidBlock: bigint | undefined;
   #failure: string | undefined = READING_BITCOIN;
   #pending = 0;
   #running: Promise<unknown> = Promise.resolve();
@@ -95,7 +98,10 @@ export class Signer {
       ...(this.#node && { height: Number(finalityOf(this.#node.node.chain).finalized) }),
       ...(this.#vault && { vault: this.#vault }),
       ...(progress && {
-        lastCommitment: { txid: progress.lastValid.txid, blocksUntilTakeover: blocksUntilTakeover(progress) },
+        lastCommitment: {
+          txid: progress.lastValid.txid,
+          blocksUntilTakeover: blocksUntilTakeover(progress, this.#unpaidBlock),
+        },
       }),
       ...(lag !== undefined && payoutLag === undefined && { censorship: lag }),
       ...(problem !== undefined && { problem }),
@@ -170,7 +176,10 @@ export class Signer {
     const custody = parseCustody(this.#options.custody, chain);
     const fromHeight = this.#options.fromHeight ?? custody.fromHeight;
     // A rollup that began with a vault must be validated against Bitcoin from the start, or sequencers could opt out.
-    const checks = { testCoins: network.testCoins, isRequired: custody.vaults[0].quorum !== undefined };
+    const isRequired = custody.vaults[0].quorum !== undefined;
+    const mustPay = (number: bigint, script: Uint8Array): boolean =>
+      isSignersToPay(reader.state, custody.vaults, { number, script });
+    const checks = { testCoins: network.testCoins, isRequired, mustPay };
     // Appending a vault to CUSTODY changes nothing that was read.
     const vaultSettings = [custody.vaults[0].address, custody.fromHeight, confirmations];
     const vaultBefore = (height: number): Promise<Uint8Array> => this.#serially(() => reader.vaultBefore(height));
@@ -231,6 +240,7 @@ export class Signer {
     const read = async () => {
       await cosigner.update();
       this.#vault = vaultOf(cosigner);
+      this.#unpaidBlock = oldestUnpaidBlock(cosigner.view);
       this.#failure = undefined;
     };
     this.#read = () => this.#attempt(read, signal);

@@ -5,9 +5,11 @@ import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
+import { Draft } from "../../src/bridge/draft.ts";
 import { claim } from "../../src/exit/claim.ts";
 import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
 import { requestTakeover } from "../../src/exit/takeover.ts";
+import { OVERDUE_BLOCKS } from "../../src/fees/wait.ts";
 import { forcedScript } from "../../src/forced/envelope.ts";
 import { ruleChangeData } from "../../src/leader/epoch.ts";
 import { withTakeover } from "../../src/leader/key-history.ts";
@@ -120,13 +122,14 @@ it("sequencers that commit but censor can't hold up what was settled before, and
   await spend(bitcoin, HOME.script, {
     reveals: forcedScript(signedBy(keyOf(30), { nonce: 0n, to: SEQUENCER, maxFeePerGas: 10n ** 9n }), ANY_KEY),
   });
+  await claim(bitcoin, signers);
   bitcoin.mine(20);
   await withdraw();
   bitcoin.mine(40);
   await withdraw();
   bitcoin.mine(SILENCE_BLOCKS - 62);
   await untilLeft(1);
-  expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [0, 1] });
+  expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [1] });
   await expect(requestTakeover(bitcoin, signers, NEW_KEY)).rejects.toThrow("have 1 more blocks");
   bitcoin.mine();
   await untilLeft(0);
@@ -138,6 +141,46 @@ it("sequencers that commit but censor can't hold up what was settled before, and
       "refusal",
     );
   }
+});
+
+it("sequencers that commit lose the rollup while a settled withdrawal stays unpaid for a day", async () => {
+  const { bitcoin, signers, withdraw, untilLeft } = await start();
+  bitcoin.mine(SILENCE_BLOCKS - 1);
+  await withdraw();
+  await until(() => signers.every(({ signer }) => signer.status().height === 2 && !signer.lag));
+  await untilLeft(0);
+  await expect(requestTakeover(bitcoin, signers, NEW_KEY)).resolves.toMatchObject({ terms: { number: 1 } });
+  await claim(bitcoin, signers);
+  bitcoin.mine();
+  await untilLeft(SILENCE_BLOCKS - 1);
+});
+
+it("signers refuse a block that returns a payable withdrawal, so new sequencers inherit no shortfall", async () => {
+  const { rollup, signers, withdraw } = await start();
+  const { signer } = signers[0];
+  const { txid } = signer.status().lastCommitment;
+  const draft = new Draft(rollup.records);
+  draft.addMint({ origin: origins.refundMarker, to: new Uint8Array(20), gwei: 0n, source: "" });
+  draft.addMint({ origin: origins.returned, to: addressOfKey(USER_KEY), gwei: 10n ** 8n, source: "0" });
+  rollup.records.write(draft.drainChanges());
+  await withdraw();
+  await until(() => signer.status().problem !== undefined);
+  expect(signer.status()).toMatchObject({
+    problem: expect.stringContaining("Block 2 is refused"),
+    lastCommitment: { txid },
+    vault: { shortfall: "0" },
+  });
+});
+
+it("a stranger's claims leave the leader time to move the coins to a new vault", async () => {
+  const { bitcoin, signers, withdraw, startSigner } = await start();
+  await claim(bitcoin, signers);
+  await withdraw();
+  await signers[0].stop();
+  const { service } = await startSigner(0, VAULT.custody + HOME.custody.slice(1));
+  expect(await service.planPayout()).toEqual({ refusal: expect.stringContaining("12 more blocks to move") });
+  bitcoin.mine(OVERDUE_BLOCKS);
+  expect(await service.planPayout()).toMatchObject({ numbers: [1] });
 });
 
 it("new sequencers replace an invalid commitment, and the old key's later ones are void", async () => {

@@ -4,6 +4,7 @@ import { BitcoinError, refusalKind } from "../../src/bitcoin/errors.ts";
 import { mempoolOf } from "../../src/bitcoin/mempool.ts";
 import { encodeChild } from "../../src/bridge/child-proposal.ts";
 import { splitFeeLimit } from "../../src/bridge/fee-limit.ts";
+import { withoutSignatures } from "../../src/bridge/wallet.ts";
 import { decide } from "../../src/custody/decide.ts";
 import { VaultState } from "../../src/custody/reader.ts";
 import { raisedRate, targetRate } from "../../src/fees/rate.ts";
@@ -61,7 +62,12 @@ describe("a signer that is asked for a child", () => {
   const state = Object.assign(new VaultState(vault.script), { head });
   for (const outpoint of [head, other]) state.coins.set(outpoint, { outpoint, satoshis: 90_000n, height: 1 });
   const parentOf = (coin: string, script = vault.script) =>
-    readTransaction(spend([parseOutpoint(coin)], [{ script, value: 70_000n }]));
+    withoutSignatures({
+      coins: [state.coins.get(coin)],
+      outputs: [{ script, value: 70_000n }],
+      tag: { first: 0n, detail: 0 },
+    });
+  const earlierChild = readTransaction(spend([head, operators].map(parseOutpoint), parentOf(head).outputs));
   const sponsor = { outpoint: operators, satoshis: 9_000n, script: scriptOf(2) };
   const good = { parent: parentOf(head), sponsors: [sponsor], change: { script: scriptOf(2), value: 5_000n } };
   const ask = (child: string) =>
@@ -77,6 +83,7 @@ describe("a signer that is asked for a child", () => {
   it.each([
     ["a parent beside the chain of payouts", { parent: parentOf(other) }, "next transaction"],
     ["a parent whose change leaves the vault", { parent: parentOf(head, scriptOf(2)) }, "next transaction"],
+    ["a parent that is a child itself", { parent: earlierChild }, "next transaction"],
     ["a fee from the deposits", { sponsors: [{ ...sponsor, script: vault.script }] }, "not the vault's to pay"],
     ["no coin of the operator", { sponsors: [] }, "coins that pay"],
   ])("refuses %s", (_, fields, reason) => expect(ask(encodeChild({ ...good, ...fields }))).toContain(reason));

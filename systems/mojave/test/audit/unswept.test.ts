@@ -1,0 +1,30 @@
+import { toHex } from "@coracle/evm";
+import { expect, it } from "vitest";
+import { UnsweptScan } from "../../src/audit/unswept.ts";
+import { readTransaction } from "../../src/bitcoin/block.ts";
+import { accountScript } from "../../src/bridge/deposits.ts";
+import { scriptOf, spend } from "../fees/sim/stand-ins.ts";
+
+const [VAULT, FORMER, OWN, THIEF] = [1, 2, 3, 4].map(scriptOf);
+const ACCOUNT = new Uint8Array(20).fill(7);
+const NAME = { script: accountScript(ACCOUNT), value: 0n };
+
+it.each([
+  ["a tenth as the fee", OWN, 90_000n, 0n, 0],
+  ["more than a tenth as the fee", OWN, 89_999n, 0n, 1],
+  ["a share for somebody else", OWN, 95_000n, 4_000n, 1],
+  ["half of a late deposit as the fee", FORMER, 50_000n, 0n, 0],
+  ["a share of a late deposit for somebody else", FORMER, 50_000n, 49_000n, 1],
+])("the audit judges a forward that takes %s", (_, script, forwarded, diverted, thefts) => {
+  const accountAt = (each: Uint8Array) => (OWN.equals(each) ? toHex(ACCOUNT) : undefined);
+  const scan = new UnsweptScan({ vaults: [FORMER, VAULT], accountAt });
+  const payment = readTransaction(spend([{ txid: "11".repeat(32), index: 0 }], [{ script, value: 100_000n }, NAME]));
+  const outputs = [
+    { script: VAULT, value: forwarded },
+    NAME,
+    ...(diverted ? [{ script: THIEF, value: diverted }] : []),
+  ];
+  scan.add(payment, 1, VAULT);
+  scan.add(readTransaction(spend([{ txid: payment.id, index: 0 }], outputs)), 2, VAULT);
+  expect(scan.taken).toHaveLength(thefts);
+});
