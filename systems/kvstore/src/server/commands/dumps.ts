@@ -6,7 +6,7 @@ import { elementsInPayload, payloadOf } from "../../rdb/payload.ts";
 import { OK, ReplyError } from "../../reply.ts";
 import { at, integer, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { type Operation, operationSize } from "../../store/entry.ts";
-import { metered, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { LONG, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { refusalOf } from "../../store/operations.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { SHARDS_VERSION } from "../../store/versions.ts";
@@ -141,9 +141,20 @@ function* meteredSteps<T>(meter: WorkMeter, steps: Steps<T>): Steps<T> {
 }
 
 const plan: PlanCommand = (session, args, context) => atOnce(restoreSteps(session, args, context));
-const tryPlan: FirstAttempt = (session, args, context) =>
-  unlessLong(session.server.workLimits, () => plan(session, args, context));
-const planLong: LongPlanCommand = async (session, args, context) => inTurns(restoreSteps(session, args, context));
+
+/** A long RESTORE counts as a script, so no data changes beneath it, and it ends if this member loses its role. */
+const tryPlan: FirstAttempt = (session, args, context) => {
+  const { longScript, workLimits } = session.server;
+  const outcome = unlessLong(workLimits, () => plan(session, args, context));
+  if (outcome === LONG) longScript.begin({ name: "restore", isFunction: false, words: [] }, performance.now());
+  return outcome;
+};
+
+const planLong: LongPlanCommand = async (session, args, context) => {
+  const outcome = await inTurns(restoreSteps(session, args, context));
+  session.server.longScript.throwIfKilled();
+  return outcome;
+};
 
 const restore: Command = {
   kind: "session",
