@@ -151,6 +151,17 @@ it.each([
   await until(() => isSplit(store, "k"), "the split");
 });
 
+it.each([
+  ["a transaction", 20_000, []],
+  ["a transaction that is not tried on the serving thread", 500, []],
+  ["a planned transaction", 20_000, [["BLPOP", "list", "0"]]],
+])("%s fills the first bitmap of a store without copying it for each bit", async (_, longSteps, more) => {
+  const { client } = await start({ workLimits: { ...NO_LIMITS, maxSteps: 100_000, longSteps } });
+  const bits = Array.from({ length: 200 }, (_, i) => ["SETBIT", "k", `${8_000_000 - i}`, "1"]);
+  await client.callAll([["MULTI"], ...bits, ...more, ["EXEC"]]);
+  expect(await client.call("BITCOUNT", "k", "-99", "-1")).toBe(200);
+});
+
 it("a whole string is split once it is often read in parts, and WATCH sees no change", async () => {
   const { client, store } = await start();
   await client.callAll([
@@ -208,6 +219,21 @@ it("eviction counts the pieces", async () => {
   for (let i = 0; i < 12; i++) await client.call("SET", `k${i}`, LONG);
   await expect.poll(() => client.call("DBSIZE")).toBeLessThanOrEqual(5);
   expect(await client.call("DBSIZE")).toBeGreaterThanOrEqual(4);
+});
+
+it("under noeviction, DEL makes room for the very next write, if it frees enough", async () => {
+  const { client, store, apply } = await start({
+    eviction: { maxmemory: 1_500_000, maxmemoryPolicy: "noeviction", maxmemorySamples: 5 },
+  });
+  await apply("split");
+  await client.call("SETRANGE", "small", "9000", "x");
+  await client.call("MSET", "a", LONG, "b", LONG);
+  await client.call("DEL", "small");
+  await expect(client.call("SET", "k", "v")).rejects.toThrow("OOM");
+  await expect.poll(() => store.nextReap()).toBeUndefined();
+  await client.call("DEL", "b");
+  await client.call("SET", "k", "v");
+  expect(await client.call("EXISTS", "a", "k")).toBe(2);
 });
 
 it("split strings move only to a shard that knows them, and go through a backup of all shards", async () => {

@@ -63,6 +63,8 @@ type ProposerStore = Pick<
 export class Proposer {
   /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
   takePriorityWrite: (() => PriorityWrite | undefined) | undefined;
+  /** Supplies a cheap write that must be applied before this long one begins. Called until it returns undefined. */
+  takePrerequisite: ((long: QueuedLongWrite) => PlannedWrite | undefined) | undefined;
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
   readonly #now: () => number;
   readonly #store: ProposerStore;
@@ -203,10 +205,16 @@ export class Proposer {
     }
   }
 
-  #sendLong({ work, proposal }: QueuedLongWrite): void {
-    this.#pendingLong = undefined;
+  #sendLong(long: QueuedLongWrite): void {
     this.#batchesInFlight++;
     const now = this.#now();
+    const prerequisite = this.takePrerequisite?.(long);
+    if (prerequisite) {
+      this.#proposeBatch([prerequisite], now);
+      return;
+    }
+    const { work, proposal } = long;
+    this.#pendingLong = undefined;
     // Freeze the clock: reads are ordered before this write, so none may see a key expire whose TTL it extends.
     this.#store.freezeClock(now);
     if (typeof work === "function") this.#sendLongPlan(work, proposal, now);

@@ -152,7 +152,10 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     for (const connection of connections.values()) connection.retire();
   };
   const splitter = new StringSplitter(options.backend, context.proposer, () => !!stopped || context.pause.isOn);
-  if (options.splitStrings ?? true) options.backend.store.ownership.space.onSplitSuggested = splitter.suggest;
+  if (options.splitStrings ?? true) {
+    options.backend.store.ownership.space.onSplitSuggested = splitter.suggest;
+    context.proposer.takePrerequisite = splitter.upgradeBefore;
+  }
   const isDataFrozen = () => context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
   return {
     port,

@@ -5,13 +5,16 @@
  */
 import { copyOf } from "../buffers.ts";
 import { unlessDamaged } from "../store/damage.ts";
-import { inDatabase, type Operation } from "../store/entry.ts";
+import { decodeOperation, inDatabase, type Operation } from "../store/entry.ts";
+import { patchesString } from "../store/estimate.ts";
+import { hasSplitStrings } from "../store/format-mark.ts";
 import type { SplitListener } from "../store/keyspace.ts";
-import { operation } from "../store/operations.ts";
+import { OPERATIONS, operation } from "../store/operations.ts";
 import { MAX_COPIED_BYTES } from "../store/strings/write.ts";
 import { checkSplitStringsFormat, checkWritable } from "./access.ts";
 import type { Backend } from "./backend.ts";
 import { keyIdOf } from "./key-id.ts";
+import type { PlannedWrite, QueuedLongWrite } from "./proposal.ts";
 import type { Proposer } from "./proposer.ts";
 
 /** A split costs as much as a few reads. So one SCAN, or one EXISTS before a GET, causes none. */
@@ -22,6 +25,15 @@ const MAX_COUNTED_KEYS = 8192;
 const BATCH_BYTES = 8 * 1024 * 1024;
 /** After a refusal, such as by an older member or for a string beyond MAX_COMMAND_MIB. */
 const RETRY_MS = 5000;
+/** A worker thread suggests nothing, so a long transaction is judged by this many of its first commands. */
+const INSPECTED_COMMANDS = 1024;
+
+const UPGRADE: PlannedWrite = { operations: [operation("split")], proposal: { acknowledged() {}, failed() {} } };
+
+const isPatchingTransaction = (work: QueuedLongWrite["work"]): boolean =>
+  typeof work !== "function" &&
+  work.code === OPERATIONS.transaction.code &&
+  work.args.slice(0, INSPECTED_COMMANDS).some((inner) => patchesString(decodeOperation(inner as Buffer)));
 
 export class StringSplitter {
   readonly #backend: Backend;
@@ -32,6 +44,9 @@ export class StringSplitter {
   readonly #batch = new Map<string, Operation>();
   #batchBytes = 0;
   #retryAt = 0;
+  /** Whether a write, or its dry run, has copied a long string since the last long write began. */
+  #hasCopied = false;
+  readonly #inspected = new WeakSet<QueuedLongWrite>();
 
   constructor(backend: Backend, proposer: Pick<Proposer, "propose">, isPaused: () => boolean) {
     this.#backend = backend;
@@ -41,6 +56,7 @@ export class StringSplitter {
 
   /** It is called in the middle of commands, so it only takes a note. */
   readonly suggest: SplitListener = (key, sizeBytes, cause, database) => {
+    this.#hasCopied ||= cause === "write";
     if (performance.now() < this.#retryAt) return;
     const id = keyIdOf(database, key);
     if (this.#batch.has(id) || (cause === "read" && this.#countRead(id) < READS_BEFORE_SPLIT)) return;
@@ -49,6 +65,19 @@ export class StringSplitter {
     this.#reads.delete(id);
     this.#batch.set(id, inDatabase(operation("split", copyOf(key)), database));
     this.#batchBytes += sizeBytes;
+  };
+
+  /**
+   * A long transaction or script can't wait for the upgrade that it suggests. It would copy a whole string for each
+   * command, and if it is refused for that, no string exists whose split would help the next attempt.
+   */
+  readonly upgradeBefore = (long: QueuedLongWrite): PlannedWrite | undefined => {
+    const hasCopied = this.#hasCopied;
+    this.#hasCopied = false;
+    const isUpgraded = unlessDamaged(() => hasSplitStrings(this.#backend.store.ownership.space.parts));
+    if (isUpgraded || this.#inspected.has(long)) return undefined;
+    this.#inspected.add(long);
+    return (hasCopied || isPatchingTransaction(long.work)) && this.#mayWrite() ? UPGRADE : undefined;
   };
 
   #countRead(id: string): number {

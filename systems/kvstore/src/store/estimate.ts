@@ -92,6 +92,10 @@ export function isBoundedByRequest(operation: DecodedOperation): boolean {
   return bound === "request" || bound === "members";
 }
 
+/** Whether the operation changes a part of a string, and so copies all of one that is not split. */
+export const patchesString = ({ code, args }: DecodedOperation): boolean =>
+  code === OPERATIONS.edit.code ? ["pfadd", "bitfield"].includes(text(args[0])) : PATCH_CODES.has(code);
+
 /** The work per argument, from parsing to storing, in steps of about a microsecond (meter.ts). */
 export const ARGUMENT_STEPS = 3;
 

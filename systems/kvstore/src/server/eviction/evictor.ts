@@ -17,6 +17,7 @@ import type { Backend } from "../backend.ts";
 import type { PriorityWrite } from "../proposal.ts";
 import type { Proposer } from "../proposer.ts";
 import { AccessTracker, keyHashOf } from "./access-tracker.ts";
+import { deletedStringsFree } from "./deleted-strings.ts";
 import { KeySampler } from "./sampler.ts";
 import { type EvictionSettings, POLICIES } from "./settings.ts";
 import { VictimPool } from "./victims.ts";
@@ -127,8 +128,15 @@ export class Evictor {
     if (!this.isOverLimit || this.#options.backend.log.refusal()) return false;
     const { version } = this.#store;
     if (this.#isFullCache?.[0] !== version)
-      this.#isFullCache = [version, (this.#victims?.hasNone ?? true) && (this.#foundNoVictim || !this.#hasGarbage)];
+      this.#isFullCache = [version, (this.#victims?.hasNone ?? true) && !this.#mayReapEnough];
     return this.#isFullCache[1];
+  }
+
+  get #mayReapEnough(): boolean {
+    if (!this.#hasGarbage) return false;
+    return (
+      !this.#foundNoVictim || deletedStringsFree(this.#store.ownership.space.parts, this.usedBytes - this.#maxBytes)
+    );
   }
 
   get #hasGarbage(): boolean {

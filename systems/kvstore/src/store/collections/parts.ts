@@ -200,6 +200,10 @@ function readPiece(parts: PartsTable, id: number, after?: Buffer): readonly Row[
 /** Marks the parts as unused, so that they are removed later. */
 export const dispose = (parts: PartsTable, id: number): void => new CollectionParts(parts, 0).put(DISPOSED, id);
 
+/** The first collections whose parts wait for their removal. */
+export const disposedIds = (parts: ReadablePartsTable, limit: number): number[] =>
+  Array.from(new PartsReader(parts, 0).range(DISPOSED, { limit, keysOnly: true }), ({ key }) => uint48At(key, 0));
+
 export function hasDisposed(parts: ReadablePartsTable): boolean {
   for (const _ of new PartsReader(parts, 0).range(DISPOSED, { limit: 1, keysOnly: true })) return true;
   return false;
@@ -211,8 +215,7 @@ export function hasDisposed(parts: ReadablePartsTable): boolean {
  */
 export function reapDisposed(parts: PartsTable, limit: number, after?: Buffer): Buffer | undefined {
   let left = limit;
-  for (const { key } of [...new PartsReader(parts, 0).range(DISPOSED, { limit, keysOnly: true })]) {
-    const id = key.readUIntBE(0, ID_BYTES);
+  for (const id of disposedIds(parts, limit)) {
     const span = {
       start: after && collectionIdOf(after) === id ? after : uint48Bytes(id),
       end: uint48Bytes(id + 1),
@@ -239,7 +242,7 @@ export const disposedIdIn = (key: Buffer): number | undefined =>
 /** No caller retains a key that was made from a number, so all such keys share this buffer. */
 const NUMERIC_KEY_BUFFER = Buffer.alloc(PREFIX_BYTES + ID_BYTES);
 
-function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
+export function partKey(id: number, table: number, key: Uint8Array | number): Buffer {
   const isNumber = typeof key === "number";
   const bytes = isNumber ? NUMERIC_KEY_BUFFER : allocate(PREFIX_BYTES + key.length);
   setUint48(bytes, id, 0);
