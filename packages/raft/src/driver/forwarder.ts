@@ -2,7 +2,9 @@
 import { type WireEndpoint, workAtEndOfTurn } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import { RaftError } from "../errors.ts";
+import type { Settings } from "../options.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
+import { GroupCommit } from "./group-commit.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Proposal, Proposals } from "./proposals.ts";
 import { Receipts } from "./receipts.ts";
@@ -13,7 +15,7 @@ const TERM_BYTES = 6;
 
 export class Forwarder {
   readonly #core: Core;
-  readonly #stepper: Stepper;
+  readonly groupCommit: GroupCommit;
   readonly #proposals: Proposals;
   readonly #endpoint: WireEndpoint;
   readonly #outbox: Outbox;
@@ -30,16 +32,20 @@ export class Forwarder {
       endpoint,
       outbox,
     }: { core: Core; stepper: Stepper; proposals: Proposals; endpoint: WireEndpoint; outbox: Outbox },
-    { maxBytes, timeoutMs, maxRequests }: { maxBytes: number; timeoutMs: number; maxRequests: number | undefined },
+    {
+      maxBytes,
+      timing,
+      maxRequests,
+    }: { maxBytes: number; timing: Settings["timing"]; maxRequests: number | undefined },
   ) {
     this.#core = core;
-    this.#stepper = stepper;
+    this.groupCommit = new GroupCommit(core, stepper, timing.commitDelayMs);
     this.#proposals = proposals;
     this.#endpoint = endpoint;
     this.#outbox = outbox;
     this.#receipts = new Receipts(maxRequests);
     this.#maxBytes = maxBytes;
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutMs = timing.requestMs;
   }
 
   /** Sends at the end of this turn of the event loop, so that everything that arrives in the turn goes together. */
@@ -68,7 +74,7 @@ export class Forwarder {
     const { term } = this.#core;
     this.#proposals.sent(proposals, term);
     this.#outbox.proposer = undefined;
-    this.#stepper.submit(
+    this.groupCommit.submit(
       { type: "propose", commands: proposals.map(({ bytes }) => bytes) },
       ({ accepted, refused }) => {
         for (const proposal of proposals) proposal.term = accepted?.term ?? term;
@@ -106,7 +112,7 @@ export class Forwarder {
     const commands = decodeEntries(bytes, TERM_BYTES, 1).flatMap(({ command }) => command ?? []);
     this.#outbox.proposer = from;
     await new Promise<void>((resolve, reject) => {
-      this.#stepper.submit({ type: "propose", commands, term }, ({ refused }) =>
+      this.groupCommit.submit({ type: "propose", commands, term }, ({ refused }) =>
         refused ? reject(new RaftError(refused.code, refused.message)) : this.#receipts.add(payload.length, resolve),
       );
     });
