@@ -61,15 +61,26 @@ export class PermissionChecker {
     if (this.#permissions?.roles.includes(name) !== true) this.requireRoot();
   }
 
+  /** Whether `read` or `write` would pass. It does not throw. */
+  allows(kind: "read" | "write", key: string, rangeEnd: string): boolean {
+    return this.#refusal(kind, key, rangeEnd) === undefined;
+  }
+
   #requireRange(kind: "read" | "write", key: string, rangeEnd: string): void {
+    const refusal = this.#refusal(kind, key, rangeEnd);
+    if (refusal) throw new Refused(refusal);
+  }
+
+  #refusal(kind: "read" | "write", key: string, rangeEnd: string) {
     const accounts = this.#accounts;
     const authInfo = this.#authInfo;
-    if (!accounts.isEnabled) return;
-    if (authInfo === undefined) throw new Refused("user-empty");
+    if (!accounts.isEnabled) return undefined;
+    if (authInfo === undefined) return "user-empty";
     // Rights may have changed since the sender signed in, so it must sign in again.
-    if (authInfo.revision < accounts.revision) throw new Refused("auth-old-revision");
+    if (authInfo.revision < accounts.revision) return "auth-old-revision";
     const permissions = this.#permissions;
-    if (permissions === undefined || !(permissions.isRoot || permissions[kind].covers(intervalOf(key, rangeEnd))))
-      throw new Refused("permission-denied");
+    return permissions?.isRoot || permissions?.[kind].covers(intervalOf(key, rangeEnd))
+      ? undefined
+      : "permission-denied";
   }
 }

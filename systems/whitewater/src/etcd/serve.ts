@@ -198,7 +198,7 @@ function tlsOptions(files: SecureContextOptions, handshakeTimeout: number): TlsO
 const certifiedName = (socket: Socket): string | undefined =>
   socket instanceof TLSSocket && socket.authorized ? commonNameOf(socket.getPeerCertificate()) : undefined;
 
-const methodsOf = (context: EtcdContext): Methods =>
+export const methodsOf = (context: EtcdContext): Methods =>
   new Map(
     [
       kvMethods,

@@ -41,7 +41,7 @@ export function* measure(type: Type, draft: object): Generator<Buffer, MeasuredM
   let sizeBytes = head.length;
   for (const [field, list] of listFields) {
     const itemType = field.messageType?.();
-    if (itemType !== undefined && hasLists(itemType))
+    if (itemType !== undefined && hasLists(itemType) && (!field.isRepeated || someHaveLists(itemType, list)))
       for (const item of list) {
         const nested = yield* measure(itemType, item as object);
         const prefix = prefixOf(field, nested.sizeBytes);
@@ -126,9 +126,22 @@ function splitListFields(type: Type, values: Values) {
   return { plainValues, listFields };
 }
 
-const hasLists = ({ fieldsDescending }: Type): boolean =>
-  fieldsDescending.some((field) => field.isRepeated) ||
-  fieldsDescending.some((field) => field.messageType !== undefined && hasLists(field.messageType()));
+const typesWithLists = new Map<Type, boolean>();
+
+function hasLists(type: Type): boolean {
+  const fields = type.fieldsDescending;
+  if (!typesWithLists.has(type))
+    typesWithLists.set(
+      type,
+      fields.some(({ isRepeated }) => isRepeated) ||
+        fields.some(({ messageType }) => messageType && hasLists(messageType())),
+    );
+  return typesWithLists.get(type)!;
+}
+
+/** The results of puts have none, although their type allows it. Such items are encoded together. */
+const someHaveLists = (type: Type, items: LazyList<unknown>): boolean =>
+  [...items].some((item) => splitListFields(type, item as Values).listFields.length > 0);
 
 /** A group is empty if all of its items were left out. */
 function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
@@ -149,11 +162,18 @@ function* groupsOf(type: Type, field: FieldEntry, list: LazyList<unknown>) {
 
 /** The size of one value with its tag. Only scalars are encoded to find it, so no key's value is copied. */
 function sizeOfField(type: Type, field: FieldEntry, value: unknown): number {
+  if (field.kind === "int" && !field.isRepeated && (value as number) > 0)
+    return varintSize(field.number * 8) + varintSize(value as number);
+  if (field.kind === "key") return withPrefix(field, (value as string).length);
   const itemType = field.messageType?.();
   if (itemType === undefined) return type.encode({ [field.name]: field.isRepeated ? [value] : value }).length;
-  const size = itemType === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(itemType, value as Values);
-  return varintSize(field.number * 8) + varintSize(size) + size;
+  return withPrefix(
+    field,
+    itemType === keyValue ? sizeOfRow(value as KeyValue) : sizeOfMessage(itemType, value as Values),
+  );
 }
+
+const withPrefix = ({ number }: FieldEntry, size: number): number => varintSize(number * 8) + varintSize(size) + size;
 
 const sizeOfMessage = (type: Type, values: Values): number =>
   type.fieldsDescending.reduce((sum, field) => {

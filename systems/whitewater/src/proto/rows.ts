@@ -34,7 +34,8 @@ export function sizeOfRow(row: KeyValue): number {
 /** Prefers `length`, which the store's `KeyVersion` has, because its `value` getter allocates a buffer. */
 export const valueBytesOf = (row: KeyValue & { readonly length?: number }): number => row.length ?? row.value.length;
 
-function writeRow(target: Buffer, start: number, row: KeyValue): number {
+/** Returns the position after it. */
+export function writeRow(target: Buffer, start: number, row: KeyValue): number {
   const { key, value, lease } = row;
   let offset = start;
   if (key.length > 0) {

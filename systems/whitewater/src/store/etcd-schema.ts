@@ -41,17 +41,26 @@ export interface RevisionKey {
 }
 
 const PLAIN_BYTES = 17;
+export const MAX_REVISION_BYTES = PLAIN_BYTES + 1;
 const SEPARATOR = 0x5f;
 const TOMBSTONE = 0x74;
 
 /** Encodes two numbers of eight bytes, big-endian, with `_` between them. For a deletion, `t` follows. */
-export function encodeRevision({ revision, sub, isTombstone }: RevisionKey): Buffer {
-  const key = Buffer.alloc(isTombstone ? PLAIN_BYTES + 1 : PLAIN_BYTES, TOMBSTONE);
-  key.writeBigUInt64BE(BigInt(revision), 0);
-  key[8] = SEPARATOR;
-  key.writeBigUInt64BE(BigInt(sub), 9);
-  return key;
+export function encodeRevision(key: RevisionKey): Buffer {
+  const bytes = Buffer.allocUnsafe(key.isTombstone ? MAX_REVISION_BYTES : PLAIN_BYTES);
+  writeRevision(bytes, 0, key);
+  return bytes;
 }
+
+/** Like `encodeRevision`. Returns the position after it. */
+export function writeRevision(target: Buffer, at: number, { revision, sub, isTombstone }: RevisionKey): number {
+  target[writeNumber(target, at, revision)] = SEPARATOR;
+  const end = writeNumber(target, at + 9, sub);
+  return isTombstone ? target.writeUInt8(TOMBSTONE, end) : end;
+}
+
+const writeNumber = (target: Buffer, at: number, value: number): number =>
+  target.writeUInt32BE(value >>> 0, target.writeUInt32BE(Math.floor(value / 2 ** 32), at));
 
 /** Returns undefined if `key` is not a revision, or if its number is too large to be exact here. */
 export function decodeRevision(key: Buffer): RevisionKey | undefined {

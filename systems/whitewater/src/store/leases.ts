@@ -1,4 +1,5 @@
 /** Leases as the log knows them, without a clock. The leader decides when a lease has expired, and proposes that. */
+import { STEP_KEYS, type Steps } from "./steps.ts";
 
 /** In seconds, as in etcd: 285 years. */
 export const MAX_TTL = 9_000_000_000;
@@ -12,6 +13,36 @@ export interface Lease {
    */
   renewals: number;
   keys: Set<string>;
+}
+
+/** Holds all keys of a lease, and perhaps more: it does not shrink when keys leave. */
+interface KeySpan {
+  first: string;
+  last: string;
+  isComplete: boolean;
+}
+
+/** By `Lease.keys`, for those leases whose span was asked for. */
+const spans = new WeakMap<ReadonlySet<string>, KeySpan>();
+
+function widen(span: KeySpan, key: string): void {
+  if (key < span.first) span.first = key;
+  if (key > span.last) span.last = key;
+}
+
+/** `keys` must not be empty. Only the first call reads them, since `Leases.move` keeps the span up to date. */
+export function* spanOf(keys: ReadonlySet<string>): Steps<Readonly<KeySpan>> {
+  const [first = ""] = keys;
+  const span = spans.get(keys) ?? { first, last: first, isComplete: false };
+  if (span.isComplete) return span;
+  spans.set(keys, span);
+  let scanned = 0;
+  for (const key of keys) {
+    widen(span, key);
+    if (++scanned % STEP_KEYS === 0) yield STEP_KEYS;
+  }
+  span.isComplete = true;
+  return span;
 }
 
 export class Leases {
@@ -56,6 +87,8 @@ export class Leases {
   move(key: string, from: bigint, to: bigint): void {
     if (from === to) return;
     if (from !== 0n) this.#byId.get(from)?.keys.delete(key);
-    if (to !== 0n) this.#byId.get(to)?.keys.add(key);
+    const keys = to === 0n ? undefined : this.#byId.get(to)?.keys.add(key);
+    const span = keys && spans.get(keys);
+    if (span) widen(span, key);
   }
 }

@@ -5,7 +5,7 @@
 
 import type { PermissionChecker } from "../accounts/access.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../proto/kv.ts";
-import type { Leases } from "./leases.ts";
+import { type Leases, spanOf } from "./leases.ts";
 import { STEP_KEYS, type Steps } from "./steps.ts";
 
 /** Throws Refused. Runs in steps, because a lease may have very many keys. */
@@ -59,6 +59,12 @@ export const authorizeLease = (kind: "read" | "write"): PermissionCheck<{ readon
   function* (access, leases, { id }) {
     access.requireSignedIn();
     if (access.isRoot) return;
+    const keys = leases.get(id)?.keys;
+    if (keys && keys.size > STEP_KEYS) {
+      // They mostly share a prefix, and then a renewal need not look at each.
+      const { first, last } = yield* spanOf(keys);
+      if (access.allows(kind, first, `${last}\0`)) return;
+    }
     let scanned = 0;
     for (const key of leases.get(id)?.keys ?? []) {
       access[kind](key);

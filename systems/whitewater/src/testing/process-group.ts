@@ -20,6 +20,8 @@ export interface ProcessGroupOptions {
   readonly size?: number;
   /** The script of the `whitewater` command. Default: this package's. */
   readonly program?: string;
+  /** Flags of Node.js. */
+  readonly execArgv?: readonly string[];
   /** Flags of `whitewater server` for every member. */
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -87,7 +89,7 @@ export class ProcessGroup implements AsyncDisposable {
     const ports = ["--port", String(port), "--etcd-port", String(etcdPort), "--advertise", address];
     const argv = [this.#options.program ?? PROGRAM, "server", "--data-dir", this.dirOf(name), ...ports, ...flags];
     await mkdir(this.dirOf(name), { recursive: true });
-    const child = spawn(process.execPath, argv, {
+    const child = spawn(process.execPath, [...(this.#options.execArgv ?? []), ...argv], {
       env: {
         PATH: process.env.PATH,
         HOME: process.env.HOME,

@@ -22,6 +22,7 @@ describe.each<[string, Message<unknown>, object]>([
   ["many rows", rangeResponse, range],
   ["large rows", rangeResponse, { kvs: rows(5, 300_000) }],
   ["events", watchResponse, { header, events: rows(700, 3).map((kv, at) => ({ type: at % 2, kv, prevKv: kv })) }],
+  ["puts", txnResponse, { responses: rows(5, 300_000).map((prevKv) => ({ responsePut: { header, prevKv } })) }],
   ["keys", leaseTimeToLiveResponse, { id: -1n, keys: rows(700, 0).map(({ key }) => key) }],
   [
     "nested transactions",

@@ -33,8 +33,9 @@ export const kvMethods = (context: EtcdContext): Service => {
     Txn: unaryLarge(txnRequest, txnResponse, async (request, encoded) =>
       encodeTxn(context, await kv.txn(request, undefined, encoded)),
     ),
-    Compact: unary(compactionRequest, compactionResponse, async ({ revision }) => {
+    Compact: unary(compactionRequest, compactionResponse, async ({ revision, physical }) => {
       const storeHeader = await kv.compact(revision);
+      if (physical) await kv.waitForReclaim();
       return { header: header(storeHeader.revision) };
     }),
   });
