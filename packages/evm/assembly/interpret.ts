@@ -34,13 +34,13 @@ import {
   sub,
   swap,
 } from "./word";
-import { SLICE_GAS, WATCH_STEPS, watching } from "./watch";
+import { SLICE_GAS, shouldReport, WATCH_STEPS, watching } from "./watch";
 
 /** The slow path, for failed stack checks and for every traced step. Returns `SUCCESS`, or why the frame fails. */
 function inspect(frame: Frame, code: Code, pc: usize, sp: usize, gas: i64): u32 {
   const opcode = load<u8>(pc) as u32;
   const depth = (frame.floor - sp) as u32;
-  if (watching == WATCH_STEPS)
+  if (watching == WATCH_STEPS && shouldReport(opcode))
     host.step((pc - code.bytes) as u32, opcode, frame.depth, gas, sp, changetype<usize>(frame));
   const row = rows + (opcode << 3);
   const needed = load<u16>(row) as u32;

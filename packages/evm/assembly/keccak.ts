@@ -152,6 +152,11 @@ function permute(): void {
 
 /** Writes the digest's 32 bytes to `to`. */
 export function keccak(to: usize, from: usize, size: usize): void {
+  keccakStart();
+  keccakEnd(to, from, size);
+}
+
+export function keccakStart(): void {
   for (let i: usize = 0; i < 208; i += 16) v128.store(state + i, i64x2.splat(0));
   store<u64>(state, -1, 8); // The six inverted lanes start as all ones.
   store<u64>(state, -1, 16);
@@ -159,12 +164,24 @@ export function keccak(to: usize, from: usize, size: usize): void {
   store<u64>(state, -1, 96);
   store<u64>(state, -1, 136);
   store<u64>(state, -1, 160);
+}
+
+/** Absorbs the whole blocks of the input, and returns their size. */
+export function keccakAbsorb(from: usize, size: usize): usize {
+  const start = from;
   while (size >= RATE_BYTES) {
     for (let i: usize = 0; i < RATE_BYTES; i += 8) store<u64>(state + i, load<u64>(state + i) ^ load<u64>(from + i));
     permute();
     from += RATE_BYTES;
     size -= RATE_BYTES;
   }
+  return from - start;
+}
+
+export function keccakEnd(to: usize, from: usize, size: usize): void {
+  const absorbed = keccakAbsorb(from, size);
+  from += absorbed;
+  size -= absorbed;
   const whole = size & ~7;
   for (let i: usize = 0; i < whole; i += 8) store<u64>(state + i, load<u64>(state + i) ^ load<u64>(from + i));
   for (let i = whole; i < size; i++) store<u8>(state + i, load<u8>(state + i) ^ load<u8>(from + i));

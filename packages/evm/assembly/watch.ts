@@ -10,6 +10,24 @@ export function setWatching(level: u32): void {
   watching = level;
 }
 
+/** A byte for each opcode: whether the tracer wants its steps. */
+const reported = memory.data(256);
+const MAX_UNREPORTED: u32 = 1024;
+let unreported: u32 = 0;
+
+export function reportAllOpcodes(isReported: bool): void {
+  memory.fill(reported, isReported ? 1 : 0, 256);
+}
+
+export function reportOpcode(opcode: u8): void {
+  store<u8>(reported + opcode, 1);
+}
+
+/** Traced frames don't yield, so an unwanted step is reported now and then, for the host to check its deadline. */
+export function shouldReport(opcode: u32): bool {
+  return load<u8>(reported + opcode) != 0 || ++unreported % MAX_UNREPORTED == 0;
+}
+
 /**
  * After this much gas, a frame is left and entered again. V8 switches to optimized code only at a call, so a long loop
  * would otherwise stay slow. Must exceed the price of any instruction.

@@ -129,7 +129,12 @@ export interface PoolAccess {
   /** The lowest tip to suggest to wallets, in wei per unit of gas. Undefined on chains that accept any. */
   readonly minimumTip?: () => Promise<bigint>;
   /** Returns the block that would be built now, with its receipts. Does not store it. */
-  pendingBlock(): Promise<{ readonly block: Block; readonly receipts: readonly Receipt[] }>;
+  pendingBlock(): Promise<{
+    readonly block: Block;
+    readonly receipts: readonly Receipt[];
+    /** The state after the block, if it was built on this thread. */
+    readonly state?: StateDraft;
+  }>;
 }
 
 export interface Signer {

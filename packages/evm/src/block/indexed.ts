@@ -3,8 +3,8 @@
  * about as much as executing them did, mostly in garbage collection.
  */
 import { toInteger } from "../bytes/integers.ts";
-import { decodeRlp, itemOffsets, payloadOffset } from "../rlp/decode.ts";
-import { decodeTransaction } from "../transaction/codec.ts";
+import { asRlpList, decodeRlp, itemOffsets, payloadOffset } from "../rlp/decode.ts";
+import { StoredTransaction } from "../transaction/stored.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Bytes } from "../types.ts";
 import type { Block } from "./block.ts";
@@ -14,7 +14,11 @@ import { decodeReceipt, type Receipt } from "./receipt.ts";
 /** A block whose transactions and receipts are read one at a time, by their index. */
 export interface IndexedBlock {
   readonly header: Header;
+  readonly transactionCount: number;
+  readonly ommers: readonly Header[];
   transaction(index: number): Transaction | undefined;
+  /** The receipt must exist. */
+  logsBloom(index: number): Bytes;
   receipt(index: number): Receipt | undefined;
   /** The gas that the earlier transactions have used. The receipt must exist. */
   gasBefore(index: number): bigint;
@@ -22,9 +26,12 @@ export interface IndexedBlock {
   logsBefore(index: number): number;
 }
 
-export function indexDecoded({ header, transactions }: Block, receipts: readonly Receipt[]): IndexedBlock {
+export function indexDecoded({ header, transactions, ommers }: Block, receipts: readonly Receipt[]): IndexedBlock {
   return {
     header,
+    ommers,
+    transactionCount: transactions.length,
+    logsBloom: (index) => receipts[index]!.logsBloom,
     transaction: (index) => transactions[index],
     receipt: (index) => receipts[index],
     gasBefore: (index) => receipts[index - 1]?.cumulativeGasUsed ?? 0n,
@@ -33,11 +40,12 @@ export function indexDecoded({ header, transactions }: Block, receipts: readonly
 }
 
 /** The positions of fields in a receipt's list. */
-const [GAS_FIELD, LOGS_FIELD] = [1, 3];
+const [GAS_FIELD, BLOOM_FIELD, LOGS_FIELD] = [1, 2, 3];
 
 /** Keeps a block as the store has it, and trusts it. */
 export class EncodedBlock implements IndexedBlock {
   readonly header: Header;
+  readonly ommers: readonly Header[];
   readonly sizeBytes: number;
   readonly #block: Bytes;
   readonly #senders: Bytes;
@@ -46,8 +54,9 @@ export class EncodedBlock implements IndexedBlock {
   readonly #receiptOffsets: readonly number[];
 
   constructor(block: Bytes, senders: Bytes, receipts: Bytes) {
-    const [headerAt, transactionsAt] = itemOffsets(block, 0);
+    const [headerAt, transactionsAt, ommersAt, ommersEnd] = itemOffsets(block, 0);
     this.header = readHeader(decodeRlp(block.subarray(headerAt, transactionsAt)));
+    this.ommers = asRlpList(decodeRlp(block.subarray(ommersAt, ommersEnd))).map(readHeader);
     this.sizeBytes = block.length + senders.length + receipts.length;
     this.#block = block;
     this.#senders = senders;
@@ -56,9 +65,17 @@ export class EncodedBlock implements IndexedBlock {
     this.#receiptOffsets = itemOffsets(receipts, 0);
   }
 
+  get transactionCount(): number {
+    return this.#transactionOffsets.length - 1;
+  }
+
+  logsBloom(index: number): Bytes {
+    return itemAt(this.#receipts, this.#receiptFields(index), BLOOM_FIELD)!;
+  }
+
   transaction(index: number): Transaction | undefined {
     const encoded = itemAt(this.#block, this.#transactionOffsets, index);
-    return encoded && decodeTransaction(encoded, this.#senders.subarray(index * 20, index * 20 + 20));
+    return encoded && new StoredTransaction(encoded, this.#senders.subarray(index * 20, index * 20 + 20));
   }
 
   receipt(index: number): Receipt | undefined {

@@ -78,12 +78,14 @@ export class ChainStore {
   readonly #marks: Table;
   readonly #changedStates: Table;
 
-  /** Caches marks and state roots until the next write or refresh. Almost every request needs the head's. */
+  /** Caches marks, heights and state roots until the next write or refresh. Almost every request needs the head's. */
   readonly #cache = new Map<string, Hash | undefined>();
 
   readonly queue: WriteQueue | undefined;
   readonly #writeBehind: WriteBehind | undefined;
   readonly #manualRefresh: boolean;
+  /** Whether rows may change without a call of `write` or `refresh`. */
+  readonly #seesOtherWriters: boolean;
   #readView: ReadView | undefined;
 
   constructor(
@@ -91,6 +93,7 @@ export class ChainStore {
     { isReadOnly = false, manualRefresh = false, isTemporary = false, queue }: StoreOptions = {},
   ) {
     this.#manualRefresh = manualRefresh;
+    this.#seesOtherWriters = isReadOnly && !manualRefresh;
     const encoding = { encoding: "binary", keyEncoding: "binary" } as const;
     this.#root = open({
       path: dir,
@@ -120,7 +123,8 @@ export class ChainStore {
   }
 
   hashAt(number: bigint): Hash | undefined {
-    return this.#get(this.#canonical, heightKey(number));
+    const read = () => this.#get(this.#canonical, heightKey(number));
+    return this.#seesOtherWriters ? read() : this.#cached(`${number}`, read);
   }
 
   mark(name: BlockLabel): Hash | undefined {
@@ -166,6 +170,7 @@ export class ChainStore {
   write(action: (writer: ChainWriter) => void): void {
     const writeBehind = this.#writeBehind;
     const put = (table: Table, name: Bytes, value: Bytes | undefined) => {
+      if (this.#cache.size > 0) this.#cache.clear();
       if (writeBehind) writeBehind.put(table, name, value);
       else table.write(name, value);
     };
@@ -181,6 +186,7 @@ export class ChainStore {
         mark: (name, hash) => put(this.#marks, Buffer.from(name), hash),
         changedState: (hash, state) => put(this.#changedStates, hash, state && concat(state.id, state.root)),
         clear: () => {
+          this.#cache.clear();
           const tables = [
             ...Object.values(this.#parts),
             this.#canonical,

@@ -1,13 +1,12 @@
 /** Keccak-256, computed by the EVM's WebAssembly module. */
-import { keccak_256 } from "@noble/hashes/sha3.js";
-import { concat, EMPTY } from "../bytes/bytes.ts";
+import { EMPTY } from "../bytes/bytes.ts";
 import { prefixSize, writePrefix } from "../rlp/encode.ts";
 import type { Bytes, Hash } from "../types.ts";
 import { type CoreImports, instantiate } from "../wasm/module.ts";
 
 /** An instance of the EVM's module, only for its hash function. That calls no imports, so they are all stubs. */
 const core = instantiate(new Proxy({}, { get: () => () => 0 }) as CoreImports);
-/** Longer inputs are rare. They are hashed in JavaScript instead of being copied into the module's memory. */
+/** Longer inputs are hashed piece by piece. */
 const MAX_INPUT_BYTES = 1 << 15;
 const input = core.inputBuffer(MAX_INPUT_BYTES);
 /** Leaves room for a prefix before the hash. */
@@ -21,25 +20,26 @@ export const keccak256 = (bytes: Bytes): Hash => keccakView(bytes).slice();
 
 /** Like `keccak256`, without a copy: the result is valid only until the next hash is computed. */
 export function keccakView(bytes: Bytes): Hash {
-  if (bytes.length > MAX_INPUT_BYTES) return keccak_256(bytes);
-  memory.set(bytes, input);
-  core.keccak(OUTPUT, input, bytes.length);
+  core.keccakStart();
+  let rest = bytes;
+  while (rest.length > MAX_INPUT_BYTES) {
+    memory.set(rest.subarray(0, MAX_INPUT_BYTES), input);
+    rest = rest.subarray(core.keccakAbsorb(input, MAX_INPUT_BYTES));
+  }
+  memory.set(rest, input);
+  core.keccakEnd(OUTPUT, input, rest.length);
   return output;
 }
 
 /** Returns the hash as hexadecimal digits, without 0x. */
 export function keccakHex(bytes: Bytes): string {
-  if (bytes.length > MAX_INPUT_BYTES) return Buffer.from(keccak_256(bytes)).toString("hex");
-  memory.set(bytes, input);
-  core.keccak(OUTPUT, input, bytes.length);
+  keccakView(bytes);
   return text.toString("hex", OUTPUT, OUTPUT + 32);
 }
 
 /** Returns the hash as an RLP string, which begins with 0xa0. */
 export function keccakString(bytes: Bytes): Bytes {
-  if (bytes.length > MAX_INPUT_BYTES) return concat(Uint8Array.of(0xa0), keccak_256(bytes));
-  memory.set(bytes, input);
-  core.keccak(OUTPUT, input, bytes.length);
+  keccakView(bytes);
   memory[OUTPUT - 1] = 0xa0;
   return memory.slice(OUTPUT - 1, OUTPUT + 32);
 }
@@ -56,7 +56,7 @@ export function keccakList(type: number, bytes: Bytes, from: number, to: number)
     whole[0] = type;
     writePrefix(whole, 1, size, 0xc0);
     whole.set(bytes.subarray(from, to), head);
-    return keccak_256(whole);
+    return keccak256(whole);
   }
   memory[input] = type;
   writePrefix(memory, input + 1, size, 0xc0);

@@ -146,6 +146,9 @@ const methods: readonly DevelopmentMethod[] = [
   }),
 ];
 
+/** For each method, all of its names. */
+export const developmentMethodNames = methods.map(({ names }) => names);
+
 const byName = new Map(methods.flatMap((entry) => entry.names.map((name) => [name, entry] as const)));
 
 export const developmentMethods = (node: DevelopmentNode): Extension => ({

@@ -33,6 +33,9 @@ export class TracerAdapter implements Omit<CoreHost, "precompile"> {
     this.#frames.length = 0;
     this.core.exports.setTraced(tracer ? 1 : 0);
     this.core.exports.watch(tracer?.step ? 2 : shouldAbort ? 1 : 0); // The levels of assembly/watch.ts.
+    if (!tracer?.step) return;
+    this.core.exports.reportAllOpcodes(tracer.opcodes ? 0 : 1);
+    for (const opcode of tracer.opcodes ?? []) this.core.exports.reportOpcode(opcode);
   }
 
   readonly isTimeUp = (): number => (this.shouldAbort?.() ? 1 : 0);
@@ -65,9 +68,11 @@ export class TracerAdapter implements Omit<CoreHost, "precompile"> {
   };
 
   readonly step: CoreHost["step"] = (pc, opcode, depth, gas, sp, frame) => {
+    const isUnwanted = this.tracer?.opcodes?.has(opcode) === false;
     // The interpreter checks the deadline once per million gas. Tracing is 100 times slower, so check here too.
-    if (++this.#steps % STEPS_BETWEEN_CHECKS === 0 && this.shouldAbort?.())
+    if ((isUnwanted || ++this.#steps % STEPS_BETWEEN_CHECKS === 0) && this.shouldAbort?.())
       throw new ExecutionAborted("The execution took too long and was ended; nothing changed");
+    if (isUnwanted) return;
     this.#reportStepCost(gas);
     const openFrame = this.#frames.at(-1);
     if (openFrame) openFrame.before = gas;

@@ -52,6 +52,8 @@ export interface Tracer {
   enter?(frame: FrameStart): void;
   exit?(frame: FrameEnd): void;
   step?(step: Step): void;
+  /** Limits `step` to these instructions, which is many times faster. Not for a tracer that has `cost`. */
+  readonly opcodes?: ReadonlySet<number>;
   /** Reports the cost of the last `step`, including gas passed to a call. Called before the next event. */
   cost?(gas: bigint): void;
 }

@@ -85,9 +85,17 @@ export function findHeader(chain: ChainReader, id: BlockId): Located<Header> | u
   return value && { hash: found, value };
 }
 
-export function findWholeBlock(chain: ChainReader, id: BlockId): Located<Block> | undefined {
+export const findWholeBlock = (chain: ChainReader, id: BlockId): Located<Block> | undefined =>
+  findBody(chain, id, (hash) => chain.block(hash));
+
+/** Returns what `read` makes of the block. Throws if only its header is left. */
+export function findBody<T extends object>(
+  chain: ChainReader,
+  id: BlockId,
+  read: (hash: Hash) => T | undefined,
+): Located<T> | undefined {
   const found = findBlock(chain, id);
-  const value = found && chain.block(found);
+  const value = found && read(found);
   if (found && !value && chain.header(found)) throw pruned();
   return value && { hash: found, value };
 }

@@ -51,7 +51,8 @@ export function withBlockState<T>(
 }
 
 async function pendingBlockState(context: Context): Promise<StoredBlockState> {
-  const { block } = await context.backend.pool.pendingBlock();
+  const { block, state } = await context.backend.pool.pendingBlock();
+  if (state) return { hash: block.header.parentHash, header: block.header, state: state.reader, parent: state };
   const parent = blockStateAt(context, { hash: block.header.parentHash, requireCanonical: false });
   const { machine } = context.caller;
   replayBlock({ chain: context.chain, machine, deadline: context.caller.deadline() }, parent.state, block);

@@ -12,6 +12,7 @@ const MAX_BYTES = 64 << 20;
 const MAX_ENCODED_BYTES = 16 << 20;
 
 /** Estimates of the memory that decoded objects take. */
+const DECODED_HEADER_BYTES = 4_000;
 const blockBytes = ({ transactions }: Block): number =>
   transactions.reduce((sum, { encoded }) => sum + 1_500 + encoded.length, 0);
 const receiptsBytes = (receipts: readonly Receipt[]): number =>
@@ -36,8 +37,8 @@ export function cacheBlocks(chain: ChainReader): ChainReader {
     ...(chain.indexedBlock && {
       indexedBlock: lruCached(
         chain.indexedBlock.bind(chain),
-        MAX_BLOCKS,
-        ({ sizeBytes }) => sizeBytes,
+        MAX_HEADERS,
+        ({ sizeBytes }) => DECODED_HEADER_BYTES + sizeBytes,
         MAX_ENCODED_BYTES,
       ),
     }),

@@ -38,8 +38,17 @@ export async function suggestTip(chain: ChainReader, pool: Pick<PoolAccess, "min
 
 const atLeast = (minimum: bigint) => (tip: bigint) => (tip > minimum ? tip : minimum);
 
+/** This and the other caches here keep an entry for as long as the chain caches its header. */
+const usualTips = new WeakMap<Header, bigint>();
+
 function usualTip(chain: ChainReader): bigint {
   const head = requireHeader(chain, latest).value;
+  const tip = usualTips.get(head) ?? usualTipAt(chain, head);
+  usualTips.set(head, tip);
+  return tip;
+}
+
+function usualTipAt(chain: ChainReader, head: Header): bigint {
   const tips: bigint[] = [];
   for (let number = head.number; number > 0n && number > head.number - SAMPLED_BLOCKS; number--) {
     const hash = chain.hashAt(number);
@@ -112,12 +121,13 @@ export async function feeHistory(
   if (last < oldestNumber(chain)) throw pruned();
   const oldest = last + 1n - blocks;
   const deadline = startDeadline();
+  const key = percentiles.join();
   const rows = Array.from({ length: Number(blocks) }, (_, i) => {
     if (deadline.shouldAbort()) throw deadline.error();
     const number = oldest + BigInt(i);
     const isStored = pending === undefined || number < last;
     const found = isStored ? storedBlock(chain, number) : { header: pending.block.header, body: () => pending };
-    return feesOf(chain, found, percentiles);
+    return cachedFees(found.header, key, () => feesOf(chain, found, percentiles));
   });
   const newestRow = rows.at(-1)!;
   return {
@@ -128,6 +138,20 @@ export async function feeHistory(
     baseFeePerBlobGas: [...rows.map(({ blobFee }) => blobFee), newestRow.nextBlobFee].map(toQuantity),
     blobGasUsedRatio: rows.map(({ blobGasUsedRatio }) => blobGasUsedRatio),
   };
+}
+
+type BlockFees = ReturnType<typeof feesOf>;
+
+/** By block and percentiles, as in geth: a wallet always asks for the same ones, and they need the whole block. */
+const knownFees = new WeakMap<Header, Map<string, BlockFees>>();
+const MAX_PERCENTILE_LISTS = 4;
+
+function cachedFees(header: Header, percentiles: string, compute: () => BlockFees): BlockFees {
+  const known = knownFees.get(header) ?? new Map<string, BlockFees>();
+  const fees = known.get(percentiles) ?? compute();
+  knownFees.set(header, known.set(percentiles, fees));
+  if (known.size > MAX_PERCENTILE_LISTS) known.delete(known.keys().next().value!);
+  return fees;
 }
 
 function feesOf(chain: ChainReader, { header, body }: HistoryBlock, percentiles: readonly number[]) {

@@ -10,7 +10,7 @@ export function findMined(chain: ChainReader, hash: Hash) {
   return position && block && transaction ? { ...position, value: block, transaction } : undefined;
 }
 
-function indexedBlockOf(chain: ChainReader, hash: Hash): IndexedBlock | undefined {
+export function indexedBlockOf(chain: ChainReader, hash: Hash): IndexedBlock | undefined {
   const indexed = chain.indexedBlock?.(hash);
   if (indexed) return indexed;
   const block = chain.block(hash);

@@ -169,7 +169,11 @@ export function openDisk({
     deleteUndoData: (sequence) => {
       for (const { key } of undoBuckets(sequence)) write(undoTable, key, undefined);
     },
-    setVersions: (versions, archive) => write(rows, VERSIONS_KEY, encodeVersions(versions, archive)),
+    setVersions: (versions, archive) => {
+      // Saves decoding the row again. After a rollback the stored bytes differ, so this is not used then.
+      cachedVersions = { encoded: encodeVersions(versions, archive), versions, archive };
+      write(rows, VERSIONS_KEY, cachedVersions.encoded);
+    },
     setIndexed: (key, sequence, isIndexed) => write(index, indexKey(key, sequence), isIndexed ? EMPTY : undefined),
     clearIndex: () => clear(index),
     clear: () => {

@@ -23,6 +23,8 @@ export interface CoreExports {
   useBlobs(at: number, count: number): void;
   setTraced(isTraced: number): void;
   watch(level: 0 | 1 | 2): void;
+  reportAllOpcodes(isReported: 0 | 1): void;
+  reportOpcode(opcode: number): void;
   wasAborted(): number;
   readAccount(): number;
   readBurnt(): void;
@@ -53,6 +55,9 @@ export interface CoreExports {
   findCode(): number;
   detach(code: number): void;
   keccak(to: number, from: number, size: number): void;
+  keccakStart(): void;
+  keccakAbsorb(from: number, size: number): number;
+  keccakEnd(to: number, from: number, size: number): void;
 }
 
 /** The functions that assembly/host.ts imports. */

@@ -26,3 +26,8 @@ it("keccak256 matches noble for every input length up to 499 bytes", () => {
     expect(toHex(keccak256(input))).toBe(toHex(keccak_256(input)));
   }
 });
+
+it.each([32_768, 32_769, 65_280, 65_408, 65_409, 100_000])("keccak256 matches noble for %i bytes", (length) => {
+  const input = Uint8Array.from({ length }, (_, index) => index % 251);
+  expect(toHex(keccak256(input))).toBe(toHex(keccak_256(input)));
+});

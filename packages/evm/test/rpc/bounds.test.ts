@@ -36,7 +36,8 @@ const SMALL: Rows = {
     net_listening net_peerCount web3_clientVersion rpc_modules eth_blockNumber eth_baseFee eth_blobBaseFee txpool_status
     eth_accounts eth_coinbase eth_pendingTransactions eth_newBlockFilter eth_newPendingTransactionFilter
     personal_listAccounts personal_listWallets miner_getHashrate miner_start miner_stop`),
-  ...all("eth_getHeaderByNumber", "latest"),
+  ...all("eth_getHeaderByNumber debug_getRawHeader", "latest"),
+  ...all("debug_getHeaderRlp", 26),
   ...all("eth_getHeaderByHash", head),
   ...all("eth_getBalance eth_getCode eth_getTransactionCount", sender),
   ...all("personal_lockAccount personal_unlockAccount miner_setEtherbase", sender),
@@ -56,10 +57,7 @@ const SMALL: Rows = {
 const ONE_BLOCK: Rows = {
   eth_getBlockByNumber: ["latest", true],
   eth_getBlockByHash: [head, true],
-  ...all(
-    "eth_getBlockTransactionCountByNumber eth_getUncleCountByBlockNumber debug_getRawBlock debug_getRawHeader",
-    "latest",
-  ),
+  ...all("eth_getBlockTransactionCountByNumber eth_getUncleCountByBlockNumber debug_getRawBlock", "latest"),
   ...all("eth_getBlockTransactionCountByHash eth_getUncleCountByBlockHash", head),
   ...all(
     "eth_getUncleByBlockNumberAndIndex eth_getTransactionByBlockNumberAndIndex eth_getRawTransactionByBlockNumberAndIndex",
@@ -72,7 +70,7 @@ const ONE_BLOCK: Rows = {
     "0x0",
   ),
   ...all("eth_getTransactionByHash eth_getRawTransactionByHash debug_getRawTransaction", logs),
-  ...all("debug_getBlockRlp debug_getHeaderRlp", 26),
+  ...all("debug_getBlockRlp", 26),
 };
 
 /** A small answer from the last 20 blocks, each of which is read once for all clients. */

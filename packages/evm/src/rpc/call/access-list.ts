@@ -48,23 +48,23 @@ export function createAccessList(
     ...authorizationList.flatMap(({ authority }) => (authority ? [toHex(authority)] : [])),
   ]);
   const gas = caller.capGas(given.gas);
-  let touched = new AccessRecorder(warm, call.message.accessList ?? []);
+  const touched = new AccessRecorder(warm, call.message.accessList ?? []);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const list = touched.list();
-    const next = new AccessRecorder(warm, list);
+    const { size } = touched;
     try {
-      const result = call.run(gas, { accessList: list }, next);
-      if (next.size === touched.size) return { list, result };
+      const result = call.run(gas, { accessList: list }, touched);
+      if (touched.size === size) return { list, result };
     } catch (error) {
       throw error instanceof InvalidTransaction ? failed(`failed to apply transaction: err: ${error.message}`) : error;
     }
-    touched = next;
   }
   throw failed("the access list changes with every execution");
 }
 
 /** Records accessed accounts and slots. The record only grows, so equal sizes mean equal lists. */
 class AccessRecorder implements Tracer {
+  readonly opcodes = new Set([...addressPositions.keys(), ...storageOpcodes]);
   readonly #warm: ReadonlySet<string>;
   readonly #accounts = new Map<string, { readonly address: Address; readonly keys: Map<string, Hash> }>();
   size = 0;
@@ -90,7 +90,7 @@ class AccessRecorder implements Tracer {
     const entries = [...this.#accounts.values()].sort((a, b) => Buffer.compare(a.address, b.address));
     return entries.map(({ address, keys }) => ({
       address,
-      storageKeys: [...keys.values()].sort((a, b) => Buffer.compare(a, b)),
+      storageKeys: [...keys.keys()].sort().map((name) => keys.get(name)!),
     }));
   }
 

@@ -108,14 +108,14 @@ function exactMatcher({ addresses, topics }: LogFilter): LogMatcher["matches"] {
 function bloomMatcher({ addresses, topics }: LogFilter): LogMatcher["mayMatch"] {
   const groups = [addresses, ...topics].filter((entry) => entry.length > 0).map((entry) => entry.map(bloomBits));
   return (bloom) =>
-    groups.every((group) => group.some((bits) => bits.every(([byte, bit]) => (bloom[byte]! & bit) !== 0)));
+    groups.every((group) => group.some((bits) => bits.every(({ byte, bit }) => (bloom[byte]! & bit) !== 0)));
 }
 
 /** Returns the three of 2048 bits that stand for an address or topic (yellow paper, 4.4.1). */
-function bloomBits(value: Bytes): readonly (readonly [number, number])[] {
+function bloomBits(value: Bytes): readonly Readonly<Record<"byte" | "bit", number>>[] {
   const digest = keccak256(value);
   return [0, 2, 4].map((at) => {
     const bit = ((digest[at]! & 7) << 8) | digest[at + 1]!;
-    return [255 - (bit >> 3), 1 << (bit & 7)] as const;
+    return { byte: 255 - (bit >> 3), bit: 1 << (bit & 7) };
   });
 }

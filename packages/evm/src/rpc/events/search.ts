@@ -1,6 +1,7 @@
 /** Searches a range of blocks for logs, for `eth_getLogs`. */
 import { setImmediate as turn } from "node:timers/promises";
 import type { ChainReader, Header } from "../../backend.ts";
+import { type IndexedBlock, indexDecoded } from "../../block/indexed.ts";
 import { areEqual } from "../../bytes/bytes.ts";
 import type { Hash } from "../../types.ts";
 import { type BlockNumber, latest, oldestNumber, requireHeader } from "../block-id.ts";
@@ -17,6 +18,18 @@ type Limits = Pick<RpcLimits, "logsCap" | "blockRangeCap" | "evmTimeoutMs" | "ma
 const BLOCKS_PER_TURN = 500n;
 const TURN_MS = 20;
 
+interface LogOptions {
+  readonly isRemoved?: boolean;
+  readonly budget?: ResponseBudget;
+  /** Decodes only the receipts that may match. Otherwise all are, once for all clients that follow the chain's head. */
+  readonly isScan?: boolean;
+}
+
+function decodedBlock(chain: ChainReader, hash: Hash): IndexedBlock | undefined {
+  const [block, receipts] = [chain.block(hash), chain.receipts(hash)];
+  return block && receipts && indexDecoded(block, receipts);
+}
+
 /**
  * Returns the matching logs of a block as JSON objects. `isRemoved`: the block is no longer on the chain. Throws if it
  * may have such logs and was pruned.
@@ -25,21 +38,20 @@ export function* logsOfBlock(
   chain: ChainReader,
   hash: Hash,
   matcher: LogMatcher,
-  { isRemoved = false, budget }: { readonly isRemoved?: boolean; readonly budget?: ResponseBudget } = {},
+  { isRemoved = false, budget, isScan = false }: LogOptions = {},
 ): Generator<Json> {
   const bloom = chain.logsBloom?.(hash) ?? chain.header(hash)?.logsBloom;
   if (bloom && !(matcher.mayMatch(bloom) && bloom.some((byte) => byte !== 0))) return;
   const header = chain.header(hash);
   if (header && !matcher.isInRange(header.number)) return;
-  const block = chain.block(hash);
-  const receipts = chain.receipts(hash);
-  if (!header || !block || !receipts) throw pruned();
-  let logIndex = 0;
-  for (const [transactionIndex, { logs, logsBloom }] of receipts.entries()) {
-    const first = logIndex;
-    logIndex += logs.length;
-    if (logs.length === 0 || !matcher.mayMatch(logsBloom)) continue;
-    const transactionHash = block.transactions[transactionIndex]!.hash;
+  const block = (isScan && chain.indexedBlock?.(hash)) || decodedBlock(chain, hash);
+  if (!header || !block) throw pruned();
+  for (let transactionIndex = 0; transactionIndex < block.transactionCount; transactionIndex++) {
+    if (!matcher.mayMatch(block.logsBloom(transactionIndex))) continue;
+    const { logs } = block.receipt(transactionIndex)!;
+    if (logs.length === 0) continue;
+    const first = block.logsBefore(transactionIndex);
+    const transactionHash = block.transaction(transactionIndex)!.hash;
     for (const [index, log] of logs.entries()) {
       if (!matcher.matches(log)) continue;
       budget?.spend(logBytes(log));
@@ -79,7 +91,7 @@ async function searchOnce(
     const hash = chain.hashAt(number);
     if (!hash && number < oldestNumber(chain)) throw pruned();
     if (!hash) break;
-    for (const log of logsOfBlock(chain, hash, matcher, { budget })) {
+    for (const log of logsOfBlock(chain, hash, matcher, { budget, isScan: first < last })) {
       if (found.length === limits.logsCap)
         throw invalidParameters(`query returned more than ${limits.logsCap} results`);
       found.push(log);

@@ -1,12 +1,13 @@
 /** The JSON-RPC methods that read blocks, and transactions by their position in a block. */
 import type { Block, Header } from "../../backend.ts";
 import { hashHeader } from "../../block/header.ts";
-import { indexDecoded } from "../../block/indexed.ts";
+import { type IndexedBlock, indexDecoded } from "../../block/indexed.ts";
 import { toHex, toQuantity } from "../../bytes/hex.ts";
 import {
   type BlockId,
   blockId,
   blockNumber,
+  findBody,
   findHeader,
   findWholeBlock,
   isPending,
@@ -14,6 +15,7 @@ import {
 } from "../block-id.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
+import { indexedBlockOf } from "../find-transaction.ts";
 import { formatBlock, formatPending } from "../format/block.ts";
 import { formatHeader } from "../format/header.ts";
 import { formatReceipt } from "../format/receipt.ts";
@@ -32,11 +34,18 @@ async function blockOf({ chain, backend }: Context, id: BlockId): Promise<Locate
   return { hash: hashHeader(block.header), value: block };
 }
 
+/** Like `blockOf`, but decodes no transaction until it is asked for. */
+async function lazyBlockOf({ chain, backend }: Context, id: BlockId): Promise<Located<IndexedBlock> | undefined> {
+  if (!isPending(id)) return findBody(chain, id, (found) => indexedBlockOf(chain, found));
+  const { block, receipts } = await backend.pool.pendingBlock();
+  return { hash: hashHeader(block.header), value: indexDecoded(block, receipts) };
+}
+
 /** Makes a handler that formats the requested block, or returns null if there is no such block. */
 const blockHandler =
-  <T>(format: (found: Located<Block>, context: Context) => T) =>
+  <T>(format: (found: Located<IndexedBlock>, context: Context) => T) =>
   async (context: Context, id: BlockId): Promise<T | null> => {
-    const found = await blockOf(context, id);
+    const found = await lazyBlockOf(context, id);
     return found ? format(found, context) : null;
   };
 
@@ -52,22 +61,22 @@ const getHeader = async (context: Context, id: BlockId) => {
   const found: Located<Header> | undefined = findHeader(context.chain, id);
   return found ? formatHeader(found.value, found.hash) : null;
 };
-const transactionCount = blockHandler(({ value }) => toQuantity(value.transactions.length));
+const transactionCount = blockHandler(({ value }) => toQuantity(value.transactionCount));
 const uncleCount = blockHandler(({ value }) => toQuantity(value.ommers.length));
 
 const transactionAt = async (context: Context, id: BlockId, index: bigint) => {
-  const found = await blockOf(context, id);
-  const transaction = found?.value.transactions[Number(index)];
+  const found = await lazyBlockOf(context, id);
+  const transaction = found?.value.transaction(Number(index));
   if (!found || !transaction) return null;
   const position = { header: found.value.header, hash: found.hash, index: Number(index) };
   return formatTransaction(transaction, isPending(id) ? undefined : position);
 };
 const rawTransactionAt = async (context: Context, id: BlockId, index: bigint) => {
-  const transaction = (await blockOf(context, id))?.value.transactions[Number(index)];
+  const transaction = (await lazyBlockOf(context, id))?.value.transaction(Number(index));
   return transaction ? toHex(transaction.encoded) : "0x";
 };
 const uncleAt = async (context: Context, id: BlockId, index: bigint) => {
-  const ommer = (await blockOf(context, id))?.value.ommers[Number(index)];
+  const ommer = (await lazyBlockOf(context, id))?.value.ommers[Number(index)];
   if (!ommer) return null;
   const { transactions: _, ...json } = formatBlock(
     { header: ommer, transactions: [], ommers: [] },

@@ -1,29 +1,40 @@
 /** The `debug_*` JSON-RPC methods: encoded blocks and traces. */
-import type { Block } from "../../backend.ts";
+import type { Block, StateDraft } from "../../backend.ts";
 import { encodeBlock } from "../../block/block.ts";
 import { encodeHeader } from "../../block/header.ts";
 import { encodeReceipt } from "../../block/receipt.ts";
 import { toHex } from "../../bytes/hex.ts";
 import type { Hash } from "../../types.ts";
-import { type BlockId, blockId, blockNumber, findWholeBlock, isPending, type Located, latest } from "../block-id.ts";
+import {
+  type BlockId,
+  blockId,
+  blockNumber,
+  findHeader,
+  findWholeBlock,
+  isPending,
+  type Located,
+  latest,
+} from "../block-id.ts";
 import { blockStateAt, blockStateOrPending } from "../block-state.ts";
 import { ResponseBudget } from "../budget.ts";
 import { callArguments } from "../call/arguments.ts";
 import type { BlockState } from "../call/caller.ts";
-import { overlayState } from "../call/layer.ts";
+import { overlayState, StateLayer } from "../call/layer.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
+import { findTransaction } from "../find-transaction.ts";
 import { hash, optional, uint64OrNumber } from "../parameters.ts";
 import { RawJson } from "../raw-json.ts";
 import { type TraceConfig, traceConfig } from "../trace/config.ts";
-import { beginReplay, replayBlock, replayTransaction } from "../trace/replay.ts";
+import { beginReplay, replayBlock, replayTransaction, takeChanges } from "../trace/replay.ts";
 import { beginTracing, traceBlock } from "../trace/trace.ts";
 import { traceCall } from "../trace/trace-call.ts";
 import { type Methods, method } from "./method.ts";
 
-function requireBlock({ chain }: Context, id: BlockId): Located<Block> {
-  const found = findWholeBlock(chain, id);
-  if (found) return found;
+const requireBlock = ({ chain }: Context, id: BlockId): Located<Block> =>
+  findWholeBlock(chain, id) ?? throwNotFound(id);
+
+function throwNotFound(id: BlockId): never {
   const name = "hash" in id ? toHex(id.hash) : "number" in id ? `#${id.number}` : id.tag;
   throw failed(`block ${name} not found`);
 }
@@ -41,15 +52,25 @@ function traceWholeBlock(context: Context, found: Located<Block>, config: TraceC
   return new RawJson(`[${traces.join(",")}]`);
 }
 
+/** A read passes through all drafts that lie on each other, so this many are replaced by one. */
+const MAX_STACKED_DRAFTS = 256;
+
 /** Returns the state's root after each transaction of a block. */
 function intermediateRoots(context: Context, blockHash: Hash): readonly string[] {
   const found = requireBlock(context, { hash: blockHash, requireCanonical: false });
   const { chain, caller } = context;
   const replayer = { chain, machine: caller.machine, deadline: caller.deadline() };
-  beginReplay(replayer, parentState(context, found), found.value);
-  return found.value.transactions.map((transaction) => {
+  const layer = new StateLayer(parentState(context, found));
+  beginReplay(replayer, layer, found.value);
+  let draft: StateDraft;
+  return found.value.transactions.map((transaction, index) => {
     replayTransaction(replayer, transaction);
-    return toHex(chain.draft(found.value.header.parentHash, replayer.machine.changes()).root);
+    const changes = takeChanges(replayer, layer, found.value);
+    draft =
+      index % MAX_STACKED_DRAFTS === 0
+        ? chain.draft(found.value.header.parentHash, layer.changes())
+        : chain.draft(draft, changes);
+    return toHex(draft.root);
   });
 }
 
@@ -67,7 +88,8 @@ function stateAtTransaction(context: Context, id: BlockId, index: bigint): Block
 }
 
 const rawBlock = (context: Context, id: BlockId) => toHex(encodeBlock(requireBlock(context, id).value));
-const rawHeader = (context: Context, id: BlockId) => toHex(encodeHeader(requireBlock(context, id).value.header));
+const rawHeader = (context: Context, id: BlockId) =>
+  toHex(encodeHeader(findHeader(context.chain, id)?.value ?? throwNotFound(id)));
 
 export const debugMethods: Methods = {
   debug_getRawBlock: method([blockId], rawBlock),
@@ -84,10 +106,8 @@ export const debugMethods: Methods = {
     });
   }),
   debug_getRawTransaction: method([hash], async ({ chain, backend }, txHash) => {
-    const position = chain.position(txHash);
-    const mined = position && chain.block(position.block)?.transactions[position.index];
-    const transaction = mined ?? (await backend.pool.transaction(txHash));
-    return transaction ? toHex(transaction.encoded) : "0x";
+    const found = await findTransaction(chain, backend.pool, txHash);
+    return found ? toHex(found.transaction.encoded) : "0x";
   }),
   debug_traceTransaction: method([hash, optional(traceConfig)], (context, txHash, config) => {
     const position = context.chain.position(txHash);

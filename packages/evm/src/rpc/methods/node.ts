@@ -24,18 +24,23 @@ function capabilities({ chain }: Context) {
   };
 }
 
+const lastOldestState = new WeakMap<Context["chain"], bigint>();
+
 /** States are pruned from the oldest on, so a binary search finds the oldest that is kept. */
 function oldestState(chain: Context["chain"], head: bigint): bigint {
   const hasState = (number: bigint) => {
     const hash = chain.hashAt(number);
     return hash !== undefined && chain.state(hash) !== undefined;
   };
+  const known = lastOldestState.get(chain);
+  if (known !== undefined && hasState(known) && (known === 0n || !hasState(known - 1n))) return known;
   let [first, last] = [0n, head];
   while (first < last) {
     const middle = (first + last) / 2n;
     if (hasState(middle)) last = middle;
     else first = middle + 1n;
   }
+  lastOldestState.set(chain, first);
   return first;
 }
 

@@ -1,5 +1,5 @@
 /** The JSON-RPC methods that read the transaction pool. */
-import { toQuantity } from "../../bytes/hex.ts";
+import { toHex, toQuantity } from "../../bytes/hex.ts";
 import { toChecksumAddress } from "../../crypto/address.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address } from "../../types.ts";
@@ -17,12 +17,14 @@ const byNonce = (transactions: readonly Transaction[], format: Format) =>
 function bySender(transactions: readonly Transaction[], format: Format) {
   const senders = new Map<string, Transaction[]>();
   for (const transaction of transactions) {
-    const sender = toChecksumAddress(transaction.sender);
+    const sender = toHex(transaction.sender);
     const ofSender = senders.get(sender);
     if (ofSender) ofSender.push(transaction);
     else senders.set(sender, [transaction]);
   }
-  return Object.fromEntries([...senders].map(([sender, ofSender]) => [sender, byNonce(ofSender, format)]));
+  return Object.fromEntries(
+    [...senders.values()].map((ofSender) => [toChecksumAddress(ofSender[0]!.sender), byNonce(ofSender, format)]),
+  );
 }
 
 const summary: Format = ({ to, value, gasLimit, maxFeePerGas }) =>

@@ -4,6 +4,7 @@ import { padStart, toWord } from "../../bytes/integers.ts";
 import type { FrameEnd, FrameStart, Step, Tracer } from "../../execute/tracer.ts";
 import type { Log } from "../../types.ts";
 import { logOf } from "../trace/call-tracer.ts";
+import { logOpcodes } from "../trace/opcodes.ts";
 
 /** The address that stands for ether (ERC-7528), and the topic of ERC-20's `Transfer`. */
 const ether = fromHex("0xeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee");
@@ -19,6 +20,7 @@ export interface IndexedLog {
  * that of a token.
  */
 export class SimulatedLogs implements Tracer {
+  readonly opcodes = logOpcodes;
   readonly #withTransfers: boolean;
   /** A list for each open call. If a call fails, its logs are discarded. */
   #open: IndexedLog[][] = [];

@@ -5,7 +5,7 @@ import type { FrameEnd, FrameStart, Step } from "../../execute/tracer.ts";
 import type { Log, TransactionResult } from "../../types.ts";
 import { logBytes, type ResponseBudget } from "../budget.ts";
 import { REVERTED, revertReason } from "../call/revert.ts";
-import { opcodes } from "./opcodes.ts";
+import { logOpcodes, opcodes } from "./opcodes.ts";
 import type { TracedTransaction, TraceRecorder, TracerFactory } from "./tracers.ts";
 
 interface Frame {
@@ -29,13 +29,14 @@ export const callTracer: TracerFactory = (transaction, config, budget) =>
   new CallTracer(transaction, budget, config.onlyTopCall === true, config.withLog === true);
 
 class CallTracer implements TraceRecorder {
+  readonly opcodes = logOpcodes;
   readonly #transaction: TracedTransaction;
   readonly #budget: ResponseBudget;
   readonly #isTopOnly: boolean;
   readonly #openFrames: Frame[] = [];
   #root: Frame | undefined;
   #logIndex: number;
-  /** Set only if logs are wanted, because observing every instruction is expensive. */
+  /** Set only if logs are wanted, because observed code runs more slowly. */
   readonly step?: (step: Step) => void;
 
   constructor(transaction: TracedTransaction, budget: ResponseBudget, isTopOnly: boolean, withLog: boolean) {

@@ -40,3 +40,5 @@ export const opcodes = {
   log0: 0xa0,
   log4: 0xa4,
 } as const;
+
+export const logOpcodes: ReadonlySet<number> = new Set([0, 1, 2, 3, 4].map((topics) => opcodes.log0 + topics));

@@ -55,6 +55,7 @@ const ACCOUNT_BYTES = 180;
 const SLOT_BYTES = 140;
 
 class PrestateTracer implements TraceRecorder {
+  readonly opcodes = new Set([...addressPositions.keys(), opcodes.sload, opcodes.sstore]);
   readonly #transaction: TracedTransaction;
   readonly #options: Options;
   readonly #budget: ResponseBudget;

@@ -4,9 +4,10 @@ import { startBlock } from "../../block/system.ts";
 import { ExecutionAborted, InvalidTransaction } from "../../execute/errors.ts";
 import type { Machine, TransactOptions } from "../../execute/machine.ts";
 import type { Transaction } from "../../transaction/transaction.ts";
-import type { StateReader, TransactionResult } from "../../types.ts";
+import type { StateChanges, StateReader, TransactionResult } from "../../types.ts";
 import type { Deadline } from "../call/deadline.ts";
 import { environmentOf } from "../call/environment.ts";
+import type { StateLayer } from "../call/layer.ts";
 import { failed } from "../errors.ts";
 
 export interface ReplayContext {
@@ -50,4 +51,15 @@ export function replayTransaction(
 export function replayBlock(replayer: ReplayContext, parent: StateReader, block: Block): void {
   beginReplay(replayer, parent, block);
   for (const transaction of block.transactions) replayTransaction(replayer, transaction);
+}
+
+/**
+ * Moves the machine's changes into `layer`, which lies on the parent's state, and returns them. The machine lists all
+ * changes since it began, so asking it after each transaction would otherwise take quadratic time.
+ */
+export function takeChanges({ chain, machine }: ReplayContext, layer: StateLayer, { header }: Block): StateChanges {
+  const changes = machine.changes();
+  layer.add(changes);
+  machine.begin(environmentOf(chain, header), chain.forks.rulesOf(header), layer);
+  return changes;
 }

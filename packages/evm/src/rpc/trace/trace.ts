@@ -7,11 +7,11 @@ import type { Transaction } from "../../transaction/transaction.ts";
 import type { Address, ForkRules, StateReader, TransactionResult } from "../../types.ts";
 import { ResponseBudget } from "../budget.ts";
 import { deadlineIn } from "../call/deadline.ts";
-import { overlayState } from "../call/layer.ts";
+import { overlayState, StateLayer } from "../call/layer.ts";
 import type { Context } from "../context.ts";
 import { failed } from "../errors.ts";
 import { type TraceConfig, timeoutOf, tracerConfigOf } from "./config.ts";
-import { beginReplay, type ReplayContext, replayTransaction } from "./replay.ts";
+import { beginReplay, type ReplayContext, replayTransaction, takeChanges } from "./replay.ts";
 import { type TracedTransaction, type TracerFactory, tracerFactory } from "./tracers.ts";
 
 /** What the traces of one request share. */
@@ -70,6 +70,7 @@ export function* traceBlock(
 ): Generator<{ readonly transaction: Transaction; readonly text: string }> {
   const { header, transactions } = block;
   const rules = replayer.chain.forks.rulesOf(header);
+  const layer = config.tracer === "prestateTracer" ? new StateLayer(parent) : undefined;
   beginReplay(replayer, parent, block);
   let firstLogIndex = 0;
   for (const [i, transaction] of transactions.entries()) {
@@ -77,7 +78,8 @@ export function* traceBlock(
       firstLogIndex += replayTransaction(replayer, transaction).logs.length;
       continue;
     }
-    const context = { rules, coinbase: header.coinbase, state: parent, firstLogIndex };
+    if (layer) takeChanges(replayer, layer, block);
+    const context = { rules, coinbase: header.coinbase, state: layer ?? parent, firstLogIndex };
     const { text, result } = traceOne(replayer, transaction, context, config);
     firstLogIndex += result.logs.length;
     yield { transaction, text };
