@@ -8,17 +8,18 @@
  * If `KUBE_APISERVER=` names that program, or it is on the PATH, writes through it are measured too.
  */
 
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, median, pluck } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, findProgram, residentMb } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
+import { CHECK_HEAD, checkPerf } from "./whitewater/check-perf.ts";
 import { timeFailover } from "./whitewater/failover.ts";
 import { apiServerVersion, type Create, createConfigMaps, startApiServer } from "./whitewater/kube-apiserver.ts";
 import { LARGE_HEAD, large } from "./whitewater/large.js";
 import { fill, type LoadResult, load, PUT, putOf, RANGE, rangeOf, VALUE } from "./whitewater/load.js";
-import { endpointsOf, type System, startEtcd, startWhitewater, V3 } from "./whitewater/servers.js";
+import { type System, startEtcd, startWhitewater } from "./whitewater/servers.js";
 import { watched } from "./whitewater/watchers.js";
 
 const options = parseOptions({
@@ -106,31 +107,6 @@ async function throughKubernetes(systems: readonly System[]): Promise<string[]> 
   ];
 }
 
-/**
- * Runs etcd's own check, which sends writes at a fixed rate and reports whether the server kept up. It uses a prefix
- * for its keys, and deletes them afterwards.
- */
-async function checkPerf(system: System, size: string): Promise<Row> {
-  const before = cpuSeconds(system.pids());
-  const check = ["check", "perf", `--load=${size}`, "--prefix", `/perf-${size}/`, "--auto-compact"];
-  const child = spawn("etcdctl", ["--endpoints", endpointsOf(system.ports), ...check], { env: V3 });
-  let text = "";
-  for (const stream of [child.stdout, child.stderr])
-    stream.on("data", (chunk: Buffer) => {
-      text += chunk;
-    });
-  await new Promise((resolve) => child.once("close", resolve));
-  const of = (pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? Number.NaN);
-  const rate = of(/(?:Throughput is|Throughput too low:) (\d+) writes\/s/);
-  const slowest = of(/[Ss]lowest request took(?: too long:)? ([\d.]+)/);
-  const deviation = of(/Stddev(?: is| too high:) ([\d.]+)/);
-  // The check takes a minute.
-  const cpuUs = ((cpuSeconds(system.pids()) - before) * 1e6) / (rate * 60);
-  const verdict = /^PASS$/m.test(text) ? "PASS" : "FAIL";
-  console.error(`check perf ${size}, ${system.name}: ${rate} writes/s, ${verdict}`);
-  return [`${size}, ${system.name}`, fixed(rate), slowest.toFixed(2), deviation.toFixed(3), fixed(cpuUs), verdict];
-}
-
 async function kills(systems: readonly System[]): Promise<Row[]> {
   const results = await alternate(systems, { rounds: options.kills, warmUp: 0 }, timeFailover);
   return results.map((ms, i) => [systems[i]!.name, ms.map(Math.round).join(", "), spread(ms)]);
@@ -155,14 +131,14 @@ await benchmark(async () => {
   const killRows = await kills(systems);
   const checks: Row[] = [];
   for (const size of options.loads.split(",").filter(Boolean))
-    for (const system of systems) checks.push(await checkPerf(system, size));
+    for (const system of systems) checks.push((await checkPerf(system, size)).row);
   const largeRows: Row[] = [];
   if (options.large > 0) for (const system of systems) largeRows.push(...(await large(system, options.large)));
   const memory = `Resident memory in MB, idle: ${idle}. At the end: ${memoryOf(systems)}.`;
   return [
     `Three members of whitewater and three of etcd (${etcdVersion}, its own defaults but for the quota) on one machine, clients included; every acknowledged write is synced by a majority. CPU: user and system time of all three members together.`,
     `## \`etcdctl check perf\`\n\nEtcd's clients ask all three members in turn. It asks for 150 (s), 1,000 (m) and 8,000 (l) writes a second for a minute, and fails below 90 % of that, at a request of more than 0.5 s or a standard deviation of more than 0.1 s.`,
-    table(["load", "writes/s", "slowest s", "deviation s", "CPU µs per write", "verdict"], checks),
+    table(CHECK_HEAD, checks),
     `## Questions from many connections\n\nConnections are spread over the members, each has one question under way. ${rounds} rounds of ${seconds} s.`,
     table(LOAD_HEAD, [...keyRows, ...wideRows]),
     ...kubernetes,

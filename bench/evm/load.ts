@@ -14,9 +14,13 @@ export interface Payload {
 }
 
 /** Signs the next transaction of the sender with this index. Higher indices begin again with the first sender. */
-export function sign(index: number, { to, data = new Uint8Array(), value = 0n, gasLimit }: Payload): string {
+export function sign(
+  index: number,
+  { to, data = new Uint8Array(), value = 0n, gasLimit }: Payload,
+  nextNonces = nonces,
+): string {
   const at = index % ACCOUNTS;
-  const nonce = nonces[at]!++;
+  const nonce = nextNonces[at]!++;
   const fees = { maxFeePerGas: 2n * 10n ** 10n, maxPriorityFeePerGas: 10n ** 9n };
   const fields = { type: 2, chainId: 31337n, nonce, to, value, data, gasLimit, ...fees } as const;
   return toHex(signTransaction(fields, senders[at]!.privateKey).encoded);

@@ -21,6 +21,7 @@ export class Server {
   readonly name: string;
   readonly #child: ChildProcess;
   readonly #url: string;
+  #pid: number | undefined;
 
   private constructor(name: string, child: ChildProcess, url: string) {
     this.name = name;
@@ -43,6 +44,12 @@ export class Server {
 
   /** With that of its children: the command that npm installs for anvil is a script, which starts the program. */
   readonly cpuSeconds = (): number => cpuSeconds(processTree(this.#child.pid as number));
+
+  /** Of the program itself, if a script has started it. */
+  get pid(): number {
+    this.#pid ??= processTree(this.#child.pid as number).find((pid) => pid !== this.#child.pid) ?? this.#child.pid;
+    return this.#pid as number;
+  }
 
   async call<T>(method: string, ...params: readonly unknown[]): Promise<T> {
     const [result] = await this.batch([{ method, params }]);
@@ -70,11 +77,15 @@ interface Answer {
   readonly error?: { readonly message: string };
 }
 
-export function startOurs(checkout = root): Promise<Server> {
+export function startOurs(checkout = root, execArgv: readonly string[] = []): Promise<Server> {
   const program = join(checkout, "packages/evm/bin/evm.js");
   const chain = ["--dev", "--accounts", `${ACCOUNTS}`, "--mnemonic", MNEMONIC, "--hardfork", "prague"];
   const rest = ["--gas-limit", `${GAS_LIMIT}`, "--http-port", "0", "--json"];
-  return Server.start("coracle", [process.execPath, program, "node", ...chain, ...rest], /"http":"([^"]+)"/);
+  return Server.start(
+    "coracle",
+    [process.execPath, ...execArgv, program, "node", ...chain, ...rest],
+    /"http":"([^"]+)"/,
+  );
 }
 
 export const MISSING_ANVIL =

@@ -3,7 +3,7 @@
 import { type ChildProcess, execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { eventually, freePort } from "@coracle/testing";
-import { ProcessGroup } from "../../systems/whitewater/dist/testing/process-group.js";
+import { ProcessGroup, type ProcessGroupOptions } from "../../systems/whitewater/dist/testing/process-group.js";
 import { defer, tempDir } from "../harness/cleanup.ts";
 import { startProcess, stopProcess } from "../harness/processes.ts";
 import { putOf, putOnce } from "./load.js";
@@ -25,9 +25,14 @@ async function allServe(ports: readonly number[]): Promise<void> {
     await eventually(() => putOnce(port, putOf("bench/serves", Buffer.from("x")), 1000), Boolean);
 }
 
+export const programOf = (checkout: string): string => join(checkout, "systems/whitewater/bin/whitewater.js");
+
 /** `Group` may be that of another checkout. */
-export async function startWhitewater(Group = ProcessGroup): Promise<System> {
-  const group = new Group({ dir: tempDir(), flags: ["--quota-mib", "0"] });
+export async function startWhitewater(
+  Group = ProcessGroup,
+  { flags = [], ...options }: Partial<ProcessGroupOptions> = {},
+): Promise<System> {
+  const group = new Group({ ...options, dir: tempDir(), flags: ["--quota-mib", "0", ...flags] });
   defer(() => group[Symbol.asyncDispose]());
   await group.startAll();
   const portOf = (address: string): number => Number(address.split(":").at(-1));
@@ -53,7 +58,7 @@ export async function startWhitewater(Group = ProcessGroup): Promise<System> {
 }
 
 /** Debian's etcd with its default settings, except for a higher quota. */
-export async function startEtcd(size = 3): Promise<System> {
+export async function startEtcd(size = 3, flags: readonly string[] = []): Promise<System> {
   const dir = tempDir();
   const members: { readonly name: string; readonly port: number; readonly peerPort: number }[] = [];
   for (let i = 0; i < size; i++) members.push({ name: `e${i}`, port: await freePort(), peerPort: await freePort() });
@@ -66,7 +71,7 @@ export async function startEtcd(size = 3): Promise<System> {
       const advertise = kind === "peer" ? "initial-advertise-peer" : "advertise-client";
       return [`--listen-${kind}-urls=${url}`, `--${advertise}-urls=${url}`];
     });
-    const rest = [`--initial-cluster=${cluster}`, `--quota-backend-bytes=${8 * 2 ** 30}`];
+    const rest = [`--initial-cluster=${cluster}`, `--quota-backend-bytes=${8 * 2 ** 30}`, ...flags];
     running[i] = startProcess("etcd", [`--name=${name}`, `--data-dir=${join(dir, name)}`, ...urls, ...rest]);
   };
   for (const i of members.keys()) start(i);
