@@ -13,7 +13,6 @@ import {
   minReplacementRate,
   rateOf,
 } from "../fees/rate.ts";
-import { CONFIRMATION_TARGET } from "../fees/wait.ts";
 import type { BridgeContext } from "./context.ts";
 import type { UnsignedTransaction } from "./plan.ts";
 import { signChecked } from "./transaction-signer.ts";
@@ -38,7 +37,7 @@ export const FEE_TOO_HIGH: Setback = { cause: "fee", text: "the fee would take t
 export async function bid(context: BridgeContext, request: BidRequest): Promise<Setback | undefined> {
   const { market, entry, proposal, planAt } = request;
   const wanted = bidAgainst(market, entry, context.maxFeeRate);
-  if (wanted === undefined || (entry && entry.missedBlocks < CONFIRMATION_TARGET)) return undefined;
+  if (wanted === undefined || entry?.missedBlocks === 0) return undefined;
   const best = highestAffordable(entry ? minReplacementRate(market, rateOf(entry)) : wanted, wanted, (feeRate) => {
     const planned = planAt(feeRate);
     return planned && { planned, feeRate };

@@ -1,10 +1,11 @@
 /** `mojave-node claim` and `takeover`: the two ways to get coins out without the sequencers. */
-import { type ConfigOf, setting } from "@coracle/pod";
+import type { ConfigOf } from "@coracle/pod";
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { SIGNER_URLS } from "../options/custody.ts";
 import { addOptions } from "../options/table.ts";
+import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
 
 const OPTIONS = {
   "signer.urls": {
@@ -16,12 +17,7 @@ const OPTIONS = {
 
 const TAKEOVER_OPTIONS = {
   ...OPTIONS,
-  feeRate: setting.integer({
-    placeholder: "<satoshis>",
-    help: "the fee on Bitcoin for each virtual byte (default: the Bitcoin node's estimate)",
-    min: 1,
-    max: 10_000,
-  }),
+  ...FEE_OPTIONS,
 };
 
 type Settings = ConfigOf<typeof TAKEOVER_OPTIONS>;
@@ -72,7 +68,7 @@ async function runTakeover(settings: Settings): Promise<void> {
   const { requestTakeover } = await import("../exit/takeover.ts");
   const { sendEnvelope } = await import("../forced/send.ts");
   const { terms, committer, scriptFor } = await requestTakeover(bitcoin, signers, key);
-  const options = { bitcoin, call: rpcOf(address), feeRate: settings.feeRate };
+  const options = { bitcoin, call: rpcOf(address), ...feesOf(settings) };
   const { reveal, fee } = await sendEnvelope(options, scriptFor, { script: terms.wallet, value: COMMITTER_SATOSHIS });
   process.stdout.write(
     `takeover ${terms.number} names the sequencers ${toChecksumAddress(terms.account)}\n` +

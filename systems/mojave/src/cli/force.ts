@@ -11,6 +11,7 @@ import { DEADLINE_BLOCKS } from "../forced/queue.ts";
 import { sendForced } from "../forced/send.ts";
 import { readNetwork } from "../network/network.ts";
 import { addOptions } from "../options/table.ts";
+import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
 
 const OPTIONS = {
   network: setting.string({
@@ -19,18 +20,7 @@ const OPTIONS = {
     help: "the rollup's genesis (default: testnet)",
   }),
   ...BITCOIN_OPTIONS,
-  feeRate: setting.integer({
-    placeholder: "<satoshis>",
-    help: "the fee on Bitcoin for each virtual byte (default: the market's rate)",
-    min: 1,
-    max: 10_000,
-  }),
-  maxFeeRate: setting.integer({
-    placeholder: "<satoshis>",
-    help: "wait until the transaction is mined, and raise its fee (RBF) up to this for each virtual byte",
-    min: 1,
-    max: 1_000,
-  }),
+  ...FEE_OPTIONS,
 };
 
 type Settings = ConfigOf<typeof OPTIONS>;
@@ -46,10 +36,7 @@ export const forceCommand = (): Command =>
 async function force(text: string, settings: Settings): Promise<void> {
   const address = requireBitcoinAddress(settings);
   const { raw, sender, hash } = parseTransaction(text, (await readNetwork(settings.network)).chainId);
-  const { feeRate, maxFeeRate } = settings;
-  const log = (line: string) => process.stderr.write(`${line}\n`);
-  const bumping = maxFeeRate === undefined ? undefined : { maxFeeRate, log };
-  const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), feeRate, bumping };
+  const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), ...feesOf(settings) };
   const { reveal, fee } = await sendForced(options, raw);
   process.stdout.write(
     `transaction ${toHex(hash)} of ${toChecksumAddress(sender)}\n` +

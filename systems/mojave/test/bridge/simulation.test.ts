@@ -67,7 +67,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "false",
       420,
     ],
-    ["never abandons a payout that can't be confirmed", "bridge/payout-step", "(isLate && !hasCoins)", "false"],
+    ["never abandons a payout that can't be confirmed", "bridge/payout-step", "(isLate && !hasCoins)", "false", 29],
     ["ignores the limit on a transaction's inputs", "bridge/plan", "soloSelection.inputs > request.maxInputs", "false"],
     [
       "begins to read Bitcoin at its tip, and so misses deposits",
@@ -103,7 +103,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "bridge/connect-block",
       "reopenWithdrawal(draft, number);",
       ";",
-      30,
+      88,
     ],
     [
       "counts a later withdrawal as paid",

@@ -38,7 +38,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
       "current",
       115,
     ],
-    ["ignores Bitcoin's reorgs", "custody/reader", "this.#undoAbove(undoneAbove);", ";", 10],
+    ["ignores Bitcoin's reorgs", "custody/reader", "undoneAbove !== undefined", "false", 10],
     [
       "loses deposits to a former address",
       "bridge/connect-block",

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { parseOutpoint, readTransaction } from "../../src/bitcoin/block.ts";
 import { BitcoinError, refusalKind } from "../../src/bitcoin/errors.ts";
 import { mempoolOf } from "../../src/bitcoin/mempool.ts";
+import { bid } from "../../src/bridge/bid.ts";
 import { encodeChild } from "../../src/bridge/child-proposal.ts";
 import { splitFeeLimit } from "../../src/bridge/fee-limit.ts";
 import { withoutSignatures } from "../../src/bridge/wallet.ts";
@@ -23,6 +24,17 @@ it.each([
 it("a raise is at least what a replacement needs, and stops if blocks take far cheaper transactions", () => {
   expect(raisedRate({ ...MARKET, incrementalRate: 1 }, { rate: 1, hasMissed: true }, 200)).toBe(2.001);
   expect(raisedRate({ ...MARKET, blockRates: [4] }, { rate: 7, hasMissed: true }, 200)).toBeUndefined();
+});
+
+it.each([
+  [0, undefined],
+  [1, 3.5],
+])("a forward at 2 sat/vB that has missed %i blocks is planned again at %s", async (missedBlocks, rate) => {
+  const rates: number[] = [];
+  const entry = { raw: Buffer.alloc(0), size: 100, fee: 200n, descendantFees: 200n, missedBlocks };
+  const planAt = (feeRate: number) => void rates.push(feeRate);
+  await bid({ maxFeeRate: 200 } as never, { market: MARKET, entry, proposal: { kind: "forward" }, planAt });
+  expect(rates[0]).toBe(rate);
 });
 
 it("the market counts only full blocks, and does without a method that the node refuses", async () => {

@@ -39,16 +39,15 @@ describe.skipIf(isQuickRun || ONLY || process.env.SIM_SEEDS)(
   () => {
     // Few seeds show some of the faults, so each row says at which one to begin.
     it.each<[string, string, string, string, RegExp, number]>([
-      ["raises too steeply", "fees/rate", "BUMP_FACTOR = 1.75", "BUMP_FACTOR = 3", /times the market/, 1],
-      ["gives a reveal no new coins", "settlement/decide", "room / INPUT_SIZE", "0", /commitment .* missed/, 1],
-      ["keeps no reserve for a child", "settlement/decide", "state.keepsReserve", "false", /withdrawal .* missed/, 1],
+      ["raises too steeply", "fees/rate", "BUMP_FACTOR = 1.75", "BUMP_FACTOR = 3", /times the market/, 4],
+      ["gives a reveal no new coins", "settlement/decide", "room / INPUT_SIZE", "0", /commitment .* missed/, 83],
+      ["keeps no reserve for a child", "settlement/decide", "state.keepsReserve", "false", /withdrawal .* missed/, 19],
       ["ignores the default limit", "bridge/fee-limit", "DEFAULT_SHARE = 4n", "DEFAULT_SHARE = 1n", /limit forbids/, 1],
-      ["reports no wait", "fees/wait", "height - since >= OVERDUE_BLOCKS", "false", /called healthy/, 1],
+      ["reports no wait", "fees/wait", "height - since >= OVERDUE_BLOCKS", "false", /called healthy/, 49],
     ])("that %s", { timeout: 600_000 }, async (_, file, from, to, symptom, first) => {
       const broken = await load({ file: `src/${file}.ts`, from, to });
       let seed = first;
       while (seed < first + 1_000 && !symptom.test((await broken.run(seed)).problems.join("\n"))) seed++;
-      print(`FOUND ${_} ${seed}`);
       expect(seed).toBeLessThan(first + 1_000);
     });
   },
