@@ -1,31 +1,11 @@
-/** Each system as a new user meets it, with nothing but Node.js: it comes up, and goes on when a member is killed. */
+/** The other systems as a new user meets them. kvstore is in the quick run. */
 import { poll } from "@coracle/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
-import { forgetfulDns, install } from "../e2e/installation.ts";
+import { expectNoLossAtFailover, up } from "../smoke/new-user.ts";
 
-async function up(system: string) {
-  const coracle = await install(`${forgetfulDns}restartBackoffMs: 200\n`);
-  onTestFinished(() => coracle.remove());
-  const json = async (line: string) => JSON.parse(await coracle.ok(`coracle ${line} --json`));
-  const summary: Summary = await json(`up ${system}`);
-  return { json, summary };
-}
+it("whitewater loses no acknowledged write when its leader is killed", () => expectNoLossAtFailover("whitewater"));
 
-it.each(["kvstore", "whitewater"])("%s loses no acknowledged write when its leader is killed", async (system) => {
-  const { json } = await up(system);
-  const report = await json(`drill ${system} --fault kill --clients 2 --seed 1`);
-  expect(report).toMatchObject({
-    broken: [],
-    skipped: [],
-    lost: [],
-    isLinearizable: true,
-    faults: [{ fault: "kill" }],
-  });
-  expect(report.operations.writes).toBeGreaterThan(0);
-});
-
-// Their drills wait for many blocks, so they are in the long run.
 it.each([
   ["blockchain", "miner-0", /^(miner|webserver)-[01]$/, 4],
   ["mezo", "mezo-node-0-0", /^mezo-node-/, 5],
