@@ -27,7 +27,7 @@ export interface RaftMetrics {
 }
 
 export interface RaftTiming {
-  /** Length of a tick. All times but `requestMs` and `commitDelayMs` are rounded to ticks; default 50. */
+  /** Length of a tick. All times but `requestMs` are rounded to ticks; default 50. */
   readonly tickMs: number;
   /** Interval of a leader's heartbeats; default 100. */
   readonly heartbeatMs: number;
@@ -49,11 +49,6 @@ export interface RaftTiming {
    * at most 4000.
    */
   readonly startWaitMs?: number;
-  /**
-   * While a few entries wait for their commit, a leader collects new proposals for up to this long, and replicates them
-   * together. If it stops leading meanwhile, they may be applied in another order. Default: it collects none.
-   */
-  readonly commitDelayMs?: number;
 }
 
 export interface RaftLimits {
@@ -250,7 +245,7 @@ const MAX_DEFAULT_START_WAIT_MS = 4000;
 
 function resolveTiming(given: Partial<RaftTiming> | undefined): Required<RaftTiming> {
   const startWaitMs = Math.min(10 * (given?.electionMs ?? DEFAULT_TIMING.electionMs), MAX_DEFAULT_START_WAIT_MS);
-  return resolveNumbers<Required<RaftTiming>>({ ...DEFAULT_TIMING, startWaitMs, commitDelayMs: 0 }, given, "timing");
+  return resolveNumbers<Required<RaftTiming>>({ ...DEFAULT_TIMING, startWaitMs }, given, "timing");
 }
 
 /** Sorts the members, so that every member writes an identical first entry. */

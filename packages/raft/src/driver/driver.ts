@@ -77,7 +77,7 @@ export class RaftDriver implements RaftMember {
     this.#proposals = new Proposals(limits, Math.floor(random() * 2 ** 48));
     this.#forwarder = new Forwarder(
       { core, stepper: this.#stepper, proposals: this.#proposals, endpoint: this.#endpoint, outbox: this.#outbox },
-      { maxBytes: limits.maxAppendBytes, timing, maxRequests: settings.wire.maxRequests },
+      { maxBytes: limits.maxAppendBytes, timeoutMs: timing.requestMs, maxRequests: settings.wire.maxRequests },
     );
     const parts = { core, stepper: this.#stepper, endpoint: this.#endpoint, applier: this.#applier };
     this.#calls = new LeaderCalls(parts, timing.requestMs);
@@ -312,7 +312,6 @@ export class RaftDriver implements RaftMember {
       this.#core.isLeading && this.#outbox.proposer !== undefined && this.#proposals.count === 0;
     if (isOnlyFollowerWaiting) this.#applier.advanceAfterSends(index);
     else this.#applier.advance(index);
-    this.#forwarder.groupCommit.flush();
   }
 
   /** `isDurable`: `#persist` has already written the entries, together with the term, vote or snapshot. */

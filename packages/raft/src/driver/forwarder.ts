@@ -2,9 +2,7 @@
 import { type WireEndpoint, workAtEndOfTurn } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import { RaftError } from "../errors.ts";
-import type { Settings } from "../options.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
-import { GroupCommit } from "./group-commit.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Proposal, Proposals } from "./proposals.ts";
 import { Receipts } from "./receipts.ts";
@@ -15,7 +13,7 @@ const TERM_BYTES = 6;
 
 export class Forwarder {
   readonly #core: Core;
-  readonly groupCommit: GroupCommit;
+  readonly #stepper: Stepper;
   readonly #proposals: Proposals;
   readonly #endpoint: WireEndpoint;
   readonly #outbox: Outbox;
@@ -32,20 +30,16 @@ export class Forwarder {
       endpoint,
       outbox,
     }: { core: Core; stepper: Stepper; proposals: Proposals; endpoint: WireEndpoint; outbox: Outbox },
-    {
-      maxBytes,
-      timing,
-      maxRequests,
-    }: { maxBytes: number; timing: Settings["timing"]; maxRequests: number | undefined },
+    { maxBytes, timeoutMs, maxRequests }: { maxBytes: number; timeoutMs: number; maxRequests: number | undefined },
   ) {
     this.#core = core;
-    this.groupCommit = new GroupCommit(core, stepper, timing.commitDelayMs);
+    this.#stepper = stepper;
     this.#proposals = proposals;
     this.#endpoint = endpoint;
     this.#outbox = outbox;
     this.#receipts = new Receipts(maxRequests);
     this.#maxBytes = maxBytes;
-    this.#timeoutMs = timing.requestMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   /** Sends at the end of this turn of the event loop, so that everything that arrives in the turn goes together. */
@@ -74,7 +68,7 @@ export class Forwarder {
     const { term } = this.#core;
     this.#proposals.sent(proposals, term);
     this.#outbox.proposer = undefined;
-    this.groupCommit.submit(
+    this.#stepper.submit(
       { type: "propose", commands: proposals.map(({ bytes }) => bytes) },
       ({ accepted, refused }) => {
         for (const proposal of proposals) proposal.term = accepted?.term ?? term;
@@ -112,7 +106,7 @@ export class Forwarder {
     const commands = decodeEntries(bytes, TERM_BYTES, 1).flatMap(({ command }) => command ?? []);
     this.#outbox.proposer = from;
     await new Promise<void>((resolve, reject) => {
-      this.groupCommit.submit({ type: "propose", commands, term }, ({ refused }) =>
+      this.#stepper.submit({ type: "propose", commands, term }, ({ refused }) =>
         refused ? reject(new RaftError(refused.code, refused.message)) : this.#receipts.add(payload.length, resolve),
       );
     });

@@ -231,8 +231,6 @@ const raftOptions = (
       electionMs: settings.electionMs,
       heartbeatMs: settings.heartbeatMs,
       startWaitMs: Math.max(1, settings.startWait),
-      // Longer than a round within a data center, and short beside one between regions.
-      commitDelayMs: 5,
     },
     selfRepair: true,
     ignoreDamage: settings.ignoreDamage,
