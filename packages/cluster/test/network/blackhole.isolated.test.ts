@@ -1,4 +1,4 @@
-/** Tests when a silent connection gives up, and how much it keeps. Faults of real connections: ../faults/pods.system.test.ts. */
+/** Tests when a silent connection gives up, and how much it keeps. Faults of real connections: ../faults/pods.slow.test.ts. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Blackhole } from "../../src/network/preload/blackhole.ts";
 

@@ -54,7 +54,7 @@ const BLOCKS: Readonly<Record<string, readonly [object, number]>> = {
 /** They run one at a time, yield, and end at a deadline. */
 const SEARCHES = { tx_search: { query: "tx.height>0" }, block_search: { query: "block.height>0" } };
 
-/** Clients and their subscriptions are counted; routes.system.test.ts tries that. */
+/** Clients and their subscriptions are counted; routes.slow.test.ts tries that. */
 const SUBSCRIPTIONS = ["subscribe", "unsubscribe", "unsubscribe_all"];
 
 async function ask(method: string, params: object) {
