@@ -28,6 +28,8 @@ export interface ChainHistory {
   readonly offset: bigint;
   readonly nextWithdrawal: bigint;
   withdrawal(sequence: bigint): Withdrawal | undefined;
+  /** Whether the pool's owner has cancelled or settled it. The contract then has another payout under its number. */
+  isCancelled?(sequence: bigint): boolean;
   readonly lastMinted: bigint;
   /** All that was minted, less all that was withdrawn. */
   readonly bridged: bigint;
@@ -107,7 +109,7 @@ export class HistoryCheck {
 }
 
 function isExplained(chain: ChainHistory, number: bigint, payout: bigint): boolean {
-  if (number <= chain.offset) return true;
+  if (number <= chain.offset || chain.isCancelled?.(number)) return true;
   const own = chain.withdrawal(number);
   return own !== undefined && [PAID_TO_SOMEBODY, fingerprintOf(keccak256(own.recipient), own.amount)].includes(payout);
 }

@@ -49,6 +49,7 @@ export function historyOf(chain: WatchedChain, isRestored: boolean): ChainHistor
     offset,
     nextWithdrawal: offset + count + 1n,
     withdrawal: (sequence) => state.find(sequence),
+    isCancelled: (sequence) => state.cancelled.has(toWord(sequence)) || state.settled.has(toWord(sequence)),
     lastMinted: state.lastDeposit.number,
     bridged: state.minted.number - state.withdrawn.number,
     isNew: !isRestored && state.withdrawal(count).sequence <= offset,

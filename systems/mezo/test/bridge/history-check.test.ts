@@ -1,7 +1,10 @@
-import { keccak256 } from "@coracle/evm";
+import { keccak256, toWord } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { fingerprintOf } from "../../src/bridge/attestation.ts";
 import { HistoryCheck } from "../../src/bridge/history-check.ts";
+import { historyOf } from "../../src/node/withdrawals.ts";
+import { BridgeState } from "../../src/precompiles/assets-bridge/state.ts";
+import { NewSlots } from "../../src/precompiles/storage.ts";
 
 const recipient = new Uint8Array(20).fill(1);
 
@@ -40,4 +43,26 @@ it("a payout of another revision shows in the balance, and stops a new chain but
   const restored = restarted(10n ** 15n, "6");
   restored.chain.isNew = false;
   await restored.check();
+});
+
+it("a node that catches up past a cancelled withdrawal mints and signs again", async () => {
+  const slots = new NewSlots();
+  const state = new BridgeState(slots);
+  const cancellation = fingerprintOf(keccak256(toWord(0xdead).slice(12)), 0n);
+  const start = () => {
+    const history = new HistoryCheck({
+      chain: () => historyOf({ state: { storage: (_, slot) => slots.read(slot) } }, true),
+      readPayouts: async () => ({ payoutContract: { chainId: 1n }, payouts: [cancellation] }),
+    });
+    return () => history.check({ identity: { chainId: 1, bridge: "0xb1" } });
+  };
+  const [follower, jumper] = [start(), start()];
+  for (const check of [follower, jumper]) await expect(check()).rejects.toThrow("has paid withdrawal 1");
+  state.recordWithdrawal(recipient, 4n, 1n);
+  await expect(follower()).rejects.toThrow("has paid withdrawal 1");
+  state.cancelled.add(toWord(1));
+  await expect(follower()).resolves.toBeUndefined();
+  state.cancelled.remove(toWord(1));
+  state.settled.add(toWord(1));
+  await expect(jumper()).resolves.toBeUndefined();
 });
