@@ -46,6 +46,8 @@ export function blockOf(data: BlockData, node: ChainNode, sequencer: Address): C
       amount: gwei,
     })),
   });
-  validateHeader(candidate.block.header, chain.head, chain.forks);
+  const { header } = candidate.block;
+  // The block may schedule or cancel a hardfork for its own height.
+  validateHeader(header, chain.head, chain.forks.forBlock(header.number, header.extraData, chain.state));
   return candidate;
 }
