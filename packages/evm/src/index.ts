@@ -50,7 +50,7 @@ export { type CopyFileOptions, writeCopy } from "./chain/copy-file.ts";
 export { checkChainFiles } from "./chain/files.ts";
 export type { NodeService } from "./chain/gateway.ts";
 export type { ExportedState, Genesis } from "./chain/genesis.ts";
-export { parseGenesis } from "./chain/genesis-file.ts";
+export { misreadingOf, parseGenesis } from "./chain/genesis-file.ts";
 export { genesisHashOf } from "./chain/genesis-state.ts";
 export { type ImportResult, importBlocks } from "./chain/import.ts";
 export type { BlockRange } from "./chain/make-witness.ts";

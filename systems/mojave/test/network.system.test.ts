@@ -1,7 +1,9 @@
-import { ForkSchedule, openChain } from "@coracle/evm";
-import { expect, it, onTestFinished } from "vitest";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ForkSchedule, genesisHashOf, openChain } from "@coracle/evm";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { epochOf } from "../src/leader/epoch.ts";
-import { readNetwork } from "../src/network/network.ts";
+import { readNetwork, reportMisreading } from "../src/network/network.ts";
 import { tempDir } from "./support/temporary.ts";
 
 it("a network name selects a new rollup's hard fork, and can't change that of an existing one", async () => {
@@ -23,4 +25,21 @@ it("a network name selects a new rollup's hard fork, and can't change that of an
 it("the genesis block's `extraData` is not read as a leader's epoch", () => {
   const extraData = Buffer.from("rollup");
   expect([0n, 1n].map((number) => epochOf({ number, extraData }))).toEqual([0, extraData.readUIntBE(0, 6)]);
+});
+
+it.each([
+  ['"gasLimit"', '"gaslimit"', "must be spelled gasLimit"],
+  ['"5"', "1234567890123456789", "1234567890123456768"],
+  ["false", '"true"', "must be true or false"],
+])("a rollup whose file has %s as %s keeps its genesis, and no new one begins", async (right, wrong, message) => {
+  const dir = tempDir(onTestFinished);
+  const text = `{ "config": { "chainId": 7, "mojave": { "withdrawals": false } }, "gasLimit": "30000000",
+    "alloc": { "${"11".repeat(20)}": { "balance": "5" } } }`.replace(right, wrong);
+  writeFileSync(join(dir, "genesis.json"), text);
+  const network = await readNetwork(join(dir, "genesis.json"));
+  expect(genesisHashOf(network.genesis)).toEqual(genesisHashOf(JSON.parse(text)));
+  const warn = vi.fn();
+  expect(() => reportMisreading(network, { warn }, { isNew: true })).toThrow(message);
+  reportMisreading(network, { warn });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(message)]]);
 });

@@ -10,6 +10,7 @@ import { CONFIG_KEYS } from "../forks/schedule.ts";
 import type { Genesis } from "./genesis.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+type Sections = Readonly<Record<string, readonly string[]>>;
 
 /** A zero in one of these means the same whether it is read or not. Many files have a `mixhash` of zeros. */
 const ZERO_BY_DEFAULT =
@@ -25,7 +26,7 @@ const MAX_EXPONENT = 78;
  * Parses a genesis file in geth's format. `sections` names the caller's own objects in `config`, with their keys. Throws
  * SyntaxError, or `invalid-genesis`.
  */
-export function parseGenesis(text: string, sections: Readonly<Record<string, readonly string[]>> = {}): Genesis {
+export function parseGenesis(text: string, sections: Sections = {}): Genesis {
   parseJson(text); // So that an error names its place in the text as it was given.
   const genesis = objectAt("", parseJson(text.replace(TEXT_OR_NUMBER, exactNumber)), TOP_KEYS);
   const config = objectAt("config", genesis.config, [...CONFIG_KEYS, ...Object.keys(sections)]);
@@ -38,6 +39,31 @@ export function parseGenesis(text: string, sections: Readonly<Record<string, rea
   if (!genesis.state) checkAccounts(objectAt("alloc", genesis.alloc, []));
   return genesis as Genesis;
 }
+
+/**
+ * Says where release 0.1.0, which used `parseJson` alone, read this file otherwise than `parseGenesis`. A chain that began
+ * so must keep that reading. Throws SyntaxError.
+ */
+export function misreadingOf(text: string, sections: Sections = {}): string | undefined {
+  let exact: readonly unknown[];
+  try {
+    exact = numbersOf(parseGenesis(text, sections));
+  } catch (error) {
+    if (error instanceof EvmError) return error.message;
+    throw error;
+  }
+  for (const [index, read] of numbersOf(parseJson(text) as Genesis).entries()) {
+    // From 1e21 on, that release refused a balance.
+    if (typeof read === "number" && /^\d+$/.test(String(read)) && String(BigInt(read)) !== String(exact[index]))
+      return `${exact[index]} needs quotes. If a chain has begun with this file, write ${BigInt(read)} instead: it was rounded`;
+  }
+  return undefined;
+}
+
+const numbersOf = ({ config, alloc, state }: Genesis): readonly unknown[] => [
+  config.chainId,
+  ...(Object.values(state ? {} : alloc) as Fields[]).flatMap(({ balance, nonce }) => [balance, nonce]),
+];
 
 /** Puts quotes around a number that JavaScript might round. A fraction stays one, and is refused where it is read. */
 function exactNumber(literal: string, whole?: string, fraction = "", exponent = "0"): string {

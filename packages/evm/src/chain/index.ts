@@ -34,7 +34,7 @@ export { type CopyFileOptions, writeCopy } from "./copy-file.ts";
 export { checkChainFiles } from "./files.ts";
 export type { NodeService } from "./gateway.ts";
 export type { ExportedState, Genesis } from "./genesis.ts";
-export { parseGenesis } from "./genesis-file.ts";
+export { misreadingOf, parseGenesis } from "./genesis-file.ts";
 export { genesisHashOf } from "./genesis-state.ts";
 export { type ImportResult, importBlocks } from "./import.ts";
 export type { BlockRange } from "./make-witness.ts";

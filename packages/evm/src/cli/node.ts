@@ -5,10 +5,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { messageOf } from "@coracle/base";
 import { joinHostPort } from "@coracle/base/address";
-import { readTextSync } from "@coracle/base/text";
 import type { Chain } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
-import { parseGenesis } from "../chain/genesis-file.ts";
 import { importBlocks } from "../chain/import.ts";
 import { ChainNode } from "../chain/node.ts";
 import { openChain } from "../chain/open.ts";
@@ -20,6 +18,7 @@ import { type ServeOptions, serveOnThisThread } from "../rpc/serve.ts";
 import { serveRpc } from "../rpc/thread.ts";
 import { developmentSetup } from "./development.ts";
 import { UsageError } from "./errors.ts";
+import { readGenesis } from "./genesis.ts";
 import type { Values } from "./options.ts";
 import { createOutput, type Output } from "./output.ts";
 import { loadStateFile, readStateFiles, type StateFiles, startDumping } from "./state-file.ts";
@@ -42,7 +41,9 @@ export async function runNode(values: Values): Promise<void> {
   const stop = stopSignal();
   const folder = openFolder(values.text("data-dir"));
   try {
-    const setup = isDevelopment ? setUpDevelopment(folder, values, output) : readGenesis(values);
+    const setup = isDevelopment
+      ? setUpDevelopment(folder, values, output)
+      : { genesis: await readGenesis(values.text("genesis") as string, folder.path, output), accounts: [] };
     await runChain(values, { folder, setup, output, stop, listen, files });
   } catch (error) {
     // An interrupted import throws the abort reason, which is no failure. Other errors are, such as a failed dump.
@@ -177,15 +178,6 @@ function setUpDevelopment({ path, isTemporary }: Folder, values: Values, output:
       "Warning: whoever knows the words of --mnemonic has these accounts, and those of examples are public. Never send them real money.",
     );
   return isTemporary ? make() : storedGenesis(path, make);
-}
-
-function readGenesis(values: Values): DevelopmentSetup {
-  const file = values.text("genesis") as string;
-  try {
-    return { genesis: parseGenesis(readTextSync(file)), accounts: [] };
-  } catch (error) {
-    throw new UsageError(`--genesis ${file} can't be read: ${(error as Error).message}`);
-  }
 }
 
 function openFolder(wanted: string | undefined): Folder {

@@ -1,10 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { ownProgram } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
+import { parseGenesis } from "../../src/chain/genesis-file.ts";
+import { openChain } from "../../src/chain/open.ts";
 import { testFolder } from "../chain/support.ts";
 import { startChain } from "../tools/chain.ts";
 
@@ -76,3 +79,27 @@ it("evm node --dev runs long queries on the newest state", async () => {
   await call("anvil_setCode", [to, "0x60205f612d005f60085afa5060025f5260205ff3"]);
   expect(BigInt(await call("eth_call", [{ to }, "latest"]))).toBe(2n);
 }, 30_000);
+
+it("evm node reads a genesis file as its stored chain did, and exactly for a new one", async () => {
+  const [file, account] = [join(testFolder(), "genesis.json"), `0x${"11".repeat(20)}`];
+  const textWith = (key) => `{"config":{"${key}":7},"alloc":{"${account}":{"balance":1234567890123456789}}}`;
+  const words = (dir) => ["node", "--genesis", file, "--data-dir", dir, "--http-port", "0", "--json"];
+  async function resume(text, began) {
+    const dir = testFolder();
+    writeFileSync(file, text);
+    await (await openChain({ dir, genesis: began(text) })).close();
+    const child = start(words(dir));
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const warnings = [];
+    for await (const line of createInterface({ input: child.stdout })) {
+      const { http, chainId, message } = JSON.parse(line);
+      if (http)
+        return [Number(chainId), BigInt(await jsonRpc(http).call("eth_getBalance", [account, "latest"])), ...warnings];
+      warnings.push(message);
+    }
+  }
+  const warning = expect.stringContaining("chainID must be spelled chainId");
+  expect(await resume(textWith("chainID"), JSON.parse)).toEqual([1, 1234567890123456768n, warning]);
+  expect(await run(...words(testFolder()))).toEqual({ code: 2, errors: warning });
+  expect(await resume(textWith("chainId"), parseGenesis)).toEqual([7, 1234567890123456789n]);
+}, 60_000);

@@ -145,8 +145,12 @@ export function refuseDuplicateBalances(genesis: Genesis, path: string): void {
 
 /** Throws MezoError `invalid` for a key that its letter case would hide. A node that has blocks already starts anyway. */
 export function refuseMisspelledKeys(genesis: Genesis, path: string): void {
+  refuse(misspelledKeys(genesis), path);
+}
+
+export function misspelledKeys(genesis: Genesis): readonly string[] {
   const lettersOf = (key: string) => key.toLowerCase().replaceAll("_", "");
-  const mistakes = [...Object.keys(SHAPE), ...UNCHECKED_PATHS].flatMap((known) => {
+  return [...Object.keys(SHAPE), ...UNCHECKED_PATHS].flatMap((known) => {
     const parts = known.split(".");
     const name = parts.pop() as string;
     return valuesAt(genesis, parts).flatMap(([at, parent]) =>
@@ -155,7 +159,6 @@ export function refuseMisspelledKeys(genesis: Genesis, path: string): void {
         .map((key) => `${at && `${at}.`}${key} must be spelled ${name}, or removed if a chain has begun with it`),
     );
   });
-  refuse(mistakes, path);
 }
 
 function refuse(mistakes: readonly string[], path: string): void {

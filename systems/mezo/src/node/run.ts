@@ -23,7 +23,7 @@ import {
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
 import { readGenesis } from "../genesis/node.ts";
-import { refuseMisspelledKeys, validate } from "../genesis/validate.ts";
+import { misspelledKeys, refuseMisspelledKeys, validate } from "../genesis/validate.ts";
 import type { Home } from "../home.ts";
 import { readKey } from "../keys/node-keys.ts";
 import { listenerOf } from "../listener.ts";
@@ -48,7 +48,11 @@ export async function runNode(home: Home): Promise<PodRuntime> {
   const files = filesOf(home, settings);
   const genesis = await readGenesis(files.genesis);
   validate(genesis, files.genesis);
-  if (!existsSync(`${files.data}/evm`)) refuseMisspelledKeys(genesis, files.genesis);
+  // A restored or exported chain has begun elsewhere, and a repair sets the blocks aside.
+  const hasBegun =
+    existsSync(`${files.data}/evm`) || Number(genesis.initial_height) > 1 || (await Quarantine.open(files.data)).phase;
+  if (!hasBegun) refuseMisspelledKeys(genesis, files.genesis);
+  for (const mistake of misspelledKeys(genesis)) logger.warn(`${files.genesis} has a key that is ignored: ${mistake}`);
   if (settings["chain-id"] !== "" && settings["chain-id"] !== genesis.chain_id)
     throw new MezoError(
       "config",

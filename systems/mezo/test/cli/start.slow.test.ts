@@ -1,6 +1,7 @@
 /** The program itself: it starts, answers, and saves everything to disk when it stops. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ownProgram, tempDir } from "@coracle/testing";
@@ -64,7 +65,11 @@ it("mezod start makes blocks, serves metrics, stops on request, and resumes afte
   const last = Math.max(...first.lines.map(({ msg, height }) => (msg === "block committed" ? height : 0)));
   expect(first.lines.at(-1).msg).toBe("stopped");
 
+  // A key that release 0.1.0 ignored must not stop a chain that exists.
+  const genesis = join(dir, "net", "v0", "config", "genesis.json");
+  writeFileSync(genesis, readFileSync(genesis, "utf8").replace("{", '{ "Initial_Height": 9,'));
   const second = start();
   expect((await second.logged("block committed")).height).toBe(last + 1);
+  expect(second.lines.map(({ msg }) => msg).join()).toContain("Initial_Height must be spelled initial_height");
   expect(await second.stop()).toBe(0);
 }, 180_000);

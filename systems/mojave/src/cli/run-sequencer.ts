@@ -1,6 +1,7 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
 
 import { existsSync } from "node:fs";
+import { Quarantine } from "@coracle/base/integrity";
 import { type HealthServer, runPod } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
@@ -8,8 +9,9 @@ import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { NO_CONTRACT } from "../bridge/preconditions.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { MojaveError } from "../errors.ts";
+import { chainDirIn } from "../integrity/stores.ts";
 import { BlockTimer } from "../leader/block-timer.ts";
-import { hasWithdrawals, readNetwork } from "../network/network.ts";
+import { hasWithdrawals, readNetwork, reportMisreading } from "../network/network.ts";
 import { askKnownRules } from "../operator/known-rules.ts";
 import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
@@ -32,8 +34,13 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
+  const hasLog = existsSync(logDirIn(settings.datadir));
+  // A repair sets the log and the chain aside.
+  const hasBegun =
+    hasLog || existsSync(chainDirIn(settings.datadir)) || (await Quarantine.open(settings.datadir)).phase;
+  reportMisreading(network, logger, { isNew: !hasBegun });
   // In a cluster, an empty disk may belong to an existing rollup, so there the leader's bridge makes this check.
-  const isNew = !inKubernetes && !existsSync(logDirIn(settings.datadir));
+  const isNew = !inKubernetes && !hasLog;
   if (isNew && bitcoinAddress(settings) && !hasWithdrawals(network)) throw new MojaveError("config", NO_CONTRACT);
   const health = await startHealth();
   health.hold("starting");

@@ -2,8 +2,17 @@
  * The chain that a rollup begins with: a genesis file in geth's format, with mojave's own settings in `config.mojave`.
  */
 
-import { developmentGenesis, type Genesis, type GenesisAllocation, keccak256, parseGenesis, toHex } from "@coracle/evm";
-import { readText } from "@coracle/kube/text";
+import {
+  developmentGenesis,
+  type Genesis,
+  type GenesisAllocation,
+  keccak256,
+  misreadingOf,
+  parseGenesis,
+  toHex,
+} from "@coracle/evm";
+import { parseJson, readText } from "@coracle/kube/text";
+import type { Logger } from "@coracle/pod";
 import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { ON_CHAIN_RULES } from "../rules/rules.ts";
@@ -16,6 +25,8 @@ export interface Network {
    * have them.
    */
   readonly testCoins: bigint;
+  /** Set if the file is read as release 0.1.0 did, and not as it was meant. Says what to correct. */
+  readonly misreading?: string | undefined;
 }
 
 interface OwnConfig {
@@ -39,6 +50,8 @@ export const hasWithdrawals = ({ genesis }: Network): boolean =>
 
 const TESTNET_CHAIN_ID = 1729n;
 const GAS_LIMIT = 150_000_000n;
+const SECTIONS = { mojave: ["testCoins", "withdrawals"] };
+const NOT_BOOLEAN = "config.mojave.withdrawals must be true or false, without quotes. It has counted as false so far";
 
 /** Lets blocks schedule rules. The genesis block stays the same. */
 const withRules = (genesis: Genesis): Genesis => ({
@@ -67,15 +80,7 @@ export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
     };
   }
   try {
-    const given = withRules(parseGenesis(await readText(nameOrFile), { mojave: ["testCoins", "withdrawals"] }));
-    const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
-    if (typeof (mojave?.withdrawals ?? false) !== "boolean")
-      throw new MojaveError(
-        "config",
-        "config.mojave.withdrawals must be true or false, without quotes. It has counted as false so far",
-      );
-    const genesis = mojave?.withdrawals === true ? withWithdrawals(given) : given;
-    return { genesis, chainId: BigInt(chainId), testCoins: BigInt(mojave?.testCoins ?? 0) };
+    return networkIn(await readText(nameOrFile));
   } catch (error) {
     throw new MojaveError(
       "config",
@@ -83,4 +88,29 @@ export async function readNetwork(nameOrFile = "testnet"): Promise<Network> {
       { cause: error },
     );
   }
+}
+
+/**
+ * The reading depends on the file alone: provers, restores and new nodes have no stored chain to go by, and must agree
+ * with the sequencers. So a file that release 0.1.0 misread keeps that reading, and no new rollup may begin with it.
+ */
+function networkIn(text: string): Network {
+  const misreading = misreadingOf(text, SECTIONS);
+  const earlier = misreading ? (parseJson(text) as Genesis | null) : undefined;
+  const couldBegin = earlier?.config?.chainId !== undefined && (earlier.alloc ?? earlier.state);
+  const given = withRules(couldBegin ? earlier : parseGenesis(text, SECTIONS));
+  const { chainId, mojave } = given.config as { chainId: string | number; mojave?: OwnConfig };
+  return {
+    genesis: mojave?.withdrawals === true ? withWithdrawals(given) : given,
+    chainId: BigInt(chainId),
+    testCoins: BigInt(mojave?.testCoins ?? 0),
+    misreading: misreading ?? (typeof (mojave?.withdrawals ?? false) === "boolean" ? undefined : NOT_BOOLEAN),
+  };
+}
+
+/** Warns of a misread file. Throws `config` instead if a new rollup would begin with it. */
+export function reportMisreading({ misreading }: Network, logger: Pick<Logger, "warn">, { isNew = false } = {}): void {
+  if (!misreading) return;
+  if (isNew) throw new MojaveError("config", `Correct the genesis file: ${misreading}.`);
+  logger.warn(`The genesis file is read as before 0.2.0, but a sequencer on an empty disk refuses it: ${misreading}.`);
 }

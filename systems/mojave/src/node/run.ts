@@ -7,7 +7,7 @@ import { MojaveError } from "../errors.ts";
 import { type FeedServer, serveFeed } from "../feed/serve.ts";
 import { exitingOnSignal, monitorData, ROLLUP_GROUP } from "../integrity/monitor.ts";
 import { chainDirIn } from "../integrity/stores.ts";
-import { readNetwork } from "../network/network.ts";
+import { readNetwork, reportMisreading } from "../network/network.ts";
 import { sequencerAccount, successorAccount } from "../options/account.ts";
 import { rpcLimits } from "../options/rpc.ts";
 import { firstHeight } from "../records/first-height.ts";
@@ -28,6 +28,7 @@ export async function runNode(settings: NodeSettings, notes: readonly string[]):
   const sealer = sequencerAccount(settings["sequencer.address"]);
   const successor = successorAccount(settings);
   const network = await readNetwork(settings.network);
+  reportMisreading(network, logger);
   const checks = { isRequired: settings.requireChecks, testCoins: network.testCoins };
   const fromBitcoin = settings.fromBitcoin ? await bitcoinFollower(settings, { sealer, checks, logger }) : undefined;
   const openChecker = fromBitcoin ? undefined : await checkerOf(settings, checks);
