@@ -6,9 +6,10 @@ import { scriptOf } from "../bridge/payout.ts";
 import { refundOrders } from "../bridge/refunds.ts";
 import { unsweptAt } from "../bridge/unswept.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
+import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import type { BitcoinSide } from "./bitcoin.ts";
-import type { OutsideCoin, TakenCoin } from "./unswept.ts";
+import type { OutsideCoin, SeenRefund, TakenCoin } from "./unswept.ts";
 
 export interface Findings {
   readonly differences?: readonly Difference[];
@@ -24,19 +25,26 @@ export function withFindings(report: AuditReport, findings: Findings): AuditRepo
 
 const amountOf = ({ satoshis }: OutsideCoin): bigint => satoshis * WEI_PER_SATOSHI;
 
+/** Anybody can pay an account's address before asking for it. So a missed payment below this is only a note. */
+const MIN_MISSED_SATOSHIS = 100_000n;
+const isMinor = ({ isAtAccount, satoshis }: OutsideCoin) => isAtAccount && satoshis < MIN_MISSED_SATOSHIS;
+
 /** A coin fails the audit if the bridge has read up to `scanned`, past its block, and does not know it. */
 export function withUnswept(report: AuditReport, records: Records, scanned: number, coins: readonly OutsideCoin[]) {
   if (coins.length === 0) return report;
   const largestFirst = coins.toSorted((a, b) => Number(b.satoshis - a.satoshis));
-  const differences = largestFirst
-    .filter(({ id, height }) => height <= scanned && !unsweptAt(records, id))
+  const missed = largestFirst.filter(({ id, height }) => height <= scanned && !unsweptAt(records, id));
+  const minor = missed.filter(isMinor);
+  const note = `small payments that the bridge has missed (${minor.length}). For the largest, run: mojave-sequencer find-deposits --account ${minor[0]?.to}`;
+  const differences = missed
+    .filter((coin) => !isMinor(coin))
     .map((coin): Difference => {
       const command = `mojave-sequencer find-deposits${coin.to && ` --account ${coin.to}`}`;
       const problem = `paid ${btc(amountOf(coin))} in block ${coin.height}, and the bridge has missed it. Run: ${command}`;
       return { direction: "deposit", id: coin.id, problem };
     });
   const unswept = largestFirst.map((coin) => ({ id: coin.id, to: coin.to, amount: String(amountOf(coin)) }));
-  return { ...withFindings(report, { differences }), unswept };
+  return { ...withFindings(report, { differences, unchecked: minor.length > 0 ? [note] : [] }), unswept };
 }
 
 /** What became of the stray payments that are gone. `chain` is the name of Bitcoin's chain. */
@@ -54,7 +62,15 @@ export function spentFindings({ taken, refunds, deposits }: BitcoinSide, records
     });
   const orders = refundOrders(records);
   const orderedScript = (id: string) => toHex(scriptOf(orders.get(id) ?? "", networkOf(chain)) ?? EMPTY);
-  const unordered = refunds.filter(({ id, script }) => script !== orderedScript(id));
-  const note = `the recipients of refunds for which the records have no such order (${unordered.length}, such as that of ${unordered[0]?.id})`;
-  return { differences, unchecked: unordered.length > 0 ? [note] : [] };
+  const isKnown = ({ id, script }: SeenRefund) =>
+    (orders.has(id) && script === orderedScript(id)) || script === textIn(records, recordNames.acceptedRefund(id));
+  const unordered = refunds
+    .filter((refund) => refund.script && !isKnown(refund))
+    .map(({ id, script }): Difference => {
+      const problem = `was refunded to the script ${script} without an order in the records: its keys may be stolen. If the refund was yours, or you have repaid the sender, run: mojave-sequencer accept-refund ${id} ${script}`;
+      return { direction: "deposit", id, problem };
+    });
+  const byHand = refunds.filter(({ script }) => !script);
+  const note = `who has spent stray payments that name no account (${byHand.length}, such as ${byHand[0]?.id})`;
+  return { differences: [...differences, ...unordered], unchecked: byHand.length > 0 ? [note] : [] };
 }

@@ -53,6 +53,15 @@ export function scannedHeight(store: Records): number {
 export const depositScript = (store: Records, activation: Activation): Bytes =>
   store.get(names.script) ?? fromHex(activation.script);
 
+/** The script that took deposits before the block at this height. Undefined if the store has not come that far. */
+export function depositScriptBefore(store: Records, activation: Activation, height: number): Bytes | undefined {
+  if (scannedHeight(store) < height - 1) return undefined;
+  for (const [, undo] of store.list("undo/", { after: names.undo(height - 1) }))
+    for (const [name, before] of decodeRlp(undo) as [Bytes, Bytes][])
+      if (Buffer.from(name).toString() === names.script) return before.length > 0 ? before : fromHex(activation.script);
+  return depositScript(store, activation);
+}
+
 /** Reads up to the tip, and calls `onChange` after each write to the store. Rejects with `BitcoinError`. */
 export async function readToTip(options: ReadOptions, onChange: () => void): Promise<void> {
   const { store, activation, bitcoin } = options;

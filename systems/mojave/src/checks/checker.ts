@@ -48,7 +48,7 @@ export interface CheckSettings {
   readonly isRequired?: boolean | undefined;
   /** The network's test coins. Default: none. */
   readonly testCoins?: bigint | undefined;
-  /** Only for signers: see `isSignersToPay`. It applies to withdrawals under the rule `takeover`. */
+  /** For signers and `rebuild`: see `isSignersToPay`. It applies to withdrawals under the rule `takeover`. */
   readonly mustPay?: (number: bigint, script: Bytes) => boolean;
 }
 
@@ -161,7 +161,9 @@ export class Checker {
     if (!header) return false;
     if (bitcoinReferenceOf(header).forcedId) this.#progress = { ...this.#progress, trustedTo: Number(height) };
     const hasMints = !areEqual(header.withdrawalsRoot ?? EMPTY_ROOT, EMPTY_ROOT);
-    this.#indexBlock(header, this.#draftOf((hasMints && reader.block(hash)) || {}));
+    // It is too late to refuse this block, and `mustPay` may not have read Bitcoin yet.
+    const rules = { ...this.#rules, mustPay: () => false };
+    this.#indexBlock(header, this.#draftOf((hasMints && reader.block(hash)) || {}, rules));
     return true;
   }
 
@@ -278,9 +280,9 @@ export class Checker {
     return first.due <= height ? first : undefined;
   }
 
-  #draftOf({ withdrawals = [] }: Pick<Block, "withdrawals">): Draft {
+  #draftOf({ withdrawals = [] }: Pick<Block, "withdrawals">, rules = this.#rules): Draft {
     const draft = new Draft(this.#store);
-    for (const mint of withdrawals) applyMint(draft, this.#rules, mint, this.#firstKnownWithdrawal);
+    for (const mint of withdrawals) applyMint(draft, rules, mint, this.#firstKnownWithdrawal);
     return draft;
   }
 

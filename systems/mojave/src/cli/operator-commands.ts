@@ -188,6 +188,12 @@ const COMMANDS: readonly OperatorCommand[] = [
     text: () => "Cancelled. A refund that was signed already may still be confirmed.",
   },
   {
+    name: "accept-refund",
+    help: "tells the audit that a refund without an order is accounted for; pays nothing",
+    arguments: [STRAY_PAYMENT, ["script", "the recipient's, as the audit prints it"]],
+    text: () => "Recorded. Run the audit again.",
+  },
+  {
     name: "pay",
     help: "pays from the sequencers' account, which has the first coins of a test network",
     arguments: [

@@ -11,7 +11,6 @@ import type { Payment } from "../bridge/payments.ts";
 import { fingerprintOf } from "../bridge/payout-tag.ts";
 import type { PendingWithdrawal } from "../bridge/plan.ts";
 import { refundedDeposit } from "../bridge/refunds.ts";
-import { type Vaults, vaultWith } from "../bridge/vaults.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import type { VaultSpend, VaultState } from "./reader.ts";
@@ -61,8 +60,7 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
     if (spending.vault > 0 || !beganWithKey) owed -= applySpend(due, spending, BigInt(transfers.withdrawals.length));
   const paid = count - due.size;
   // Only the address decides between payment and refund. So a refunded withdrawal never has a signed payment to replay.
-  const isUnpayable = ({ script }: PendingWithdrawal) =>
-    script.length === 0 || state.scripts.some((own) => areEqual(own, script));
+  const isUnpayable = ({ script }: PendingWithdrawal) => script.length === 0 || isOwn(state, script);
   const refundable = [...due.values()].filter(isUnpayable);
   for (const { number } of refundable) due.delete(number);
   const unbackedMints = unexplainedMints(sources, refundable);
@@ -83,12 +81,15 @@ export function liabilitiesOf(sources: LiabilitySources): Liabilities {
  */
 export function isSignersToPay(
   state: VaultState,
-  vaults: Vaults["list"],
+  beganWithKey: boolean,
   { number, script }: Pick<PendingWithdrawal, "number" | "script">,
 ): boolean {
-  const isTheirs = vaults[0].quorum !== undefined || (state.scripts.length > 1 && number >= state.firstWithdrawal);
-  return isTheirs && !vaultWith(vaults, script);
+  const isTheirs = !beganWithKey || (state.scripts.length > 1 && number >= state.firstWithdrawal);
+  return isTheirs && !isOwn(state, script);
 }
+
+/** A vault that is only planned does not count: signers pay a withdrawal to it. */
+const isOwn = ({ scripts }: VaultState, script: Bytes): boolean => scripts.some((own) => areEqual(own, script));
 
 /** A deposit for the withdrawal contract is a donation, since coins never leave that contract. */
 const isDonation = (to: Bytes): boolean => areEqual(to, WITHDRAWALS_ADDRESS);

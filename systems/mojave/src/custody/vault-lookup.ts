@@ -10,12 +10,17 @@ import { codeOf } from "../errors.ts";
 import { type Activation, activationIn, appendActivationPiece } from "../records/activation.ts";
 import { origins } from "../records/mints.ts";
 import { type MinedCommitment, readPayload, type VaultLookup } from "../settlement/reader.ts";
-import { VaultReader } from "./reader.ts";
+import { VaultReader, type VaultState } from "./reader.ts";
+
+export interface VaultHistory extends VaultLookup {
+  /** As of the last lookup. Undefined before the first. */
+  readonly state: () => VaultState | undefined;
+}
 
 /** `known` returns the activation message if the caller has its block. Otherwise the commitments are searched for it. */
-export function vaultLookup(bitcoin: BlockSource, known?: () => Activation | undefined): VaultLookup {
+export function vaultLookup(bitcoin: BlockSource, known?: () => Activation | undefined): VaultHistory {
   let reader: VaultReader | undefined;
-  return async (height, commitments) => {
+  const lookup: VaultLookup = async (height, commitments) => {
     if (!reader) {
       const activation = known?.() ?? (await findActivation(bitcoin, commitments));
       if (!activation) return undefined;
@@ -23,6 +28,7 @@ export function vaultLookup(bitcoin: BlockSource, known?: () => Activation | und
     }
     return reader.vaultBefore(height);
   };
+  return Object.assign(lookup, { state: () => reader?.state });
 }
 
 /** The first one counts, also in a commitment that was replaced: a thief of the key must not name another vault. */

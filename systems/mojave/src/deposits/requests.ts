@@ -103,3 +103,10 @@ export function orderRefund({ records, vaults, chain }: KnownBridge, id: string,
   const change: RecordChange = [recordNames.refundOrder(id), address === undefined ? undefined : Buffer.from(address)];
   return { satoshis: stray.satoshis, change };
 }
+
+/** Tells the audit that a refund to this script is accounted for. It orders no payment. Throws `usage`. */
+export function acceptRefund(id: string, script: string): RecordChange {
+  if (!STRAY_ID.test(id) || !/^0x[0-9a-f]*$/.test(script))
+    throw new MojaveError("usage", "Copy the payment and the script from: mojave-sequencer audit");
+  return [recordNames.acceptedRefund(id), Buffer.from(script)];
+}

@@ -43,13 +43,17 @@ export function oldestUnpaidBlock(view: SignerView): bigint | undefined {
 
 /**
  * While the coins should move to a new vault, the leader has the first turn at each head. Otherwise the thief of one key
- * could keep them in the old vault, by always claiming first. `height` is that of the last block that was read.
+ * could keep them in the old vault, by always claiming first. The same goes for a refund from the reserves, if its id is
+ * among `approved`. `height` is that of the last block that was read.
  */
-export function whyMoveComesFirst({ state, vaults }: SignerView, height: number): string | undefined {
+export function whyLeaderComesFirst(view: SignerView, height: number, approved: readonly string[]): string | undefined {
+  const { state, vaults, liabilities } = view;
   const head = state.coins.get(state.head ?? "");
-  if (!head || vaultWith(vaults, state.vaultScript) === vaults.at(-1)) return undefined;
+  const isMoving = vaultWith(vaults, state.vaultScript) !== vaults.at(-1);
+  if (!head || !(isMoving || approved.some((id) => liabilities.unnamed.has(id)))) return undefined;
+  const task = isMoving ? "move the coins to the new vault" : "refund a stray payment";
   const left = head.height + OVERDUE_BLOCKS - height;
-  return left > 0 ? `the sequencers have ${left} more blocks to move the coins to the new vault` : undefined;
+  return left > 0 ? `the sequencers have ${left} more blocks to ${task}` : undefined;
 }
 
 /** A higher rate would waste users' coins, and a much lower one block the head. The range lets nodes differ. */

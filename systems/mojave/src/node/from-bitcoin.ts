@@ -7,6 +7,7 @@ import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import { checkerStoreIn } from "../checks/accounting.ts";
+import { depositScriptBefore } from "../checks/bitcoin.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";
 import { resumeChecker } from "../checks/resume.ts";
 import { vaultLookup } from "../custody/vault-lookup.ts";
@@ -39,6 +40,8 @@ export interface BitcoinFollowerOptions {
   /** What the answers of `vaultBefore` depend on. Bitcoin is read again if these change. */
   readonly vaultSettings?: readonly unknown[];
   readonly checks?: CheckSettings;
+  /** Reads what `checks` depend on. It is called after the commitments are read, and before their blocks are judged. */
+  readonly beforeChecks?: () => Promise<void>;
   readonly logger: Logger;
 }
 
@@ -93,7 +96,7 @@ export class BitcoinFollower {
     const bitcoin = confirmed(this.#options.bitcoin.until(signal), confirmations);
     const sequencer = this.#options.sealer ?? records.get(SEALER);
     const rollup = { chainId: node.chain.reader.chainId, genesisHash: node.chain.genesisHash, sequencer, firstReveal };
-    const { vaultBefore = vaultLookup(bitcoin, () => activationIn(checkerStoreIn(records))) } = this.#options;
+    const { vaultBefore = this.#vaultLookup(bitcoin) } = this.#options;
     const settings = [
       this.#options.sealer,
       fromHeight,
@@ -139,6 +142,17 @@ export class BitcoinFollower {
     }
   }
 
+  /** Asks the checker first. Anybody can write a false takeover, and a pruned node has no blocks for a rescan. */
+  #vaultLookup(bitcoin: BlockSource): VaultLookup {
+    const store = checkerStoreIn(this.#options.records);
+    const rescan = vaultLookup(bitcoin, () => activationIn(store));
+    return async (height, commitments) => {
+      await this.checker?.update();
+      const activation = this.checker?.failure === undefined ? activationIn(store) : undefined;
+      return (activation && depositScriptBefore(store, activation, height)) ?? rescan(height, commitments);
+    };
+  }
+
   #heightBeforeCensorship(reader: CommitmentReader, { overdue, rejection, lastRejection, status }: Checker) {
     const isOnlyFault = !rejection && (!lastRejection || lastRejection.forcedId) && this.lag === status.reason;
     if (!overdue || !isOnlyFault) return undefined;
@@ -177,6 +191,7 @@ export class BitcoinFollower {
     if (!last) return NO_COMMITMENT;
     const before = node.chain.head.number;
     if (!records.get(SEALER)) records.write([[SEALER, last.sequencer]]);
+    await this.#options.beforeChecks?.();
     await derive({ bitcoin, node, checker, verified, signal }, commitments);
     const fields = { height: String(last.batch.last), sequencer: toChecksumAddress(last.sequencer) };
     if (node.chain.head.number > before) logger.info("blocks from Bitcoin", { ...fields, transaction: last.txid });

@@ -7,6 +7,7 @@ import { rollupOf } from "../bridge/rollup.ts";
 import { bridgeStatus } from "../bridge/status.ts";
 import { findTransfers } from "../bridge/transfers.ts";
 import { custodyRecords } from "../custody/record.ts";
+import { acceptRefund } from "../deposits/requests.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsOf } from "../leader/step-down.ts";
 import { recordNames } from "../records/names.ts";
@@ -51,6 +52,7 @@ export const calls: Readonly<Record<string, Call>> = {
   "find-deposits": (sources, { account }) => depositsOf(sources).findAll(account),
   refund: (sources, { id = "", address = "" }) => depositsOf(sources).refund(id, address),
   "cancel-refund": (sources, { id = "" }) => depositsOf(sources).refund(id, undefined),
+  "accept-refund": (sources, { id = "", script = "" }) => record(sources, [acceptRefund(id, script)]),
   members: ({ sequencer: { log, id } }) => {
     const { inSync, replicas, primary, role } = log.status();
     const lagOf = new Map(replicas.map((replica) => [replica.id, replica]));

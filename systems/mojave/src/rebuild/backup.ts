@@ -36,7 +36,7 @@ import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
 import { adoptKeyHistory, adoptTakeover } from "./keys.ts";
 import { throttled } from "./progress.ts";
-import { commitmentsUpTo, explainBadCommitment, requireTakeoverFinal } from "./takeover.ts";
+import { asSigners, commitmentsUpTo, explainBadCommitment, requireTakeoverFinal } from "./takeover.ts";
 
 /** Maximum number of passes over Bitcoin. Dead sequencers have left only a few commitments still to be mined. */
 const MAX_ROUNDS = 3;
@@ -87,16 +87,24 @@ export async function rebuild(
   node: ChainNode,
   records: RecordStore,
 ): Promise<void> {
-  const { fromHeight = 0, log } = options;
+  const { network, fromHeight = 0, firstReveal, log } = options;
   const { chain } = node;
   const hasBackup = records.get(recordNames.key) !== undefined;
   requireKey(options, records);
   const record = async (changes: readonly RecordChange[]) => records.write(changes);
   const bitcoin = onSameChain(options.bitcoin, { records, record, signal: new AbortController().signal });
   log?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
-  const checker = new Checker({ node, records, bitcoin, testCoins: options.network.testCoins });
+  const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(records.get(recordNames.key) as Bytes);
+  const vaultBefore = vaultLookup(bitcoin, () => activationIn(records));
+  const reader = await openReader(
+    bitcoin,
+    { chainId: network.chainId, sequencer, firstReveal, vaultBefore },
+    fromHeight,
+  );
+  const mustPay = asSigners(reader, vaultBefore);
+  const checker = new Checker({ node, records, bitcoin, testCoins: network.testCoins, mustPay });
   await checker.resume();
-  const ledger = await catchUp({ ...options, bitcoin, checker }, node, records);
+  const ledger = await catchUp({ ...options, bitcoin, checker, reader, sequencer }, node, records);
   const { state, reason } = checker.status;
   log?.(state === "checked" ? "Bitcoin backs the credits since the checks began" : `checks: ${reason}`);
   // Delete the checker's records, which must not get into the backup.
@@ -117,25 +125,20 @@ export async function rebuild(
   ]);
 }
 
+interface CatchUpOptions extends Omit<RebuildOptions, "dir" | "backup"> {
+  readonly checker: Checker;
+  readonly reader: CommitmentReader;
+  readonly sequencer: Bytes;
+}
+
 /**
  * Adds the blocks and batches on Bitcoin, and resolves with the committer's ledger. That can take hours. The restored
  * sequencers would replace a commitment that was mined meanwhile, so this repeats until there is no new one.
  */
-async function catchUp(
-  options: Omit<RebuildOptions, "dir" | "backup"> & { readonly checker: Checker },
-  node: ChainNode,
-  records: RecordStore,
-): Promise<CommitterLedger> {
-  const { bitcoin, network, fromHeight = 0, firstReveal, lastCommitment, log, checker } = options;
+async function catchUp(options: CatchUpOptions, node: ChainNode, records: RecordStore): Promise<CommitterLedger> {
+  const { bitcoin, network, fromHeight = 0, lastCommitment, log, checker, reader, sequencer } = options;
   const { chain } = node;
   const keys = { records, key: records.get(recordNames.key) as Bytes };
-  const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(keys.key);
-  const vaultBefore = vaultLookup(bitcoin, () => activationIn(records));
-  const reader = await openReader(
-    bitcoin,
-    { chainId: network.chainId, sequencer, firstReveal, vaultBefore },
-    fromHeight,
-  );
   const readCommitments = async () => {
     await reader.update();
     const found = commitmentsUpTo(reader, lastCommitment);

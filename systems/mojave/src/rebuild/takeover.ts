@@ -1,6 +1,9 @@
 /** What differs in a rebuild after a takeover: the old sequencers may have left commitments that can't be executed. */
 import { areEqual, type Chain, EMPTY } from "@coracle/evm";
 import { BitcoinError } from "../bitcoin/errors.ts";
+import type { CheckSettings } from "../checks/checker.ts";
+import { isSignersToPay } from "../custody/liabilities.ts";
+import type { VaultHistory } from "../custody/vault-lookup.ts";
 import { MojaveError } from "../errors.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
 import { activationIn } from "../records/activation.ts";
@@ -19,6 +22,17 @@ export function commitmentsUpTo(reader: CommitmentReader, txid: string | undefin
     throw new MojaveError("usage", `${txid} is not the last transaction of a commitment of this rollup.`);
   return withoutReplaced(all.slice(0, count)).commitments;
 }
+
+/**
+ * Refuses the returns that signers refuse, or the new sequencers would build on a block that is never paid for. A
+ * takeover shows that signers hold the coins: from the start if these never moved, and else at least since the first move.
+ */
+export const asSigners =
+  (reader: CommitmentReader, vaults: VaultHistory): NonNullable<CheckSettings["mustPay"]> =>
+  (number, script) => {
+    const state = reader.pendingTakeover && vaults.state();
+    return state !== undefined && isSignersToPay(state, state.scripts.length > 1, { number, script });
+  };
 
 /** Adds the way out to an error of `derive`. */
 export function explainBadCommitment(cause: unknown, reader: CommitmentReader, chain: Chain): unknown {

@@ -85,6 +85,8 @@ export const recordNames = {
   addressSlot: numbered("address-slot"),
   /** The address to which the operator wants a stray payment refunded, in UTF-8 (`bridge/refunds.ts`). */
   refundOrder: (id: string) => `refund-order/${id}`,
+  /** The script, in hex, of a refund without an order that the operator has accepted. Only the audit reads it. */
+  acceptedRefund: (id: string) => `accepted-refund/${id}`,
   /** The confirmed refund of a deposit without an account, by the deposit's transaction. */
   refund: (id: string) => `refund/${id}`,
   /** What the bridge holds and owes (`bridge/draft.ts`). */

@@ -12,7 +12,7 @@ import type { SignAnswer } from "../custody/protocol.ts";
 import { custodyText } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { whyNoTakeover } from "../exit/grounds.ts";
-import { exitProposal, oldestUnpaidBlock, whyMoveComesFirst, whyNotAtRate } from "../exit/payout.ts";
+import { exitProposal, oldestUnpaidBlock, whyLeaderComesFirst, whyNotAtRate } from "../exit/payout.ts";
 import type { ExitInfo, ExitPlan, ExitService, Refusal } from "../exit/protocol.ts";
 import { bidAgainst } from "../fees/rate.ts";
 import { type BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
@@ -28,6 +28,8 @@ export interface ExitContext {
   readonly chain: Chain;
   readonly confirmations: number;
   readonly successor?: Address | undefined;
+  /** The stray payments whose refunds its operator has approved. Default: none. */
+  readonly approvedRefundIds?: () => readonly string[];
 }
 
 /** Runs the work while the signer's state stands still. It turns a `refused` error into a refusal. */
@@ -77,8 +79,9 @@ async function ownRate({ bitcoin, cosigner: { view } }: ExitContext): Promise<nu
   return rate ?? refuse(`the payout ${waiting && readTransaction(waiting.raw).id} waits for a block`);
 }
 
-function proposalAt({ cosigner, follower }: ExitContext, feeRate: number) {
-  const delay = follower.payoutLag ?? whyMoveComesFirst(cosigner.view, cosigner.status().height ?? 0);
+function proposalAt({ cosigner, follower, approvedRefundIds }: ExitContext, feeRate: number) {
+  const { height = 0 } = cosigner.status();
+  const delay = follower.payoutLag ?? whyLeaderComesFirst(cosigner.view, height, approvedRefundIds?.() ?? []);
   return orRefuse(delay ?? exitProposal(cosigner.view, feeRate));
 }
 

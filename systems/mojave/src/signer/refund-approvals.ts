@@ -2,7 +2,7 @@
  * The refunds that a signer's operator has approved: a file for each, with the address. An address has a checksum, so a
  * damaged file approves nothing. A lost one is made again.
  */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFile } from "@coracle/base/files";
@@ -38,3 +38,8 @@ export async function revokeRefund(dir: string, id: string): Promise<void> {
 
 export const approvedRefund = async (dir: string, id: string): Promise<string | undefined> =>
   (await textIn(fileOf(dir, id)))?.trim();
+
+export function approvedRefundIds(dir: string): readonly string[] {
+  const folder = join(dir, "refunds");
+  return existsSync(folder) ? readdirSync(folder).map((name) => name.replace("-", ":")) : [];
+}

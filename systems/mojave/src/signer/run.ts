@@ -16,7 +16,7 @@ import { readSecret } from "../options/token.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { isNeverExported, readOrCreateKey, type SignerKey, scrubKey } from "./key.ts";
 import { registerSignerMetrics } from "./metrics.ts";
-import { approvedRefund } from "./refund-approvals.ts";
+import { approvedRefund, approvedRefundIds } from "./refund-approvals.ts";
 import { serveExit, serveSigner } from "./server.ts";
 import type { SignerSettings } from "./settings.ts";
 
@@ -110,6 +110,7 @@ async function signerOf(member: string, settings: SignerSettings, key: SignerKey
     confirmations: settings["bitcoin.confirmations"],
     maxFeeRate: settings["bitcoin.maxFeeRate"],
     approvedRefund: (id) => approvedRefund(dir, id),
+    approvedRefundIds: () => approvedRefundIds(dir),
     allowsUnbacked: settings["bridge.allowUnbacked"],
   });
   return { signer, guard };

@@ -28,7 +28,7 @@ import { finalityOf } from "../settlement/finality.ts";
 import { type ExitContext, exitService, type WithContext } from "./exit.ts";
 import type { SignerKey } from "./key.ts";
 
-export interface SignerOptions extends Pick<CosignerOptions, "approvedRefund"> {
+export interface SignerOptions extends Pick<CosignerOptions, "approvedRefund">, Pick<ExitContext, "approvedRefundIds"> {
   /** Of the folder for the chain. */
   readonly guard: NodeGuard;
   readonly network: Network;
@@ -178,12 +178,13 @@ export class Signer {
     // A rollup that began with a vault must be validated against Bitcoin from the start, or sequencers could opt out.
     const isRequired = custody.vaults[0].quorum !== undefined;
     const mustPay = (number: bigint, script: Uint8Array): boolean =>
-      isSignersToPay(reader.state, custody.vaults, { number, script });
+      isSignersToPay(reader.state, !isRequired, { number, script });
     const checks = { testCoins: network.testCoins, isRequired, mustPay };
     // Appending a vault to CUSTODY changes nothing that was read.
     const vaultSettings = [custody.vaults[0].address, custody.fromHeight, confirmations];
     const vaultBefore = (height: number): Promise<Uint8Array> => this.#serially(() => reader.vaultBefore(height));
-    const following = { ...this.#options, fromHeight, checks, vaultBefore, vaultSettings };
+    const beforeChecks = (): Promise<void> => this.#serially(() => reader.update());
+    const following = { ...this.#options, fromHeight, checks, beforeChecks, vaultBefore, vaultSettings };
     const node = await guard.open(
       {
         network,

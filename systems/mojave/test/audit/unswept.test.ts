@@ -1,9 +1,13 @@
+import { audit } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { expect, it } from "vitest";
+import { spentFindings, withUnswept } from "../../src/audit/outside.ts";
 import { UnsweptScan } from "../../src/audit/unswept.ts";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { accountScript } from "../../src/bridge/deposits.ts";
+import { acceptRefund } from "../../src/deposits/requests.ts";
 import { scriptOf, spend } from "../fees/sim/stand-ins.ts";
+import { memoryRecords } from "../support/records.ts";
 
 const [VAULT, FORMER, OWN, THIEF] = [1, 2, 3, 4].map(scriptOf);
 const ACCOUNT = new Uint8Array(20).fill(7);
@@ -27,4 +31,25 @@ it.each([
   scan.add(payment, 1, VAULT);
   scan.add(readTransaction(spend([{ txid: payment.id, index: 0 }], outputs)), 2, VAULT);
   expect(scan.taken).toHaveLength(thefts);
+});
+
+const ID = `${"11".repeat(32)}:0`;
+
+it("a refund without an order fails the audit, until the operator accepts that recipient", () => {
+  const records = memoryRecords();
+  const side = { taken: [], deposits: [], refunds: [{ id: ID, script: toHex(THIEF) }] };
+  const differences = () => spentFindings(side as never, records, "regtest").differences;
+  records.write([acceptRefund(ID, toHex(OWN))]);
+  expect(differences()).toMatchObject([{ id: ID, problem: expect.stringContaining("may be stolen") }]);
+  records.write([acceptRefund(ID, toHex(THIEF))]);
+  expect(differences()).toEqual([]);
+});
+
+it("a small payment to an address that was not watched yet is shown, and only a large one fails the audit", () => {
+  const none = { deposits: [], credits: [], withdrawals: [], payouts: [], returns: [] };
+  const clean = audit({ ...none, held: 0n, circulating: 0n, unbacked: 0n });
+  const missing = (satoshis: bigint) =>
+    withUnswept(clean, memoryRecords(), 1, [{ id: ID, to: toHex(ACCOUNT), satoshis, height: 1, isAtAccount: true }]);
+  expect(missing(99_999n)).toMatchObject({ isClean: true, unchecked: [expect.stringContaining("find-deposits")] });
+  expect(missing(100_000n).isClean).toBe(false);
 });

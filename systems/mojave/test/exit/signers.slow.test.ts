@@ -14,6 +14,7 @@ import { forcedScript } from "../../src/forced/envelope.ts";
 import { ruleChangeData } from "../../src/leader/epoch.ts";
 import { withTakeover } from "../../src/leader/key-history.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
+import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
 import { NodeGuard } from "../../src/node/guard.ts";
 import { rememberKeyHistory, requireSealer } from "../../src/node/sealers.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
@@ -23,6 +24,7 @@ import { recordNames } from "../../src/records/names.ts";
 import { ruleChangeDue } from "../../src/rules/request.ts";
 import { ON_CHAIN_RULES } from "../../src/rules/rules.ts";
 import { encodeTerms } from "../../src/settlement/takeover.ts";
+import { approvedRefundIds, approveRefund } from "../../src/signer/refund-approvals.ts";
 import { Signer } from "../../src/signer/signer.ts";
 import { signedBy } from "../support/payments.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, USER_KEY, WALLET } from "../support/rollup.ts";
@@ -70,6 +72,7 @@ async function start(network = WITH_RULES) {
     const signer = new Signer({
       ...{ guard, network, bitcoin, custody, key: VAULT.keys[index], successor: addressOfKey(NEW_KEY) },
       ...{ confirmations: 1, maxFeeRate: 200, pollMs: 25, logger: silentLogger },
+      approvedRefundIds: () => approvedRefundIds(dirs[index]),
     } as never);
     const stopping = new AbortController();
     const running = signer
@@ -85,7 +88,7 @@ async function start(network = WITH_RULES) {
   const signers = [await startSigner(0), await startSigner(1)];
   const untilLeft = (blocks: number) =>
     until(() => signers.every(({ signer }) => signer.status().lastCommitment?.blocksUntilTakeover === blocks));
-  return { bitcoin, rollup, signers, withdraw, startSigner, untilLeft };
+  return { bitcoin, dirs, rollup, signers, withdraw, startSigner, untilLeft };
 }
 
 it("a stranger gets a payout once, only at the signers' own fee rate, and despite a signer that lies", async () => {
@@ -155,9 +158,10 @@ it("sequencers that commit lose the rollup while a settled withdrawal stays unpa
   await untilLeft(SILENCE_BLOCKS - 1);
 });
 
-it("signers refuse a block that returns a payable withdrawal, so new sequencers inherit no shortfall", async () => {
-  const { rollup, signers, withdraw } = await start();
-  const { signer } = signers[0];
+it("signers and a rebuild refuse a block that returns a payable withdrawal, also one to a planned vault", async () => {
+  const { bitcoin, rollup, signers, withdraw, startSigner } = await start();
+  await signers[0].stop();
+  const { signer } = await startSigner(0, VAULT.custody + HOME.custody.slice(1));
   const { txid } = signer.status().lastCommitment;
   const draft = new Draft(rollup.records);
   draft.addMint({ origin: origins.refundMarker, to: new Uint8Array(20), gwei: 0n, source: "" });
@@ -170,6 +174,47 @@ it("signers refuse a block that returns a payable withdrawal, so new sequencers 
     lastCommitment: { txid },
     vault: { shortfall: "0" },
   });
+  const { wallet, script } = takeoverBy(VAULT, NEW_KEY);
+  await spend(bitcoin, wallet, { reveals: script });
+  bitcoin.mine();
+  await using next = await openRollup(false, WITH_RULES.genesis);
+  await expect(rebuild({ network: WITH_RULES, bitcoin, key: NEW_KEY }, next.node, next.records)).rejects.toThrow(
+    new RegExp(`Block 2 is refused.*should be ${txid}`),
+  );
+});
+
+it("a node tells a false takeover from a true one without reading old blocks again", async () => {
+  const { bitcoin, signers } = await start();
+  for (const { stop } of signers) await stop();
+  const own = await openRollup(false, WITH_RULES.genesis);
+  const follower = new BitcoinFollower({
+    ...{ bitcoin, node: own.node, records: own.records, sealer: SEQUENCER, checks: { testCoins: NETWORK.testCoins } },
+    ...{ confirmations: 1, pollMs: 25, logger: silentLogger },
+  });
+  const stopping = new AbortController();
+  const running = follower.run(stopping.signal);
+  onTestFinished(() => Promise.all([stopping.abort(), running]).then(() => own[Symbol.asyncDispose]()));
+  await until(() => follower.lag === undefined);
+  const [tip, fetched] = [await bitcoin.tip(), vi.spyOn(bitcoin, "block")];
+  for (const { wallet, script } of [takeoverBy(HOME, keyOf(22), { number: 2 }), takeoverBy(VAULT, NEW_KEY)])
+    await spend(bitcoin, wallet, { reveals: script });
+  bitcoin.mine();
+  await until(() => follower.progress?.takeover?.number === 1);
+  expect(Math.min(...fetched.mock.calls.map(([{ height }]) => height))).toBe(tip.height + 1);
+});
+
+it("a stranger's claims leave the leader time for an approved refund", async () => {
+  const { bitcoin, dirs, signers, withdraw } = await start();
+  const { service, signer } = signers[0];
+  await claim(bitcoin, signers);
+  const stray = bitcoin.pay([{ satoshis: 50_000n, script: VAULT.script }]);
+  await withdraw();
+  await until(() => signer.status().height === 2 && !signer.lag);
+  expect(await service.planPayout()).toMatchObject({ numbers: [1] });
+  await approveRefund(dirs[0], stray, HOME.address);
+  expect(await service.planPayout()).toEqual({ refusal: expect.stringContaining("more blocks to refund") });
+  bitcoin.mine(OVERDUE_BLOCKS);
+  expect(await service.planPayout()).toMatchObject({ numbers: [1] });
 });
 
 it("a stranger's claims leave the leader time to move the coins to a new vault", async () => {
