@@ -77,7 +77,7 @@ function unspentProgress(records: Records, { outpoint, to, vault, isCoinbase }: 
   if (!to)
     return stuck(isCoinbase ? "it is in a coinbase" : "it names no account, or its transaction has a credit already");
   const when = vault
-    ? "if the fee takes at most a tenth"
+    ? "once it can be signed, if the fee takes at most a tenth"
     : "once the reserves have reached or passed the address that it paid, if the fee takes at most half";
   return {
     state: unsweptAt(records, outpoint) ? "waiting" : "confirming",

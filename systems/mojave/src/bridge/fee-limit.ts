@@ -1,7 +1,7 @@
 /** The most that a withdrawal pays in fees on Bitcoin: what its sender has named, or else a quarter. Pure. */
 
 /** A withdrawal can't be cancelled, and with a lower limit it might wait for ever. */
-const MIN_FEE_LIMIT = 1_000n;
+export const MIN_FEE_LIMIT = 1_000n;
 const DEFAULT_SHARE = 4n;
 
 /** Splits `ADDRESS?maxfee=SATOSHIS`. A text with anything else after the address stays whole, and so is refunded. */

@@ -10,7 +10,7 @@ import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
 import { depositTransfers, isoOf, NEXT_BLOCK } from "./deposit-transfers.ts";
 import { totalsIn } from "./draft.ts";
-import { feeLimitOf } from "./fee-limit.ts";
+import { feeLimitOf, MIN_FEE_LIMIT } from "./fee-limit.ts";
 import { consolidationFeesOf } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { payoutTagIn } from "./payout-tag.ts";
@@ -111,6 +111,8 @@ function whyReturned(records: Records, number: bigint): string {
   const withdrawal = withdrawalIn(records, number);
   if (!withdrawal) return "not known until the leader has recorded this withdrawal";
   const bridgeAddress = textIn(records, recordNames.bridgeAddress);
+  if (withdrawal.to.includes("?"))
+    return `only ?maxfee=SATOSHIS may follow the address, from ${MIN_FEE_LIMIT} on, if the rollup has the rule withdrawal-fee-limit`;
   if (withdrawal.script.length === 0) return "the address is not valid on this Bitcoin network";
   if (withdrawal.to.toLowerCase() === bridgeAddress) return "the address is the bridge's own";
   return "its fees were above its limit, or the bridge had too few coins";

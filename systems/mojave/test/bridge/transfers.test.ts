@@ -1,6 +1,7 @@
-import { toChecksumAddress, toHex } from "@coracle/evm";
+import { fromInteger, toChecksumAddress, toHex } from "@coracle/evm";
 import { expect } from "vitest";
 import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { account, CONFIRMATIONS, it, wei } from "./fixture.js";
 
 it("a deposit can be tracked from its first confirmation, and one without an account shows why it is stuck", async ({
@@ -32,6 +33,21 @@ it("a withdrawal can be tracked by its number or its transaction", async ({ fixt
   expect(fixture.transfers("0")).toMatchObject([{ state: "sent", transactions: { mojave, bitcoin } }]);
   await fixture.payAll();
   expect(fixture.transfers(mojave)).toMatchObject([{ state: "paid", transactions: { mojave, bitcoin } }]);
+});
+
+it("a returned withdrawal tells a mistyped fee limit from a mistyped address", async ({ fixture }) => {
+  await fixture.credited(500_000n);
+  const address = "bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080";
+  fixture.withdraw(20_000n, `${address}?maxfee=999`);
+  fixture.withdraw(20_000n, address.slice(0, -1));
+  await fixture.nextRound();
+  await fixture.payAll();
+  // As a block with the deposit's credit and both returns would.
+  await fixture.term.record([[recordNames.nextMintNumber, fromInteger(3n)]]);
+  expect(["0", "1"].map((id) => fixture.transfers(id)[0].reason)).toEqual([
+    expect.stringContaining("?maxfee=SATOSHIS may follow the address, from 1000 on"),
+    expect.stringContaining("the address is not valid"),
+  ]);
 });
 
 it("a deposit lost in a reorg shows as a shortfall, until a deposit to the contract covers it", async ({ fixture }) => {
