@@ -11,13 +11,14 @@ import type { System } from "./systems.ts";
 
 /**
  * The leader's pod, or any ready one if the system has no roles. It must have the `container`, by default its first.
- * Rejects with CliError if there is none.
+ * Failing that, a running pod with the container `fallback`, ready or not. Rejects with CliError if there is none.
  */
 export async function leaderPod(
   kube: KubeClient,
   system: System,
   clusterRef: ClusterRef,
   container?: string,
+  fallback?: string,
 ): Promise<Omit<PodCommand, "command">> {
   const { name, role } = system;
   const deployment = await findDeployment(kube, system);
@@ -28,10 +29,17 @@ export async function leaderPod(
     (pod) => containerOf(pod) && (!role || isLeader(role, roles.get(pod.metadata?.name ?? ""))),
   );
   // A deposed leader may keep its label for a while, but is not ready.
-  const pod = leaders.find(isPodReady) ?? (role && leaders[0]);
+  const leader = leaders.find(isPodReady) ?? (role && leaders[0]);
+  const runsFallback = ({ status }: Pod) =>
+    status?.containerStatuses?.some((each) => each.name === fallback && each.state?.running);
+  const pod = leader ?? pods.find(runsFallback);
   if (!pod)
     throw new CliError(
       `${name} has no ${role ? "leader" : "pod that could answer"} now. See: coracle status ${name}${targetFlags(clusterRef)}`,
     );
-  return { namespace: pod.metadata?.namespace ?? "", pod: pod.metadata?.name ?? "", container: containerOf(pod) ?? "" };
+  return {
+    namespace: pod.metadata?.namespace ?? "",
+    pod: pod.metadata?.name ?? "",
+    container: (leader ? containerOf(leader) : fallback) ?? "",
+  };
 }

@@ -62,6 +62,8 @@ export interface BridgeRule {
   readonly audit: readonly string[];
   /** Takes an id or a transaction's hash, and prints each `Transfer` that matches. */
   readonly transfer: readonly string[];
+  /** The container that shows transfers while there is no leader, and its command for that. */
+  readonly fallback?: { readonly container: string; readonly transfer: readonly string[] };
 }
 
 const systemsDir = join(workspaceRoot, "systems");

@@ -4,7 +4,7 @@ import { type AuditReport, auditText, coverText, type Transfer, transferText } f
 import { connect, officialConfig } from "../connect.ts";
 import { CliError, usageError, WRONG_USAGE } from "../errors.ts";
 import { leaderPod } from "../leader-pod.ts";
-import { pipeInPod } from "../pod-streams.ts";
+import { type PodCommand, pipeInPod } from "../pod-streams.ts";
 import { type BridgeRule, findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
@@ -12,7 +12,7 @@ import type { CommandContext } from "./types.ts";
 const AUDIT_FAILED = 3;
 
 const runAudit = (call: CommandContext, name: string): Promise<AuditReport> =>
-  runInBridgePod<AuditReport>(call, name, (rule) => rule.audit).catch((error: Error) => {
+  runInBridgePod<AuditReport>(call, name, ({ audit }) => ({ command: audit })).catch((error: Error) => {
     const isUsage = error instanceof CliError && error.exitCode === WRONG_USAGE;
     throw isUsage ? error : Object.assign(error, { exitCode: AUDIT_FAILED });
   });
@@ -30,7 +30,10 @@ export async function cover(call: CommandContext, [name = ""]: readonly string[]
 }
 
 export async function transfer(call: CommandContext, [name = "", id = ""]: readonly string[]) {
-  const found = await runInBridgePod<Transfer[]>(call, name, (rule) => [...rule.transfer, id]);
+  const found = await runInBridgePod<Transfer[]>(call, name, ({ transfer, fallback }) => ({
+    command: [...transfer, id],
+    fallback: fallback && { container: fallback.container, command: [...fallback.transfer, id] },
+  }));
   if (found.length === 0)
     throw new CliError(
       `${name}'s bridge knows no transfer ${id}. A new one appears once its transaction is in a block.`,
@@ -38,27 +41,34 @@ export async function transfer(call: CommandContext, [name = "", id = ""]: reado
   call.output.result(found, () => found.map(transferText).join("\n\n"));
 }
 
+interface BridgeCommand {
+  readonly command: readonly string[];
+  /** What runs instead while there is no leader. */
+  readonly fallback?: Pick<PodCommand, "container" | "command"> | undefined;
+}
+
 async function runInBridgePod<Answer>(
   call: CommandContext,
   name: string,
-  commandOf: (rule: BridgeRule) => readonly string[],
+  commandOf: (rule: BridgeRule) => BridgeCommand,
 ): Promise<Answer> {
   const system = await findSystem(name);
   const { bridge } = system;
   if (!bridge) throw usageError(`${name} has no bridge. mezo and mojave have one.`);
   using kube = await connect(call);
-  const leader = await leaderPod(kube, system, call, bridge.container);
+  const { command: usual, fallback } = commandOf(bridge);
+  const target = await leaderPod(kube, system, call, bridge.container, fallback?.container);
   const config = await officialConfig(call);
   const chunks: Buffer[] = [];
   const output = new PassThrough().on("data", (chunk: Buffer) => chunks.push(chunk));
-  const command = [...commandOf(bridge), "--json"];
-  const result = await pipeInPod(config, { ...leader, command, output });
+  const command = [...(fallback && target.container === fallback.container ? fallback.command : usual), "--json"];
+  const result = await pipeInPod(config, { ...target, command, output });
   // An audit that finds a difference prints its report and fails, so the exit code does not tell if there is one.
   try {
     return JSON.parse(Buffer.concat(chunks).toString()) as Answer;
   } catch {
     throw new CliError(
-      result.output.trim() || `${command.join(" ")} ended with ${result.code} in ${leader.pod}, without an answer.`,
+      result.output.trim() || `${command.join(" ")} ended with ${result.code} in ${target.pod}, without an answer.`,
     );
   }
 }

@@ -139,6 +139,12 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       const audit = async () => JSON.parse(await coracle.ok("coracle audit mojave --json"));
       const { held } = await poll(audit, ({ waiting }) => waiting === 0, SOON.timeout);
       await coracle.ok(`set -e
+      kubectl scale -n 1sixtech statefulset mojave-sequencer-deployment --replicas 0
+      kubectl delete -n 1sixtech pvc -l app=mojave-sequencer`);
+      await expect
+        .poll(async () => (await coracle.sh("coracle transfer mojave 0")).stdout, SOON)
+        .toMatch(/^withdrawal 0: paid/);
+      await coracle.ok(`set -e
       kubectl delete -n 1sixtech statefulset,deployment,pvc -l 'app!=bitcoin'
       kubectl delete -n 1sixtech lease/sequencer-leader configmap/mojave-custody secret/mojave-signer-keys
       kubectl delete -n 1sixtech configmap/mojave-backup-agent secret/mojave-backup-agent`);

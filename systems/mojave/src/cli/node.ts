@@ -5,6 +5,7 @@ import { NODE_OPTIONS, type NodeSettings } from "../node/settings.ts";
 import { addOptions, ignoredOptions } from "../options/table.ts";
 import { addServerCommands, runCommandLine } from "./command-line.ts";
 import { exitCommands } from "./exit.ts";
+import { transferCommand } from "./node-transfer.ts";
 
 const HELP = `
 In Kubernetes it listens on all addresses, elsewhere on 127.0.0.1 and in the background: its log and process id are in the data folder.
@@ -31,7 +32,7 @@ export async function runNodeProgram(argv: readonly string[]): Promise<number> {
       .description("rebuild the chain of commitments from Bitcoin, and compare it with a node's blocks");
   if (argv.includes(FORCE)) root.addCommand((await import("./force.ts")).forceCommand());
   else root.command(FORCE).description("write a signed transaction to Bitcoin, so that the sequencers must include it");
-  for (const command of exitCommands()) root.addCommand(command);
+  for (const command of [transferCommand(), ...exitCommands()]) root.addCommand(command);
   return runCommandLine(root, argv);
 }
 

@@ -1,20 +1,20 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
-import { encodeRequest, jsonRpc } from "@coracle/base/json-rpc";
 import { toChecksumAddress, toQuantity } from "@coracle/evm";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } from "../bitcoin/access.ts";
-import { MojaveError, messageOf } from "../errors.ts";
+import { MojaveError } from "../errors.ts";
 import { sequencerAccount } from "../options/account.ts";
 import { addOptions } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
+import { callNode, LOCAL_NODE } from "./call-node.ts";
 
 const OPTIONS = {
   node: setting.string({
     placeholder: "<url>",
     help: "JSON-RPC of the node to compare with",
-    default: "http://127.0.0.1:8545",
+    default: LOCAL_NODE,
   }),
   ...BITCOIN_OPTIONS,
   "sequencer.address": setting.string({
@@ -116,29 +116,9 @@ function replacedText(replaced: readonly MinedCommitment[]): string {
 
 /** A node that prunes deletes further blocks while the oldest are compared. */
 const PRUNING_MARGIN = 1_000n;
-/** JSON-RPC's error code for a block that was pruned (EIP-4444). */
-const PRUNED_HISTORY = 4444;
-
-/** `block` is a height in hexadecimal, or a tag. */
-function prunedError(url: string, block: string): MojaveError {
-  const name = block.startsWith("0x") ? `block ${BigInt(block)}` : `its ${block} block`;
-  return new MojaveError(
-    "missing",
-    `The node at ${url} has pruned ${name}, so it can't be compared with Bitcoin. Wait for a newer commitment, or give --node one that keeps more blocks.`,
-  );
-}
 
 export function rollupNode(url: string): RollupNode {
-  const call = async (method: string, params: readonly unknown[]): Promise<unknown> => {
-    const answer = await jsonRpc(url)
-      .send(encodeRequest(method, params))
-      .catch((cause: unknown) => {
-        throw new MojaveError("unreachable", `No node of the rollup answers at ${url}: ${messageOf(cause)}`, { cause });
-      });
-    if (answer.error?.code === PRUNED_HISTORY) throw prunedError(url, String(params[0]));
-    if (answer.error) throw new MojaveError("refused", `The node at ${url} says: ${answer.error.message}`);
-    return answer.result;
-  };
+  const call = (method: string, params: readonly unknown[]) => callNode(url, method, params);
   return {
     chainId: async () => BigInt((await call("eth_chainId", [])) as string),
     firstHeight: async () => {
