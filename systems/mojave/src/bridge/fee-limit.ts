@@ -1,6 +1,14 @@
-/** The most that a withdrawal pays in fees on Bitcoin: what its sender has named, or else a quarter. Pure. */
+/**
+ * The most that a withdrawal pays in fees on Bitcoin: what its sender has named, or else a quarter. Pure.
+ *
+ * A withdrawal can't be cancelled, so a named limit expires. Signers count from its commitment's block, which sequencers
+ * can't backdate. The leader counts from when it saw that confirmed, which is later. They need not switch together:
+ * expiry only raises a limit, and limits decide whether given withdrawals are paid, never by which transaction.
+ */
 
-/** A withdrawal can't be cancelled, and with a lower limit it might wait for ever. */
+/** In blocks of Bitcoin: about a week. */
+export const FEE_LIMIT_BLOCKS = 1_008;
+/** A lower limit would hardly ever be met. */
 export const MIN_FEE_LIMIT = 1_000n;
 const DEFAULT_SHARE = 4n;
 
@@ -19,3 +27,10 @@ interface Limited {
 /** What it may still pay. The default is a share of what is left, so that consolidations can't use it up. */
 export const feeLimitOf = ({ satoshis, maxFee, consolidationFees }: Limited): bigint =>
   maxFee === undefined ? (satoshis - consolidationFees) / DEFAULT_SHARE : maxFee - consolidationFees;
+
+/** Once the named limit has expired, the larger of it and the default applies. */
+export function withLimitInForce<Withdrawal extends Limited>(withdrawal: Withdrawal, hasExpired: boolean): Withdrawal {
+  if (!hasExpired) return withdrawal;
+  const byDefault = { ...withdrawal, maxFee: undefined };
+  return feeLimitOf(byDefault) > feeLimitOf(withdrawal) ? byDefault : withdrawal;
+}

@@ -1,8 +1,10 @@
 /** Selects the withdrawals that `plan.ts` may put into the next payout. `vault` is the bridge's current address. */
 import { areEqual, EMPTY } from "@coracle/evm";
+import type { Records } from "../records/records.ts";
 import type { BridgeContext } from "./context.ts";
+import { withLimitInForce } from "./fee-limit.ts";
 import { consolidationFeesOf } from "./payments.ts";
-import { pendingPayouts } from "./payout.ts";
+import { pendingPayouts, scannedHeight } from "./payout.ts";
 import { MAX_PAYMENTS, type PendingWithdrawal } from "./plan.ts";
 import { firstForSigners, rotatedScripts, type Vault } from "./vaults.ts";
 import { dueFrom, dueIn, type IndexedWithdrawal } from "./withdrawal-queue.ts";
@@ -37,9 +39,12 @@ export function pendingWithdrawalOf(
   const isCircular = isToBridge && (vault?.quorum || !dueIn(records, withdrawal.number)?.wasSigned);
   // After a restore from before the move to a multisig, a new withdrawal can get a number that signers never pay.
   const isBelowSignersRange = vault?.quorum && withdrawal.number < firstForSigners(records);
-  return {
-    ...withdrawal,
-    ...((isCircular || isBelowSignersRange) && { script: EMPTY }),
-    consolidationFees: consolidationFeesOf(records, withdrawal),
-  };
+  return { ...withFees(records, withdrawal), ...((isCircular || isBelowSignersRange) && { script: EMPTY }) };
+}
+
+/** With the fees that it has paid so far, and the limit that applies now. */
+export function withFees(records: Records, withdrawal: IndexedWithdrawal): PendingWithdrawal {
+  const expiry = withdrawal.maxFee === undefined ? undefined : dueIn(records, withdrawal.number)?.limitExpiry;
+  const hasExpired = expiry !== undefined && expiry <= scannedHeight(records);
+  return withLimitInForce({ ...withdrawal, consolidationFees: consolidationFeesOf(records, withdrawal) }, hasExpired);
 }

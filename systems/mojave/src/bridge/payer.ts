@@ -37,7 +37,7 @@ import {
   scannedHeight,
 } from "./payout.ts";
 import { PayoutCoins } from "./payout-coins.ts";
-import { markAnchors, putPayout, refundOrDefer, setObstacle } from "./payout-records.ts";
+import { markAnchors, putPayout, refundOrDefer, setLimitExpiries, setObstacle } from "./payout-records.ts";
 import { type BumpStep, decideBump, judgeBroadcast, nextInTurn } from "./payout-step.ts";
 import { VAULT_MOVE } from "./payout-tag.ts";
 import { KEY_INPUT_SIZE, type PendingWithdrawal, type PlannedTransaction, planPayout } from "./plan.ts";
@@ -62,6 +62,8 @@ export class Payer {
   readonly #mover: VaultMover | undefined;
   /** The inputs of the last plan that produced no transaction. Planning reads all coins, so it is not repeated. */
   #lastFailedPlanKey: string | undefined;
+  /** The heights of both chains when all due withdrawals were last read for their fee limits. */
+  #lastExpiriesKey: string | undefined;
 
   constructor(context: BridgeContext, recentBlocks: Pick<RecentBlocks, "isSpent">) {
     this.#context = context;
@@ -82,10 +84,23 @@ export class Payer {
     const vault = vaultWith(known, activeScript(records, wallet.script));
     await report(this.#context, "vault", vault ? undefined : UNKNOWN_VAULT);
     if (!vault) return;
+    await this.#setLimitExpiries();
     const [oldest] = pendingPayouts(records);
     if (oldest) return this.#follow(oldest, vault);
     await this.#endWait();
     if (!(await this.#moveToNewVault(vault))) await this.#payDue(vault);
+  }
+
+  async #setLimitExpiries(): Promise<void> {
+    const { records, confirmations } = this.#context;
+    const [settled, scanned] = [this.#context.settled() ?? -1n, scannedHeight(records)];
+    const key = `${settled} ${scanned}`;
+    if (key === this.#lastExpiriesKey) return;
+    const draft = new Draft(records);
+    // The margin is for a committer that has read further than the bridge, and for signers that lag.
+    setLimitExpiries(draft, settled, scanned + confirmations);
+    await commit(this.#context, draft);
+    this.#lastExpiriesKey = key;
   }
 
   async #feeRate(): Promise<number> {

@@ -3,10 +3,11 @@ import type { Bytes } from "@coracle/evm";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { type CoinOrder, putCoin } from "./coins.ts";
 import type { Draft } from "./draft.ts";
+import { FEE_LIMIT_BLOCKS } from "./fee-limit.ts";
 import { encodePayout, markPending } from "./payout.ts";
 import type { PendingWithdrawal, PlannedTransaction } from "./plan.ts";
 import { problemChange } from "./problems.ts";
-import { advanceLegacyCursor, dueIn, endWithdrawal, type Obstacle, putDue } from "./withdrawal-queue.ts";
+import { advanceLegacyCursor, dueFrom, dueIn, endWithdrawal, type Obstacle, putDue } from "./withdrawal-queue.ts";
 
 export interface SignedPayout extends PlannedTransaction {
   readonly transaction: Bytes;
@@ -28,6 +29,13 @@ export function putPayout(draft: Draft, name: string, signed: SignedPayout, head
 /** Marks the required coins as anchors, so that any replacement of the payout spends them too. */
 export function markAnchors(draft: Draft, { coins, required }: CoinOrder): void {
   for (const coin of coins.slice(0, required)) putCoin(draft, { ...coin, isAnchor: true });
+}
+
+/** Starts the lifetime of the fee limits that are newly settled. Their commitments are not above `bitcoinHeight`. */
+export function setLimitExpiries(draft: Draft, settled: bigint, bitcoinHeight: number): void {
+  for (const { number, height, maxFee, limitExpiry } of [...dueFrom(draft)])
+    if (height <= settled && maxFee !== undefined && limitExpiry === undefined)
+      putDue(draft, number, { ...dueIn(draft, number), limitExpiry: bitcoinHeight + FEE_LIMIT_BLOCKS });
 }
 
 export function setObstacle(draft: Draft, number: bigint, obstacle: Obstacle | undefined): void {

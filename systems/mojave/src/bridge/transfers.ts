@@ -10,8 +10,8 @@ import { settledHeight } from "../settlement/status.ts";
 import { nextIndexed } from "./cursors.ts";
 import { depositTransfers, isoOf, NEXT_BLOCK } from "./deposit-transfers.ts";
 import { totalsIn } from "./draft.ts";
-import { feeLimitOf, MIN_FEE_LIMIT } from "./fee-limit.ts";
-import { consolidationFeesOf } from "./payments.ts";
+import { feeLimitOf, MIN_FEE_LIMIT, withLimitInForce } from "./fee-limit.ts";
+import { withFees } from "./payable.ts";
 import { pendingPayouts } from "./payout.ts";
 import { payoutTagIn } from "./payout-tag.ts";
 import type { IncludedWithdrawal, RollupView } from "./rollup.ts";
@@ -120,9 +120,12 @@ function whyReturned(records: Records, number: bigint): string {
 
 function lowerFeesText(records: Records, number: bigint): string {
   const withdrawal = withdrawalIn(records, number);
-  const limit =
-    withdrawal && feeLimitOf({ ...withdrawal, consolidationFees: consolidationFeesOf(records, withdrawal) });
-  return `lower fees on Bitcoin: it pays at most ${limit} satoshis`;
+  if (!withdrawal) return "lower fees on Bitcoin";
+  const [now, expiry] = [withFees(records, withdrawal), dueIn(records, number)?.limitExpiry];
+  const [limit, later] = [feeLimitOf(now), feeLimitOf(withLimitInForce(now, true))];
+  const rise =
+    expiry !== undefined && later > limit ? `, and ${later} once Bitcoin's block ${expiry} is confirmed` : "";
+  return `lower fees on Bitcoin: it pays at most ${limit} satoshis${rise}`;
 }
 
 function dueProgress(records: Records, number: bigint): Progress {

@@ -22,6 +22,8 @@ export interface DueRecord {
   readonly wasSigned?: boolean;
   /** Whether it has ever waited for lower fees. Its age then says nothing about the bridge. */
   readonly wasDeferred?: boolean;
+  /** The block of Bitcoin with whose confirmation its named fee limit expires. Set once it is settled. */
+  readonly limitExpiry?: number;
   readonly obstacle?: Obstacle | undefined;
 }
 

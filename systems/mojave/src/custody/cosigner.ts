@@ -6,6 +6,7 @@ import type { BlockSource } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import { sumOf } from "../bridge/coins.ts";
 import type { YieldNow } from "../bridge/draft.ts";
+import { FEE_LIMIT_BLOCKS } from "../bridge/fee-limit.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { assertSums } from "../bridge/sums.ts";
 import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
@@ -30,6 +31,8 @@ export interface CosignerOptions {
   /** Default: one that reads `bitcoin` from the height in `custody`. */
   readonly reader?: VaultReader;
   readonly rollup: SettledTransfers;
+  /** The rollup's last block that was committed up to this height of Bitcoin. Without it, no fee limit expires. */
+  readonly committedBy?: (bitcoinHeight: number) => bigint | undefined;
   /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
   /** Whether the rollup may begin with test coins. */
@@ -167,6 +170,7 @@ export class Cosigner {
       });
       this.#liabilities = { version, liabilities };
     }
-    return { vaults, maxFeeRate, maxInputs, state, liabilities: this.#liabilities.liabilities };
+    const limitsExpiredUpTo = this.#options.committedBy?.((this.#reader.height ?? 0) - FEE_LIMIT_BLOCKS) ?? 0n;
+    return { vaults, maxFeeRate, maxInputs, state, limitsExpiredUpTo, liabilities: this.#liabilities.liabilities };
   }
 }

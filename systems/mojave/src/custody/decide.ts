@@ -12,6 +12,7 @@ import { toChecksumAddress } from "@coracle/evm";
 import { canHaveChild, planChild } from "../bridge/child.ts";
 import { decodeChild } from "../bridge/child-proposal.ts";
 import { sumOf } from "../bridge/coins.ts";
+import { withLimitInForce } from "../bridge/fee-limit.ts";
 import { paymentsIn } from "../bridge/payments.ts";
 import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/plan.ts";
 import { planVaultMove } from "../bridge/vault-moves.ts";
@@ -30,6 +31,14 @@ export interface SignerView extends SweepFacts {
   readonly maxInputs: number;
   readonly state: VaultState;
   readonly liabilities: Liabilities;
+  /** The last block of the rollup whose withdrawals' fee limits have expired; 0 if there is none. */
+  readonly limitsExpiredUpTo: bigint;
+}
+
+/** A due withdrawal, with the fee limit that applies now. */
+export function dueWithdrawal({ liabilities, limitsExpiredUpTo }: SignerView, number: bigint): PendingWithdrawal {
+  const withdrawal = liabilities.due.get(number) as PendingWithdrawal;
+  return withLimitInForce(withdrawal, withdrawal.height <= limitsExpiredUpTo);
 }
 
 /** The transaction to sign, or why there is none. */
@@ -70,7 +79,7 @@ function forWithdrawals(input: DecisionInput, { kind, numbers, feeRate }: Signin
   if (liabilities.owed > sumOf(coins)) return shortfallText(liabilities, sumOf(coins));
   const notDue = numbers.find((number) => !liabilities.due.has(BigInt(number)));
   if (notDue !== undefined) return `withdrawal ${notDue} has ended, can't be paid, or is in no confirmed commitment`;
-  const withdrawals = numbers.map((number) => liabilities.due.get(BigInt(number)) as PendingWithdrawal);
+  const withdrawals = numbers.map((number) => dueWithdrawal(input, BigInt(number)));
   const request = {
     coins,
     required,
@@ -95,7 +104,7 @@ function paysExactly(
   const fee = payout.outputs.reduce((rest, { value }) => rest - value, sumOf(payout.coins));
   const payments = paymentsIn(withoutSignatures(payout), fee, vault.script, 0n);
   const matched = withdrawalsPaidBy(liabilities.due, payments, (withdrawals.at(-1) as PendingWithdrawal).number + 1n);
-  return withdrawals.every((withdrawal, index) => matched[index] === withdrawal);
+  return withdrawals.every(({ number }, index) => matched[index]?.number === number);
 }
 
 function forMove(input: DecisionInput, { feeRate }: SigningProposal): Decision {

@@ -5,7 +5,7 @@
  */
 import { planPayout } from "../bridge/plan.ts";
 import { vaultWith } from "../bridge/vaults.ts";
-import { orderOf, type SignerView } from "../custody/decide.ts";
+import { dueWithdrawal, orderOf, type SignerView } from "../custody/decide.ts";
 import { OVERDUE_BLOCKS } from "../fees/wait.ts";
 import type { ExitPlan } from "./protocol.ts";
 
@@ -15,7 +15,7 @@ export function exitProposal(
   feeRate: number,
 ): Pick<ExitPlan, "kind" | "numbers" | "feeRate"> | string {
   const { state, vaults, liabilities, maxInputs } = view;
-  const withdrawals = [...liabilities.due.values()];
+  const withdrawals = Array.from(liabilities.due.keys(), (number) => dueWithdrawal(view, number));
   if (withdrawals.length === 0) return "no settled withdrawal is unpaid";
   const { vaultScript } = state;
   const inputSize = vaultWith(vaults, vaultScript)?.inputSize;
@@ -36,7 +36,8 @@ export function exitProposal(
 export function oldestUnpaidBlock(view: SignerView): bigint | undefined {
   // Signers don't know what the sequencers' key has paid.
   if (!vaultWith(view.vaults, view.state.vaultScript)?.quorum) return undefined;
-  const proposal = exitProposal(view, view.maxFeeRate);
+  // An expired limit gives no ground: its commitment is old, so honest sequencers would be overdue at once.
+  const proposal = exitProposal({ ...view, limitsExpiredUpTo: 0n }, view.maxFeeRate);
   const [number] = typeof proposal === "string" ? [] : proposal.numbers;
   return number === undefined ? undefined : view.liabilities.due.get(BigInt(number))?.height;
 }

@@ -16,6 +16,8 @@ export interface RollupProgress {
   readonly takeover: MinedTakeover | undefined;
   /** Bitcoin's height of the first valid commitment with this block. */
   committedAt(block: bigint): number | undefined;
+  /** The newest block with a valid commitment up to this height of Bitcoin. */
+  committedBy(bitcoinHeight: number): bigint | undefined;
 }
 
 /** Undefined until a commitment is verified. */
@@ -27,7 +29,8 @@ export function rollupProgress(
   const commitments = reader.commitments();
   const isValid = ({ batch }: MinedCommitment) => areEqual(chain.reader.hashAt(batch.last) ?? EMPTY, batch.hash);
   // The sort is stable, so of those that end with the same block, the oldest comes first.
-  const valid = commitments.toSorted((a, b) => Number(b.batch.last - a.batch.last)).find(isValid);
+  const newestFirst = commitments.toSorted((a, b) => Number(b.batch.last - a.batch.last));
+  const valid = newestFirst.find(isValid);
   if (!valid) return undefined;
   const { txid, height, hash, batch, sequencer: first, keyHistory } = valid;
   const takeover = reader.lastTakeover;
@@ -40,5 +43,6 @@ export function rollupProgress(
     forcedHeight,
     takeover,
     committedAt: (block) => commitments.find((each) => each.batch.last >= block && isValid(each))?.height,
+    committedBy: (limit) => newestFirst.find((each) => each.height <= limit && isValid(each))?.batch.last,
   };
 }

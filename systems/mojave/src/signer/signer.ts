@@ -219,6 +219,7 @@ export class Signer {
       reader,
       approvedRefund: this.#options.approvedRefund,
       rollup: settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", [])),
+      committedBy: (height) => follower.progress?.committedBy(height),
       yieldNow: () => setImmediate(undefined, { signal }),
     });
     this.#cosigner = cosigner;

@@ -1,9 +1,12 @@
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
+import { Draft } from "../../src/bridge/draft.ts";
+import { FEE_LIMIT_BLOCKS } from "../../src/bridge/fee-limit.ts";
 import { deferredWithdrawals, overdueWithdrawal } from "../../src/bridge/health.ts";
 import { pendingPayouts } from "../../src/bridge/payout.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
-import { it } from "./fixture.js";
+import { addWithdrawal, withdrawalIn } from "../../src/bridge/withdrawal-queue.ts";
+import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** After this many blocks, the fee is raised. */
 const LATE = 3;
@@ -36,6 +39,22 @@ describe("a withdrawal too small for Bitcoin's current fee rate", () => {
     await fixture.payAll();
     expect(fixture.paid).toEqual([300_000 - 155 * 100, 10_000 - 155 * 2]);
   });
+});
+
+it("a fee limit that is never met gives way to the default, also under another leader", async ({ fixture }) => {
+  await send(fixture, 200_000n);
+  // This chain lacks the rule for limits in addresses.
+  const draft = new Draft(fixture.term.records);
+  addWithdrawal(draft, { ...withdrawalIn(draft, 0n), maxFee: 1_000n });
+  fixture.term.records.write(draft.changes());
+  await fixture.succeed({ maxFeeRate: 100 });
+  fixture.bitcoin.fee = 100;
+  await missBlocks(fixture, FEE_LIMIT_BLOCKS + CONFIRMATIONS - 1);
+  await fixture.succeed({ maxFeeRate: 100 });
+  expect(fixture.transfers("0")[0].waitsFor).toContain("at most 1000 satoshis, and 50000 once Bitcoin's block");
+  await missBlocks(fixture, 1);
+  await fixture.payAll();
+  expect(fixture.paid).toEqual([200_000 - 155 * 100]);
 });
 
 it("a withdrawal that is 12 hours old is a problem, unless it waits for its own limit", async ({ fixture }) => {

@@ -6,6 +6,7 @@ import { until } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { Draft } from "../../src/bridge/draft.ts";
+import { FEE_LIMIT_BLOCKS } from "../../src/bridge/fee-limit.ts";
 import { claim } from "../../src/exit/claim.ts";
 import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
 import { requestTakeover } from "../../src/exit/takeover.ts";
@@ -40,7 +41,7 @@ const WITH_RULES = {
 };
 
 /** A rollup with one settled withdrawal, and two signers. */
-async function start(network = WITH_RULES) {
+async function start(network = WITH_RULES, home = HOME.address) {
   const [bitcoin, rollup] = [funded(), await openRollup(true, network.genesis)];
   onTestFinished(() => rollup[Symbol.asyncDispose]());
   const activation = { chain: `regtest ${await bitcoin.hashAt(0)}`, script: toHex(VAULT.script), confirmations: 1 };
@@ -57,7 +58,7 @@ async function start(network = WITH_RULES) {
   ]);
   const withdraw = async (on: TestRollup = rollup, tamper = (): void => undefined) => {
     const nonce = on.node.pool.nextNonce(addressOfKey(USER_KEY));
-    on.node.submit(signedBy(USER_KEY, { nonce, ...withdrawalCall(10n ** 17n, HOME.address) }));
+    on.node.submit(signedBy(USER_KEY, { nonce, ...withdrawalCall(10n ** 17n, home) }));
     const change = network === WITH_RULES && ruleChangeDue(on.chain, on.records);
     on.mine(change ? { extraData: ruleChangeData(1, 0, change) } : {});
     on.prove();
@@ -104,6 +105,18 @@ it("a stranger gets a payout once, only at the signers' own fee rate, and despit
   await expect(claim(bitcoin, signers)).rejects.toThrow("waits for");
   bitcoin.mine();
   await expect(claim(bitcoin, signers)).rejects.toThrow("no settled withdrawal is unpaid");
+});
+
+it("signers keep to a fee limit until it expires, which gives no ground for a takeover", async () => {
+  const { bitcoin, signers, withdraw, untilLeft } = await start(WITH_RULES, `${HOME.address}?maxfee=1000`);
+  bitcoin.mine(FEE_LIMIT_BLOCKS - 2);
+  await withdraw();
+  await until(() => signers.every(({ signer }) => signer.status().height === 2 && !signer.lag));
+  bitcoin.fee = 50;
+  await expect(claim(bitcoin, signers)).rejects.toThrow("can't afford");
+  bitcoin.mine();
+  expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [0], feeRate: 50 });
+  await untilLeft(SILENCE_BLOCKS - 1);
 });
 
 it("a restart reads only new blocks, each once, also after a reorg and with a further vault in CUSTODY", async () => {

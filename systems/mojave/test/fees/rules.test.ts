@@ -4,7 +4,7 @@ import { BitcoinError, refusalKind } from "../../src/bitcoin/errors.ts";
 import { mempoolOf } from "../../src/bitcoin/mempool.ts";
 import { bid } from "../../src/bridge/bid.ts";
 import { encodeChild } from "../../src/bridge/child-proposal.ts";
-import { splitFeeLimit } from "../../src/bridge/fee-limit.ts";
+import { feeLimitOf, splitFeeLimit, withLimitInForce } from "../../src/bridge/fee-limit.ts";
 import { withoutSignatures } from "../../src/bridge/wallet.ts";
 import { decide } from "../../src/custody/decide.ts";
 import { VaultState } from "../../src/custody/reader.ts";
@@ -104,4 +104,8 @@ describe("a signer that is asked for a child", () => {
     const text = encodeChild(good);
     for (let end = 0; end < text.length; end++) expect(ask(text.slice(0, end))).toContain("needs a parent");
   });
+});
+
+it("expiry never lowers a fee limit", () => {
+  expect(feeLimitOf(withLimitInForce({ satoshis: 20_000n, maxFee: 9_000n, consolidationFees: 0n }, true))).toBe(9_000n);
 });
