@@ -19,8 +19,15 @@ export const isoOf = (seconds: number): string => new Date(seconds * 1000).toISO
 const weiOf = (satoshis: string): string => String(BigInt(satoshis) * WEI_PER_SATOSHI);
 
 /** What a transaction pays to the vault, and then each of its unswept coins. */
-export const depositTransfers = (records: Records, id: string): readonly Transfer[] =>
-  [depositTransfer(records, id) ?? [], unsweptOf(records, id).map((coin) => unsweptTransfer(records, coin))].flat();
+export function depositTransfers(records: Records, id: string): readonly Transfer[] {
+  const coins = unsweptOf(records, id);
+  const forgotten = [...records.list(recordNames.forwardedBy(`${id}:`))].flatMap(([name, txid]) => {
+    const outpoint = name.slice(recordNames.forwardedBy("").length);
+    if (coins.some((coin) => coin.outpoint === outpoint)) return [];
+    return forwardedTransfer(records, outpoint, Buffer.from(txid).toString()) ?? [];
+  });
+  return [depositTransfer(records, id) ?? [], coins.map((coin) => unsweptTransfer(records, coin)), forgotten].flat();
+}
 
 /** Undefined until the deposit is in a block of Bitcoin. */
 export function depositTransfer(records: Records, id: string): Transfer | undefined {
@@ -65,10 +72,15 @@ function unsweptTransfer(records: Records, coin: UnsweptCoin): Transfer {
   const identity = { id, direction: "deposit", transactions: { bitcoin }, amount: weiOf(coin.satoshis), to } as const;
   if (!spentBy) return { ...identity, ...(orderedRefund(records, id) ?? unspentProgress(records, coin)) };
   if (coin.isRefunded) return { ...identity, ...refunded(bitcoin, spentBy) };
-  const [forward] =
-    records.get(recordNames.forward(id)) || records.get(recordNames.late(id)) ? depositTransfers(records, spentBy) : [];
-  if (!forward) return { ...identity, ...stuck(`${spentBy} has spent it, and is neither a forward nor a refund`) };
-  const transactions = { ...forward.transactions, bitcoin, forward: spentBy };
+  const isForwarded = records.get(recordNames.forward(id)) || records.get(recordNames.late(id));
+  const forwarded = isForwarded && forwardedTransfer(records, id, spentBy);
+  return forwarded ?? { ...identity, ...stuck(`${spentBy} has spent it, and is neither a forward nor a refund`) };
+}
+
+function forwardedTransfer(records: Records, id: string, spentBy: string): Transfer | undefined {
+  const [forward] = depositTransfers(records, spentBy);
+  if (!forward) return undefined;
+  const transactions = { ...forward.transactions, bitcoin: id.slice(0, 64), forward: spentBy };
   // A forward that a move has overtaken is an unswept coin itself, and is refunded under its own id.
   return { ...forward, id: forward.id.includes(":") && forward.state === "waiting" ? forward.id : id, transactions };
 }

@@ -98,7 +98,10 @@ export const paidToAccounts = (records: Records, { id, outputs }: BitcoinTransac
 export function applyUnswept(draft: Draft, transaction: BitcoinTransaction, position: ChainPosition): void {
   const { height, isCoinbase, vaultScript, formerScripts, vaults } = position;
   const coinbase = isCoinbase ? { isCoinbase } : {};
-  if (!applySpends(draft, transaction, height)) relearnAddress(draft, transaction, position);
+  if (!applySpends(draft, transaction, height)) {
+    relearnAddress(draft, transaction, position);
+    relearnPayment(draft, transaction, position);
+  }
   for (const coin of paidToAccounts(draft, transaction, height)) addUnswept(draft, { ...coin, ...coinbase });
   for (const [index, { script, value }] of transaction.outputs.entries()) {
     const isActive = areEqual(script, vaultScript);
@@ -161,6 +164,14 @@ function relearnAddress(draft: Draft, transaction: BitcoinTransaction, { vaults,
   if (!account || !vault) return;
   const { script } = depositAddressOf((vaults[0] as Vault).script, vault, account);
   draft.set(...watchForGood(toHex(script), { to: toHex(account), vault: toHex(vaultScript) }));
+}
+
+/** Users know their payment's txid, not its forward's. If that were unknown, they might pay again. */
+function relearnPayment(draft: Draft, transaction: BitcoinTransaction, position: ChainPosition): void {
+  const { id, inputs, outputs } = transaction;
+  const input = inputs.length === 1 && isForward(transaction) && accountIn(outputs) && inputs[0];
+  if (input && [position.vaultScript, ...position.formerScripts].some((script) => pays(transaction, script)))
+    draft.set(recordNames.forwardedBy(outpointOf(input)), Buffer.from(id));
 }
 
 /** After a Bitcoin reorg, reverts the coins and spends above `height`. */

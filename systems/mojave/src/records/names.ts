@@ -80,6 +80,8 @@ export const recordNames = {
   swept: (outpoint: string) => `swept/${outpoint}`,
   /** The confirmed forward of such a payment. It outlasts a reorg: another version would be credited a second time. */
   forward: (outpoint: string) => `forward/${outpoint}`,
+  /** The txid of the forward of a payment that a restore or a rebuild has forgotten. Only for showing transfers. */
+  forwardedBy: (outpoint: string) => `forwarded-by/${outpoint}`,
   /** An account's deposit address, by its script in hex, and the ring of unpaid ones (`bridge/watch-list.ts`). */
   watched: (kind: "paid" | "unpaid", script: string) => `${kind}-address/${script}`,
   addressSlot: numbered("address-slot"),

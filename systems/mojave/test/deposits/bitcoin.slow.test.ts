@@ -8,6 +8,7 @@ import { confirmed } from "../../src/bitcoin/follow.ts";
 import { unspentAt } from "../../src/bitcoin/utxos.ts";
 import { Bridge } from "../../src/bridge/bridge.ts";
 import { depositAddressOf } from "../../src/bridge/deposit-address.ts";
+import { adoptMints } from "../../src/bridge/rebuilt-mints.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { planForward } from "../../src/bridge/sweep-plan.ts";
@@ -20,8 +21,8 @@ import { parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { settledTransfers } from "../../src/custody/transfers.ts";
 import { openVaults } from "../../src/custody/vaults.ts";
 import { DepositService } from "../../src/deposits/service.ts";
-import { changesAfterMints, mintsDue } from "../../src/records/mints.ts";
-import { recordNames } from "../../src/records/names.ts";
+import { changesAfterMints, decodeMint, mintsDue } from "../../src/records/mints.ts";
+import { numberOf, recordNames } from "../../src/records/names.ts";
 import { floorChange } from "../../src/sequencer/version-floor.ts";
 import { onSameChain } from "../../src/settlement/same-chain.ts";
 import { approvedRefund, approveRefund, revokeRefund } from "../../src/signer/refund-approvals.ts";
@@ -121,6 +122,18 @@ it("an ordinary payment to an account's address is credited one block later than
   expect(balanceOf(alice)).toBeCloseTo(0.5, 4);
   expect(status()).toMatchObject({ problems: [], stuck: `1 payment is not forwarded or refunded yet: ${ids[1]}:0` });
   await expect(service.refund(`${ids[0]}:0`, formerAddress)).rejects.toThrow("no confirmed payment that waits");
+
+  // A rebuild has only the mints, and reads Bitcoin again.
+  const rebuilt = memoryRecords();
+  const mints = Array.from(records.list("credit/"), ([name, mint]) => ({
+    ...decodeMint(mint),
+    number: numberOf(name),
+  }));
+  rebuilt.write(adoptMints(rebuilt, mints));
+  const next = open({ records: rebuilt, record: async (changes) => rebuilt.write(changes) });
+  while (await next.round());
+  for (const id of [ids[0], `${ids[0]}:0`])
+    expect(findTransfers({ records: rebuilt, rollup: rollupOf(chain) }, id)).toEqual([transfer(ids[0])]);
 });
 
 it(
