@@ -33,6 +33,8 @@ export interface CosignerOptions {
   readonly rollup: SettledTransfers;
   /** The rollup's last block that was committed up to this height of Bitcoin. Without it, no fee limit expires. */
   readonly committedBy?: (bitcoinHeight: number) => bigint | undefined;
+  /** Must not be above the leader's. Default: `FEE_LIMIT_BLOCKS`. */
+  readonly feeLimitBlocks?: number | undefined;
   /** In satoshis per virtual byte. */
   readonly maxFeeRate: number;
   /** Whether the rollup may begin with test coins. */
@@ -170,7 +172,8 @@ export class Cosigner {
       });
       this.#liabilities = { version, liabilities };
     }
-    const limitsExpiredUpTo = this.#options.committedBy?.((this.#reader.height ?? 0) - FEE_LIMIT_BLOCKS) ?? 0n;
+    const { committedBy, feeLimitBlocks = FEE_LIMIT_BLOCKS } = this.#options;
+    const limitsExpiredUpTo = committedBy?.((this.#reader.height ?? 0) - feeLimitBlocks) ?? 0n;
     return { vaults, maxFeeRate, maxInputs, state, limitsExpiredUpTo, liabilities: this.#liabilities.liabilities };
   }
 }

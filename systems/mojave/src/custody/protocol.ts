@@ -11,7 +11,10 @@ import { MojaveError } from "../errors.ts";
 export const SIGN_METHOD = "moj_sign";
 export const MAX_ANSWER_BYTES = 64 * 1024;
 
-export type SignRequest =
+/** The seal is in hex (`request-seal.ts`). */
+export type SignRequest = UnsealedRequest & { readonly seal?: string };
+
+type UnsealedRequest =
   /** `txid` is what the leader has planned. It only spares a signer that plans something else the work of signing. */
   | (SigningProposal & { readonly txid: string })
   /** Asks the signer to prove that it has its key of a new multisig address (vault), before coins move there. */
@@ -56,6 +59,11 @@ const areAscending = (numbers: unknown): numbers is number[] =>
 
 /** Throws `invalid`. */
 export function parseRequest(value: unknown): SignRequest {
+  const { seal } = (value ?? {}) as Record<string, unknown>;
+  return { ...parseUnsealed(value), ...(matches(seal, /^[0-9a-f]+$/) && { seal }) };
+}
+
+function parseUnsealed(value: unknown): UnsealedRequest {
   const { kind, address, numbers, coin, child, source, feeRate, txid } = (value ?? {}) as Record<string, unknown>;
   if (kind === "accept" && matches(address, /^\w{1,90}$/)) return { kind, address };
   const isRate = typeof feeRate === "number" && feeRate > 0 && Number.isFinite(feeRate);

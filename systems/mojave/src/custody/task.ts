@@ -2,10 +2,12 @@
 import { setImmediate } from "node:timers/promises";
 import { type BridgeOptions, type CustodyConfig, createBridge } from "../bridge/task.ts";
 import { MojaveError } from "../errors.ts";
+import { sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { policyIn, postsDataAfter } from "../records/policy.ts";
 import type { RemoteSigner } from "./protocol.ts";
 import { custodyChange, custodyIn } from "./record.ts";
+import { sealRequest } from "./request-seal.ts";
 import { MAX_VAULT_INPUTS, parseCustody } from "./setting.ts";
 import { openVaults } from "./vaults.ts";
 
@@ -24,7 +26,7 @@ const NO_DATA =
   "CUSTODY needs the blocks' data on Bitcoin, since signers derive the rollup from it. The bridge waits: set BITCOIN_DATA=true";
 
 export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
-  const { signers, wanted, hasOlderStandby, maxInputs = MAX_VAULT_INPUTS } = options;
+  const { wanted, hasOlderStandby, maxInputs = MAX_VAULT_INPUTS } = options;
   /** A cache of the parsed CUSTODY and its vaults, for each term. */
   const opened = new WeakMap<Term, CustodyConfig & { readonly text: string }>();
 
@@ -45,6 +47,7 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
     if (opened.get(term)?.text !== text) {
       const { fromHeight, vaults: list } = parseCustody(text, chain);
       const yieldNow = () => setImmediate(undefined, { signal });
+      const signers = () => options.signers().map((signer) => withSeals(signer, term));
       const vaults = openVaults({ list, signers, sequencersKey: key, timeoutMs: SIGN_TIMEOUT_MS, yieldNow, signal });
       // If the first vault is a multisig, its signers refuse mints made before validation against Bitcoin is on.
       const requiresChecks = list[0].quorum !== undefined;
@@ -55,3 +58,8 @@ export function createCustodyBridge(options: CustodyBridgeOptions): LeaderTask {
 
   return createBridge({ ...options, custody });
 }
+
+const withSeals = (signer: RemoteSigner, term: Term): RemoteSigner => ({
+  name: signer.name,
+  sign: (request, signal) => signer.sign(sealRequest(request, term.chain.reader.chainId, sealingOf(term)), signal),
+});

@@ -1,5 +1,6 @@
 /** How far the sequencers have come, as a node that follows Bitcoin alone sees it. Signers act on this when they fail. */
 import { type Address, areEqual, type Chain, EMPTY } from "@coracle/evm";
+import type { KeyHistory } from "../leader/key-history.ts";
 import type { CommitmentReader, MinedCommitment, TransactionLocation } from "../settlement/reader.ts";
 import type { MinedTakeover } from "../settlement/takeover.ts";
 
@@ -11,6 +12,8 @@ export interface RollupProgress {
   readonly accounts: readonly Address[];
   /** The commitment that has brought the newest verified block. Invalid and repeated ones are no progress. */
   readonly lastValid: TransactionLocation & { readonly block: bigint };
+  /** As of that commitment. */
+  readonly keyHistory: KeyHistory | undefined;
   /** Bitcoin's height of the oldest forced transaction that is overdue. */
   readonly forcedHeight: number | undefined;
   readonly takeover: MinedTakeover | undefined;
@@ -40,6 +43,7 @@ export function rollupProgress(
     accounts: [first, ...later.map(({ account }) => account)],
     lastValid: { txid, height, hash, block: batch.last },
     first,
+    keyHistory,
     forcedHeight,
     takeover,
     committedAt: (block) => commitments.find((each) => each.batch.last >= block && isValid(each))?.height,

@@ -13,6 +13,7 @@ import { Cosigner, type CosignerOptions } from "../custody/cosigner.ts";
 import { isSignersToPay } from "../custody/liabilities.ts";
 import type { SignAnswer, SignRequest } from "../custody/protocol.ts";
 import { VaultReader } from "../custody/reader.ts";
+import { isFromPresentSequencers } from "../custody/request-seal.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { settledTransfers } from "../custody/transfers.ts";
 import { MojaveError } from "../errors.ts";
@@ -28,7 +29,9 @@ import { finalityOf } from "../settlement/finality.ts";
 import { type ExitContext, exitService, type WithContext } from "./exit.ts";
 import type { SignerKey } from "./key.ts";
 
-export interface SignerOptions extends Pick<CosignerOptions, "approvedRefund">, Pick<ExitContext, "approvedRefundIds"> {
+export interface SignerOptions
+  extends Pick<CosignerOptions, "approvedRefund" | "feeLimitBlocks">,
+    Pick<ExitContext, "approvedRefundIds"> {
   /** Of the folder for the chain. */
   readonly guard: NodeGuard;
   readonly network: Network;
@@ -58,6 +61,7 @@ const FIRST_POLL_MS = 1_000;
 const MAX_PENDING = 4;
 const MAX_PENDING_EXITS = 16;
 const READING_BITCOIN = "it is reading Bitcoin's blocks";
+const DEPOSED = "signers have named new sequencers, and the request is not signed with their present key";
 const GENESIS_COINS =
   "The genesis has coins, which could be withdrawn as the depositors' bitcoin. To sign for them, set BRIDGE_ALLOW_UNBACKED=true.";
 
@@ -164,7 +168,10 @@ export class Signer {
     if (this.#failure === undefined) await this.#read?.();
     // Without a commitment, it may follow the wrong rollup. It must then not accept a vault either.
     const lag = this.#failure ?? this.#follower?.payoutLag;
-    return lag === undefined && this.#cosigner ? this.#cosigner.sign(request) : { refusal: lag ?? READING_BITCOIN };
+    const progress = this.#follower?.progress;
+    if (lag !== undefined || !progress || !this.#cosigner) return { refusal: lag ?? READING_BITCOIN };
+    if (!isFromPresentSequencers(request, this.#options.network.chainId, progress)) return { refusal: DEPOSED };
+    return this.#cosigner.sign(request);
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -219,6 +226,7 @@ export class Signer {
       reader,
       approvedRefund: this.#options.approvedRefund,
       rollup: settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", [])),
+      feeLimitBlocks: this.#options.feeLimitBlocks,
       committedBy: (height) => follower.progress?.committedBy(height),
       yieldNow: () => setImmediate(undefined, { signal }),
     });

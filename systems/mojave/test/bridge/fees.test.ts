@@ -3,9 +3,9 @@ import { readTransaction } from "../../src/bitcoin/block.ts";
 import { Draft } from "../../src/bridge/draft.ts";
 import { FEE_LIMIT_BLOCKS } from "../../src/bridge/fee-limit.ts";
 import { deferredWithdrawals, overdueWithdrawal } from "../../src/bridge/health.ts";
-import { pendingPayouts } from "../../src/bridge/payout.ts";
+import { pendingPayouts, scannedHeight } from "../../src/bridge/payout.ts";
 import { rollupOf } from "../../src/bridge/rollup.ts";
-import { addWithdrawal, withdrawalIn } from "../../src/bridge/withdrawal-queue.ts";
+import { addWithdrawal, dueIn, putDue, withdrawalIn } from "../../src/bridge/withdrawal-queue.ts";
 import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** After this many blocks, the fee is raised. */
@@ -48,10 +48,17 @@ it("a fee limit that is never met gives way to the default, also under another l
   addWithdrawal(draft, { ...withdrawalIn(draft, 0n), maxFee: 1_000n });
   fixture.term.records.write(draft.changes());
   await fixture.succeed({ maxFeeRate: 100 });
+  const expiry = scannedHeight(fixture.term.records) + CONFIRMATIONS + FEE_LIMIT_BLOCKS;
   fixture.bitcoin.fee = 100;
-  await missBlocks(fixture, FEE_LIMIT_BLOCKS + CONFIRMATIONS - 1);
+  await missBlocks(fixture, LATE);
   await fixture.succeed({ maxFeeRate: 100 });
-  expect(fixture.transfers("0")[0].waitsFor).toContain("at most 1000 satoshis, and 50000 once Bitcoin's block");
+  expect(fixture.transfers("0")[0].waitsFor).toContain(
+    `at most 1000 satoshis, and 50000 once Bitcoin's block ${expiry} `,
+  );
+  // Spares the test a week of blocks.
+  const later = new Draft(fixture.term.records);
+  putDue(later, 0n, { ...dueIn(later, 0n), limitExpiry: scannedHeight(later) + 1 });
+  fixture.term.records.write(later.changes());
   await missBlocks(fixture, 1);
   await fixture.payAll();
   expect(fixture.paid).toEqual([200_000 - 155 * 100]);

@@ -1,12 +1,14 @@
 /** Real signers in this process, with sequencers that fail in ways that the real ones never would. */
 
-import { addressOfKey, concat, toHex } from "@coracle/evm";
+import { addressOfKey, concat, encodeBlock, toHex } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
 import { Draft } from "../../src/bridge/draft.ts";
-import { FEE_LIMIT_BLOCKS } from "../../src/bridge/fee-limit.ts";
+import { resumeChecker } from "../../src/checks/resume.ts";
+import { createCustodyBridge } from "../../src/custody/task.ts";
+import { ConflictingChainError } from "../../src/errors.ts";
 import { claim } from "../../src/exit/claim.ts";
 import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
 import { requestTakeover } from "../../src/exit/takeover.ts";
@@ -14,10 +16,12 @@ import { OVERDUE_BLOCKS } from "../../src/fees/wait.ts";
 import { forcedScript } from "../../src/forced/envelope.ts";
 import { ruleChangeData } from "../../src/leader/epoch.ts";
 import { withTakeover } from "../../src/leader/key-history.ts";
+import { sealingOf } from "../../src/leader/rotation.ts";
 import { sealBlock } from "../../src/leader/seal.ts";
+import { SealedChain } from "../../src/node/blocks.ts";
 import { BitcoinFollower } from "../../src/node/from-bitcoin.ts";
 import { NodeGuard } from "../../src/node/guard.ts";
-import { rememberKeyHistory, requireSealer } from "../../src/node/sealers.ts";
+import { missedTakeover, rememberKeyHistory, requireSealer } from "../../src/node/sealers.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
 import { activationPieces } from "../../src/records/activation.ts";
 import { encodeMint, origins, unusedMintNumber } from "../../src/records/mints.ts";
@@ -31,10 +35,12 @@ import { signedBy } from "../support/payments.ts";
 import { KEY, NETWORK, openRollup, ROLLUP, SEQUENCER, type TestRollup, USER_KEY, WALLET } from "../support/rollup.ts";
 import { funded, settle } from "../support/settlement.ts";
 import { tempDir } from "../support/temporary.ts";
+import { testTerm } from "../support/term.ts";
 import { withdrawalCall } from "../support/withdraw.ts";
 import { ANY_KEY, keyOf, spend, takeoverBy, vaultOf } from "./support.ts";
 
 const [VAULT, HOME, NEW_KEY] = [vaultOf(1, 2, 3), vaultOf(5, 6), keyOf(21)];
+const FEE_LIMIT_BLOCKS = 5;
 const WITH_RULES = {
   ...NETWORK,
   genesis: { ...NETWORK.genesis, config: { ...NETWORK.genesis.config, onChainRules: ON_CHAIN_RULES } },
@@ -72,7 +78,7 @@ async function start(network = WITH_RULES, home = HOME.address) {
     const guard = await NodeGuard.create({ member: "signer", dir: dirs[index], logger: silentLogger });
     const signer = new Signer({
       ...{ guard, network, bitcoin, custody, key: VAULT.keys[index], successor: addressOfKey(NEW_KEY) },
-      ...{ confirmations: 1, maxFeeRate: 200, pollMs: 25, logger: silentLogger },
+      ...{ confirmations: 1, maxFeeRate: 200, feeLimitBlocks: FEE_LIMIT_BLOCKS, pollMs: 25, logger: silentLogger },
       approvedRefundIds: () => approvedRefundIds(dirs[index]),
     } as never);
     const stopping = new AbortController();
@@ -265,6 +271,71 @@ it("new sequencers replace an invalid commitment, and the old key's later ones a
   await until(() => signers.every(({ signer }) => signer.status().height === 2 && !signer.lag));
   expect(await claim(bitcoin, signers)).toMatchObject({ numbers: [0, 1] });
   expect((await rebuilt(NEW_KEY)).chain.head.number).toBe(2n);
+});
+
+/** Mines a takeover, and rebuilds the rollup with its key. */
+async function takeOver(bitcoin): Promise<TestRollup> {
+  const { wallet, script } = takeoverBy(VAULT, NEW_KEY);
+  await spend(bitcoin, wallet, { reveals: script });
+  bitcoin.mine();
+  const next = await openRollup(false, WITH_RULES.genesis);
+  onTestFinished(() => next[Symbol.asyncDispose]());
+  await rebuild({ network: WITH_RULES, bitcoin, key: NEW_KEY }, next.node, next.records);
+  return next;
+}
+
+it("after a takeover, signers refuse the token alone, and sign for the new leader", async () => {
+  const { bitcoin, signers } = await start();
+  const byToken = () => signers[0].signer.sign({ kind: "accept", address: VAULT.address });
+  expect(await byToken()).toHaveProperty("signatures");
+  const { chain, records } = await takeOver(bitcoin);
+  await until(async () => (await signers[0].service.info()).takeovers === 1);
+  expect(await byToken()).toEqual({ refusal: expect.stringContaining("not signed with their present key") });
+  const term = testTerm(chain, { key: NEW_KEY, records });
+  await createCustodyBridge({
+    ...{ bitcoin, confirmations: 1, settled: () => 1n, wanted: async () => VAULT.custody },
+    signers: () => signers.map(({ name, signer }) => ({ name, sign: (request) => signer.sign(request) })),
+  }).run(term, term.end);
+  bitcoin.mine();
+  await until(() => signers[0].signer.status().vault.held === "90000000");
+});
+
+it("a node keeps its committed blocks across a takeover and a restart, and one with a void block says so", async () => {
+  const { bitcoin, rollup, signers } = await start();
+  for (const { stop } of signers) await stop();
+  const open = async ({ node, chain, records }: TestRollup) => {
+    const blocks = new SealedChain({ chain, records });
+    blocks.checker = await resumeChecker({ bitcoin, node, records, testCoins: 0n }, new AbortController().signal);
+    return blocks;
+  };
+  const addHead = (blocks: SealedChain, { chain, records }: TestRollup) => {
+    const { key, keyHistory } = sealingOf({ records, key: KEY });
+    const seal = sealBlock(chain.headHash, ROLLUP.chainId, key, keyHistory);
+    blocks.add(chain.head.number, { block: encodeBlock(chain.reader.block(chain.headHash)), seal });
+  };
+  await using kept = await openRollup(false, WITH_RULES.genesis);
+  await using ahead = await openRollup(false, WITH_RULES.genesis);
+  const both = [await open(kept), await open(ahead)];
+  for (const blocks of both) addHead(blocks, rollup);
+  for (const { checker } of both) await checker.update();
+  rollup.mine();
+  addHead(both[1], rollup);
+  const next = await takeOver(bitcoin);
+  next.mine();
+  expect(() => addHead(both[0], next)).toThrow("has not seen on Bitcoin");
+  for (const { checker } of both) await checker.update();
+  addHead(both[0], next);
+  expect(() => addHead(both[1], next)).toThrow(ConflictingChainError);
+  expect(missedTakeover(ahead.records, SEQUENCER)).toContain("with an empty folder");
+
+  const restarted = await open(kept);
+  for (const each of [rollup, next]) each.mine();
+  expect(() => addHead(restarted, rollup)).toThrow("the sequencers are");
+  addHead(restarted, next);
+  expect([toHex(kept.chain.headHash), missedTakeover(kept.records, SEQUENCER)]).toEqual([
+    toHex(next.chain.headHash),
+    undefined,
+  ]);
 });
 
 it("signers sign no takeover of a rollup that has not switched the rule on", async () => {
