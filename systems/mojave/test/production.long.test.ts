@@ -16,6 +16,7 @@ import { unspentAt } from "../src/bitcoin/utxos.ts";
 import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
 import { callOperator } from "../src/operator/client.ts";
+import { readOrCreateKey } from "../src/signer/key.ts";
 import { startBitcoin } from "./support/bitcoin-node.ts";
 import { signedBy } from "./support/payments.ts";
 import { startProgram } from "./support/programs.ts";
@@ -66,20 +67,35 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
   const bitcoin = await startBitcoin();
   onTestFinished(() => bitcoin.stop());
   await bitcoin.createWallet();
+  // One signer stands for the recipe's three, since each is a program to start. signer/program.long has a quorum.
+  const [keyFile, signerPort] = [join(dir, "signer.key"), await freePort()];
+  const { publicKey } = await readOrCreateKey(keyFile);
+  const startHeight = (await bitcoin.ask("getblockcount")) - 6;
   const env = {
     HEALTH_PORT: "0",
-    BRIDGE_ALLOW_SINGLE_KEY: "true",
+    CUSTODY: `${startHeight};1:${publicKey}`,
+    SIGNER_URLS: `http://127.0.0.1:${signerPort}`,
+    SIGNER_TOKEN: "a token for this test",
     ETHREX_NETWORK: network,
     ETHREX_DATADIR: join(dir, "sequencer"),
     BITCOIN_URL: await calledMain(bitcoin.address.url),
     BITCOIN_COOKIE_FILE: bitcoin.settings["bitcoin.cookie"],
   };
   const [port, proverPort] = [await freePort(), await freePort()];
+  const [sequencer, user] = randomAccounts(2);
+  startProgram("signer", ["--datadir", join(dir, "signer"), "--signer.port", signerPort], {
+    ...env,
+    SIGNER_KEY_FILE: keyFile,
+    SEQUENCER_ADDRESS: toHex(sequencer.address),
+  });
   startProgram("prover", ["--datadir", join(dir, "prover"), "--prover.port", proverPort], env);
   const ports = ["--http.port", port, "--p2p.port", 0, "--replication.port", 0];
   // Each batch starts a thread, and each block of Bitcoin costs the bridge several calls, so both are kept few.
-  const pace = ["--batch_time", 3_600_000, "--bridge.start-height", (await bitcoin.ask("getblockcount")) + 1];
-  startProgram("sequencer", [...ports, ...pace, "--prover.address", `http://127.0.0.1:${proverPort}`], env);
+  const pace = ["--batch_time", 3_600_000];
+  startProgram("sequencer", [...ports, ...pace, "--prover.address", `http://127.0.0.1:${proverPort}`], {
+    ...env,
+    PRIVATE_KEY: toHex(sequencer.privateKey),
+  });
   const run = (...argv) =>
     execute(process.execPath, [ownProgram("systems/mojave/bin/mojave-sequencer.js"), ...argv], { env }).catch((e) => e);
   const addressIn = (command) =>
@@ -89,7 +105,6 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
     );
   const [fees, deposits] = [await addressIn("settlement"), await addressIn("bridge")];
 
-  const [user] = randomAccounts(1);
   const { call: request } = peerAt("sequencer", () => ({ host: "127.0.0.1", port }));
   const account = toHex(user.address);
   await bitcoin.ask("send", [{ [onRegtest(fees)]: 0.01 }, { [onRegtest(deposits)]: 0.5 }, { data: account.slice(2) }]);
