@@ -9,7 +9,7 @@ import { differenceOf, type EthereumIdentity, readIdentity } from "../bridge/ide
 import { NETWORKS } from "../bridge/networks.ts";
 import { settledName } from "../bridge/settled.ts";
 import { MezoError } from "../errors.ts";
-import { coverOf } from "./cover.ts";
+import { coverOf, uncoveredPart } from "./cover.ts";
 import { EthereumSide } from "./ethereum-side.ts";
 import { readCredits, readTotals, readWithdrawals, type Totals } from "./mezo-side.ts";
 
@@ -83,7 +83,10 @@ export async function auditBridge(options: AuditOptions): Promise<AuditReport> {
     ethereumSide.sequence < totals.lastDeposit &&
       "whether the Ethereum node lags behind; it has fewer final deposits than were minted",
   ].filter((note) => note !== false);
-  const cover = coverOf({ ...report, differences }, identity, sumOf(lost));
+  // What the operator has paid by hand has stayed in the contract, and so has covered as much.
+  const loss = sumOf(lost) - sumOf(settled);
+  const explained = report.shortfall !== "0" && loss > 0n ? await uncoveredPart(loss, ethereumSide, locks) : 0n;
+  const cover = coverOf({ ...report, differences }, identity, explained);
   return { ...report, ...cover, isClean: report.isClean && differences.length === 0, differences, unchecked };
 }
 

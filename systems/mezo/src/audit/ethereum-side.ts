@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Entry } from "@coracle/bridge";
-import { fromHex, keccak256, toHex } from "@coracle/evm";
+import { fromHex, keccak256, toHex, toWord } from "@coracle/evm";
 import { bitcoinBridge } from "../bridge/attestation.ts";
 import { ContractClient } from "../bridge/contract-client.ts";
 import { type BlockHead, readHead, readSequence, reservesQuery, stalenessOf } from "../bridge/contract-state.ts";
@@ -14,7 +14,7 @@ import type { LockedEvent } from "../bridge/events.ts";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { LockSearch } from "../bridge/lock-search.ts";
 import { LogRanges } from "../bridge/log-ranges.ts";
-import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED } from "../bridge/logs.ts";
+import { ASSETS_LOCKED, ASSETS_UNLOCK_CONFIRMED, TRANSFER } from "../bridge/logs.ts";
 import { networkOf } from "../bridge/networks.ts";
 import { PrunedStates, type StateQuery } from "../bridge/pruned-states.ts";
 import { MezoError } from "../errors.ts";
@@ -133,6 +133,20 @@ export class EthereumSide {
         throw new MezoError("invalid", `The Ethereum node left out the payout of withdrawal ${id}. Use another node.`);
     }
     return found;
+  }
+
+  /** Resolves with the sum of all tBTC that the contract has received from block `first` on, deposits included. */
+  async received(first: number): Promise<bigint> {
+    const { node, identity, signal } = this.#options;
+    const topics = [TRANSFER, null, toHex(toWord(BigInt(identity.bridge)))];
+    const ranges = new LogRanges(node, { address: identity.token, topics }, BATCH_SIZE);
+    let sum = 0n;
+    for (let to = this.#block; to >= first; ) {
+      const { from, answer } = await retrying(this.#options, () => ranges.readBackwards(first, to, signal));
+      for (const { data } of answer as readonly { readonly data: string }[]) sum += BigInt(data);
+      to = from - 1;
+    }
+    return sum;
   }
 
   async #isPaid(id: string, block: number): Promise<boolean> {

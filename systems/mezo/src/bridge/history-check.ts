@@ -8,7 +8,7 @@
  *
  * 1. The contract has paid a number that the chain has not given out yet.
  * 2. Nothing was withdrawn since the genesis, and yet coins have left the contract. This finds payouts of other
- *    revisions, whose numbers can't be guessed.
+ *    revisions, whose numbers can't be guessed. A shortfall from before an export looks the same, so the operator names it.
  *
  * A node that only lags sees the same signs, until it has caught up. A restore ends them too: it moves on to higher
  * numbers, and pauses withdrawals until the loss is covered.
@@ -41,6 +41,8 @@ export interface HistoryCheckOptions {
   readonly chain: () => ChainHistory;
   /** Reads the contract in Ethereum's newest block. */
   readonly readPayouts: (bridge: string, numbers: readonly bigint[]) => Promise<ContractState | undefined>;
+  /** What the contract lacked before this chain began, in 1e-18 BTC. Default: 0. */
+  readonly acceptedShortfall?: bigint | undefined;
   /** In milliseconds. */
   readonly now?: () => number;
 }
@@ -51,6 +53,8 @@ const PROBED_NUMBERS = 100;
 const PROBE_INTERVAL_MS = 60_000;
 const ADVICE =
   "This node mints and pays nothing. If it is not just catching up, the chain has lost blocks: run coracle restore mezo.";
+const EXPORT_ADVICE =
+  "Only if the audit showed this shortfall before mezod export, set bridge.accepted-shortfall in app.toml to that audit's amount.";
 
 export class HistoryCheck {
   readonly #options: HistoryCheckOptions;
@@ -68,7 +72,7 @@ export class HistoryCheck {
     const [number] = this.#unknownPayouts.keys();
     if (number !== undefined) return `Ethereum has paid withdrawal ${number}, which this chain lacks. ${ADVICE}`;
     if (this.#missingCoins === 0n) return undefined;
-    return `${btc(this.#missingCoins)} have left the bridge's contract by withdrawals which this chain lacks. ${ADVICE}`;
+    return `${btc(this.#missingCoins)} have left the bridge's contract by withdrawals which this chain lacks. ${ADVICE} ${EXPORT_ADVICE}`;
   }
 
   /** Rejects with the problem, or if Ethereum could never be asked. The report must be of this chain's Ethereum. */
@@ -77,7 +81,8 @@ export class HistoryCheck {
     const chain = this.#options.chain();
     for (const [number, payout] of this.#unknownPayouts)
       if (isExplained(chain, number, payout)) this.#unknownPayouts.delete(number);
-    if (chain.isNew || this.#missingCoins > 0n) this.#missingCoins = missingCoins(chain, report) ?? this.#missingCoins;
+    if (chain.isNew || this.#missingCoins > 0n)
+      this.#missingCoins = missingCoins(chain, report, this.#options.acceptedShortfall) ?? this.#missingCoins;
     const { problem } = this;
     if (problem) throw new MezoError("invalid", problem);
   }
@@ -115,9 +120,9 @@ function isExplained(chain: ChainHistory, number: bigint, payout: bigint): boole
 }
 
 /** A lower bound, since a report may list only some of the pending deposits. Undefined if it lists none of them. */
-function missingCoins({ lastMinted, bridged }: ChainHistory, report: DepositReport): bigint | undefined {
+function missingCoins({ lastMinted, bridged }: ChainHistory, report: DepositReport, accepted = 0n): bigint | undefined {
   const pending = report.deposits.filter(({ id }) => BigInt(id) > lastMinted);
   if (pending.length === 0 && BigInt(report.sequence) !== lastMinted) return undefined;
-  const missing = pending.reduce((sum, { amount }) => sum + BigInt(amount), bridged) - BigInt(report.held);
+  const missing = pending.reduce((sum, { amount }) => sum + BigInt(amount), bridged) - BigInt(report.held) - accepted;
   return missing > 0n ? missing : 0n;
 }

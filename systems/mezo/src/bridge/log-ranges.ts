@@ -10,7 +10,7 @@ import type { EthereumNode } from "./ethereum-node.ts";
 
 export interface LogFilter {
   readonly address: string;
-  readonly topics: readonly (string | readonly string[])[];
+  readonly topics: readonly (string | readonly string[] | null)[];
 }
 
 const MAX_BLOCKS = 2 ** 20;

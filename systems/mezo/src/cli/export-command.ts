@@ -23,6 +23,8 @@ The old chain must make no further block, or its later withdrawals are paid twic
 
 The new chain has the next revision in its id, and goes on with all accounts, contracts and validators at the next height. Every node makes the same file from the same block.
 
+If mezod audit --json shows a shortfall that you leave uncovered, set bridge.accepted-shortfall to it on the new validators. Otherwise they take it for lost blocks, and stop the bridge.
+
 It has none of the earlier blocks, logs and states, and the last block gets another hash. To change rules and keep them all, use mezod rules schedule.`;
 
 interface Options {

@@ -39,6 +39,8 @@ export interface BridgeOptions {
   readonly depositStart?: bigint;
   /** Whether the chain goes on from a backup. Default: false. */
   readonly isRestored?: boolean;
+  /** See `HistoryCheckOptions`. */
+  readonly acceptedShortfall?: bigint;
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
   /** The accounts whose keys this node has. Those that are signers of the contract on Ethereum sign withdrawals. */
@@ -188,11 +190,17 @@ const identityPinOf = ({ chain, record, ethereumChainId }: BridgeOptions): Ident
     isUsed: () => bridgeStateAt(chain.state).minted.number > 0n || bridgeStateAt(chain.state).withdrawn.number > 0n,
   });
 
-function historyCheckOf({ chain, sidecar, isRestored = false }: BridgeOptions): HistoryCheck | undefined {
+function historyCheckOf({
+  chain,
+  sidecar,
+  isRestored = false,
+  acceptedShortfall,
+}: BridgeOptions): HistoryCheck | undefined {
   const read = sidecar?.read;
   if (!read) return undefined;
   return new HistoryCheck({
     chain: () => historyOf(chain, isRestored),
+    acceptedShortfall,
     readPayouts: (bridge, numbers) => payoutsQuery(read, bridge, numbers).read("latest"),
   });
 }

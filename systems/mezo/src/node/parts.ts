@@ -135,6 +135,7 @@ export class NodeParts {
       bridge: {
         sidecar: this.#options.sidecar,
         accounts: await unlockedAccounts(home),
+        acceptedShortfall: BigInt(settings["bridge.accepted-shortfall"]),
         settled: settledOf(settings["bridge.settled-withdrawals"]),
       },
       onBlock: (stored) => {

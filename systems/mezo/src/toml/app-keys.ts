@@ -1,5 +1,5 @@
 /** The keys of app.toml: the application, its interfaces and its limits. */
-import { choice, commaList, decimal, duration, flag, integer, list, text, unused } from "./spec.ts";
+import { amount, choice, commaList, decimal, duration, flag, integer, list, text, unused } from "./spec.ts";
 
 const STORE = "Its store is another one here.";
 const REST = "The REST interface of the Cosmos SDK is not offered.";
@@ -125,6 +125,10 @@ export const APP_KEYS = {
   ),
   "ethereum-sidecar.client.request-timeout": duration("5s", "Time that the sidecar may take to answer."),
 
+  "bridge.accepted-shortfall": amount(
+    "0",
+    "The shortfall in abtc that the bridge had when this chain was exported. Up to this much, missing coins are no sign of lost blocks. mezod does not have this key.",
+  ),
   "bridge.settled-withdrawals": list(
     [],
     'Withdrawals that the contract can never pay and that you have paid by hand, as "NUMBER:RECIPIENT:AMOUNT". The node shows them as paid, and never signs them. mezod does not have this key.',

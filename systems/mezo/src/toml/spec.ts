@@ -77,6 +77,13 @@ export const decimal = specBuilder<number>({
   fromText: numberOf,
 });
 
+/** It is written as a text, because TOML's integers end at about 9 BTC. */
+export const amount = specBuilder<string>({
+  expected: 'an amount in abtc, such as "1000000000000000000"',
+  read: (value) => (typeof value === "string" && /^\d{1,78}$/.test(value) ? value : undefined),
+  fromText: (input) => input,
+});
+
 export const flag = specBuilder<boolean>({
   expected: "true or false",
   read: (value) => (typeof value === "string" ? booleanOf(value) : typeof value === "boolean" ? value : undefined),

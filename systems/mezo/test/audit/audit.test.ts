@@ -1,7 +1,7 @@
 import { fromHex, keccak256, SYSTEM_SENDER, toHex, toQuantity, toWord } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { auditBridge } from "../../src/audit/audit.ts";
-import { ASSETS_LOCKED } from "../../src/bridge/logs.ts";
+import { ASSETS_LOCKED, TRANSFER } from "../../src/bridge/logs.ts";
 import { MezoError } from "../../src/errors.ts";
 import { encodeCall } from "../../src/ethereum/sender.ts";
 import { mintingInput } from "../../src/precompiles/assets-bridge/assets-bridge.ts";
@@ -44,7 +44,7 @@ function auditOf(changes = {}) {
   const answers = {
     [encodeCall("tbtcToken()")]: token,
     [encodeCall("sequence()")]: deposits.length,
-    [encodeCall("balanceOf(address)", bridge)]: sum(deposits) - sum(payouts) + gifts,
+    [encodeCall("balanceOf(address)", bridge)]: sum(deposits) - sum(payouts) + gifts - (world.stolen ?? 0n),
   };
   const logOf = (topic, block, { sequence, amount }, recipient) => ({
     address: bridge,
@@ -70,6 +70,7 @@ function auditOf(changes = {}) {
     },
     eth_getLogs({ topics: [topic], fromBlock }) {
       finalized = 200;
+      if (topic === TRANSFER) return [...deposits, { amount: gifts }].map(({ amount }) => ({ data: word(amount) }));
       if (topic === ASSETS_LOCKED) return deposits.map((one) => logOf(topic, one.sequence, one, word(one.to)));
       const [block, paid] = Number(fromBlock) > 9 ? [100, paidMeanwhile] : [5, payouts];
       return paid.map((payout) => logOf(topic, block, payout, toHex(keccak256(fromHex(payout.to)))));
@@ -152,4 +153,9 @@ it("the audit names the payment that covers a shortfall, and doubts one that no 
   expect((await auditOf({ ...lost, withdrawalStart: 1000n })).cover).toEqual({ payments, doubts: [] });
   expect((await auditOf(lost)).cover.doubts.join()).toMatch(/withdrawal 2 has ended.*no restore explains/);
   expect(await auditOf()).not.toHaveProperty("cover");
+});
+
+it.each([7n, 5n])("a restore's loss of 7 explains no new shortfall after a cover of %s", async (gifts) => {
+  const { cover } = await auditOf({ payouts: [entry(1, 5), entry(2, 7)], withdrawalStart: 1000n, gifts, stolen: 3n });
+  expect(cover.doubts).toEqual([expect.stringMatching(/no restore explains 0\.0+3 BTC/)]);
 });

@@ -9,7 +9,7 @@ import { NewSlots } from "../../src/precompiles/storage.ts";
 const recipient = new Uint8Array(20).fill(1);
 
 /** A chain at its genesis, and a contract with one deposit of 10, which has paid 4 under the given number. */
-function restarted(paid: bigint, held: string) {
+function restarted(paid: bigint, held: string, acceptedShortfall = 0n) {
   const chain = {
     offset: 0n,
     nextWithdrawal: 1n,
@@ -21,6 +21,7 @@ function restarted(paid: bigint, held: string) {
   const payoutOf = (number) => (number === paid ? fingerprintOf(keccak256(recipient), 4n) : 0n);
   const history = new HistoryCheck({
     chain: () => chain,
+    acceptedShortfall,
     readPayouts: async (_, numbers) => ({ payoutContract: { chainId: 1n }, payouts: numbers.map(payoutOf) }),
   });
   const report = { identity: { chainId: 1, bridge: "0xb1" }, sequence: "1", held };
@@ -43,6 +44,11 @@ it("a payout of another revision shows in the balance, and stops a new chain but
   const restored = restarted(10n ** 15n, "6");
   restored.chain.isNew = false;
   await restored.check();
+});
+
+it("an exported chain goes on with the shortfall that was accepted, and with no more", async () => {
+  await expect(restarted(10n ** 15n, "6", 4n).check()).resolves.toBeUndefined();
+  await expect(restarted(10n ** 15n, "5", 4n).check()).rejects.toThrow("have left the bridge's contract");
 });
 
 it("a node that catches up past a cancelled withdrawal mints and signs again", async () => {
