@@ -91,6 +91,17 @@ export function copyOf(bytes: Uint8Array): Buffer {
   return copy;
 }
 
+/** Like `Buffer.concat`, for parts that are often short. */
+export function concat(parts: readonly Uint8Array[]): Buffer {
+  const bytes = allocate(parts.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    copyInto(bytes, part, at);
+    at += part.length;
+  }
+  return bytes;
+}
+
 /** A copy of the bytes `from` (inclusive) to `to` (exclusive). */
 export function copyOfRange(source: Buffer, from: number, to: number): Buffer {
   const copy = allocate(to - from);

@@ -3,7 +3,7 @@
  * one is a "head" row under its key, and "parts" with its elements, which come after all keys.
  */
 import { readHash } from "../store/collections/hash-reader.ts";
-import { collectionIdIn, typeOf } from "../store/collections/head.ts";
+import { collectionIdIn, headIn, typeOf } from "../store/collections/head.ts";
 import { readList } from "../store/collections/list.ts";
 import { readMembers } from "../store/collections/members.ts";
 import { collectionIdOf } from "../store/collections/parts.ts";
@@ -118,7 +118,7 @@ export function valueFor(space: ReadableKeyspace, key: Buffer, stored: Buffer): 
         () => hash.all(),
         ([field, value]) => ({ field, value, expiresAt: hash.expiryOf(field) }),
       );
-      return { type, fields };
+      return { type, fields, size: headIn(stored, type)?.fieldTimes ? undefined : hash.size };
     }
     case "zset": {
       const sorted = readSortedSet(space, key);

@@ -1,7 +1,8 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
 
-import { copyInto } from "../buffers.ts";
+import { copyInto, fromLatin1 } from "../buffers.ts";
 import { chargeMemory, OBJECT_BYTES } from "../store/meter.ts";
+import { Views } from "../store/views.ts";
 import { damaged } from "./format.ts";
 
 const unreadable = (): Error => damaged("a packed collection that can't be read");
@@ -9,21 +10,26 @@ const unreadable = (): Error => damaged("a packed collection that can't be read"
 /** Reads from a buffer, and throws when reading past its end. */
 class Cursor {
   at: number;
-  readonly #bytes: Buffer;
+  readonly #views: Views;
 
   constructor(bytes: Buffer, at: number) {
-    this.#bytes = bytes;
+    this.#views = new Views(bytes);
     this.at = at;
   }
 
-  take(length: number): Buffer {
-    if (this.at + length > this.#bytes.length) throw unreadable();
+  /** Returns where the skipped bytes begin. */
+  skip(length: number): number {
+    if (this.at + length > this.#views.bytes.length) throw unreadable();
     this.at += length;
-    return this.#bytes.subarray(this.at - length, this.at);
+    return this.at - length;
+  }
+
+  take(length: number): Buffer {
+    return this.#views.of(this.skip(length), length);
   }
 
   byte(): number {
-    return this.take(1)[0] as number;
+    return this.#views.bytes[this.skip(1)] as number;
   }
 
   /** Reads a little-endian integer of `length` bytes, and returns it as decimal text. */
@@ -33,7 +39,7 @@ class Cursor {
   }
 }
 
-const decimal = (value: number | bigint): Buffer => Buffer.from(String(value));
+const decimal = (value: number | bigint): Buffer => fromLatin1(String(value));
 
 const LISTPACK_HEADER = 6;
 const END = 0xff;
@@ -57,7 +63,7 @@ const backLengthBytes = (length: number): number =>
 /** Skips an item's back-length, 7 bits per byte. If it just fills its bytes, some servers prepend a zero byte. */
 function skipBackLength(cursor: Cursor, length: number): void {
   const size = Math.ceil((32 - Math.clz32(length)) / 7);
-  cursor.take(cursor.byte() === 0 ? size : size - 1);
+  cursor.skip(cursor.byte() === 0 ? size : size - 1);
 }
 
 /**

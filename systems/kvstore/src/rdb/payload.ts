@@ -3,15 +3,15 @@
  * checksum.
  */
 
-import { allocate, copyInto } from "../buffers.ts";
-import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
+import { allocate, concat } from "../buffers.ts";
+import { chargeMemory, chargeSteps, OBJECT_BYTES, withTemporaryMemory } from "../store/meter.ts";
 import { Views } from "../store/views.ts";
 import { Crc64 } from "./crc64.ts";
 import { badDump, type Dialect, dialectOf, OPCODE } from "./format.ts";
 import { type Parser, readByte, readKeyMetadata } from "./primitives.ts";
 import type { RdbElement, RdbValue } from "./types.ts";
 import { readValue } from "./values.ts";
-import { encoded } from "./writer.ts";
+import { encoded, encodeLength, type WithCount } from "./writer.ts";
 
 const FOOTER_BYTES = 10;
 /** Of Redis 7.0, the first that keeps the counters of a stream. */
@@ -19,15 +19,43 @@ const PAYLOAD_VERSION = 10;
 
 /** The checksum is slow: this many bytes cost one step of the work limit (store/meter.ts). */
 const STEP_BYTES = 128;
+/** A part, its copy in the payload, and that in the reply. */
+const COPIES = 3;
+
+/** Short parts are joined into pieces of this size, before they survive a garbage collection. */
+const PIECE_BYTES = 4096;
+
+/** A payload is in memory as a whole, so one walk both counts and encodes. The caller charges the result's memory. */
+const collectWithCount: WithCount = (_, items, partsOf) =>
+  withTemporaryMemory(() => {
+    const pieces: Buffer[] = [];
+    const short: Buffer[] = [];
+    let [count, shortBytes] = [0, 0];
+    for (const item of items) {
+      count++;
+      for (const part of partsOf(item)) {
+        chargeSteps(0.25);
+        chargeMemory(COPIES * part.length);
+        shortBytes += part.length;
+        if (shortBytes < PIECE_BYTES) short.push(part);
+        else {
+          // A short part would keep its whole pool (buffers.ts) in memory.
+          if (part.length < PIECE_BYTES) pieces.push(concat([...short.splice(0), part]));
+          else pieces.push(concat(short.splice(0)), part);
+          shortBytes = 0;
+        }
+      }
+    }
+    return [encodeLength(count), ...pieces, concat(short)];
+  });
 
 /** The payload gets the lowest RDB version that has the value's encoding, so that older servers accept it too. */
 export function payloadOf(value: RdbValue): Buffer {
-  const { code, version, parts } = encoded(value, PAYLOAD_VERSION);
+  const { code, version, parts } = encoded(value, PAYLOAD_VERSION, collectWithCount);
   const all: Uint8Array[] = [Buffer.of(code)];
   for (const part of parts) {
     chargeSteps(0.25 + part.length / STEP_BYTES);
-    // The part, its copy in the payload, and that in the reply.
-    chargeMemory(OBJECT_BYTES / 2 + 3 * part.length);
+    chargeMemory(OBJECT_BYTES / 2 + COPIES * part.length);
     all.push(part);
   }
   return joinWithFooter(all, version);
@@ -36,13 +64,8 @@ export function payloadOf(value: RdbValue): Buffer {
 export const withFooter = (content: Buffer, version: number): Buffer => joinWithFooter([content], version);
 
 function joinWithFooter(parts: readonly Uint8Array[], version: number): Buffer {
-  const payload = allocate(parts.reduce((sum, { length }) => sum + length, FOOTER_BYTES));
-  let at = 0;
-  for (const part of parts) {
-    copyInto(payload, part, at);
-    at += part.length;
-  }
-  at = payload.writeUInt16LE(version, at);
+  const payload = concat([...parts, allocate(FOOTER_BYTES)]);
+  const at = payload.writeUInt16LE(version, payload.length - FOOTER_BYTES);
   payload.set(checksumOf(payload.subarray(0, at)), at);
   return payload;
 }

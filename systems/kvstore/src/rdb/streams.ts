@@ -1,5 +1,5 @@
 /** Parses a Redis stream in an RDB dump: its entries, its counters, then its consumer groups. */
-import { firstIndex } from "../store/collections/runs.ts";
+import { compareSpan, firstIndex } from "../store/collections/runs.ts";
 import { ID_BYTES, type Id, idIn, idOf, msOf, sequenceOf } from "../store/collections/streams/ids.ts";
 import { countAt } from "../store/collections/streams/progress.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
@@ -148,8 +148,7 @@ class Deliveries {
   }
 
   of(id: Buffer): { readonly id: Id; readonly deliveredAt: number; readonly deliveries: number } {
-    const compareAt = (index: number): number =>
-      this.#bytes.compare(id, 0, ID_BYTES, index * DELIVERY_BYTES, index * DELIVERY_BYTES + ID_BYTES);
+    const compareAt = (index: number): number => compareSpan(this.#bytes, index * DELIVERY_BYTES, ID_BYTES, id);
     const index = firstIndex(this.#count, (middle) => compareAt(middle) >= 0);
     if (index === this.#count || compareAt(index) !== 0) throw damaged("a consumer with an entry that is not pending");
     const at = index * DELIVERY_BYTES + ID_BYTES;

@@ -61,7 +61,12 @@ export interface StreamGroupValue extends GroupName {
 export type RdbValue =
   | { readonly type: "string"; readonly value: Buffer }
   | { readonly type: "list" | "set"; readonly size: number; readonly items: Iterable<Buffer> }
-  | { readonly type: "hash"; readonly fields: Iterable<HashField> }
+  | {
+      readonly type: "hash";
+      /** Given only if no field expires. That saves a walk. */
+      readonly size?: number | undefined;
+      readonly fields: Iterable<HashField>;
+    }
   | {
       readonly type: "zset";
       readonly size: number;

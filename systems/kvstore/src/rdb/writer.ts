@@ -64,7 +64,7 @@ export function* libraryParts(code: Buffer): Generator<Buffer> {
 
 function* keyParts({ key, expiresAt, value }: RdbKey, version: number): Generator<Buffer> {
   if (expiresAt !== undefined) yield* [Buffer.of(OPCODE.expiryMs), encodeTime(expiresAt)];
-  const { code, parts } = encoded(value, version);
+  const { code, parts } = encoded(value, version, streamWithCount);
   yield Buffer.of(code);
   yield* stringParts(key);
   yield* parts;
@@ -78,8 +78,15 @@ interface EncodedValue {
   readonly parts: Iterable<Buffer>;
 }
 
+/** Encodes the number of items, then the items. `count` is that number, if it is known. */
+export type WithCount = <T>(
+  count: number | undefined,
+  items: Iterable<T>,
+  partsOf: (item: T) => Iterable<Buffer>,
+) => Iterable<Buffer>;
+
 /** Chooses the encoding for a dump of this version. */
-export function encoded(value: RdbValue, version: number): EncodedValue {
+export function encoded(value: RdbValue, version: number, withCount: WithCount): EncodedValue {
   switch (value.type) {
     case "string":
       return { code: 0, version: OLDEST_VERSION, parts: stringParts(value.value) };
@@ -93,19 +100,20 @@ export function encoded(value: RdbValue, version: number): EncodedValue {
     case "zset":
       return { code: 5, version: OLDEST_VERSION, parts: withCount(value.size, value.scored, scoredParts) };
     case "hash":
-      return encodedHash(value.fields, version);
+      return encodedHash(value, version, withCount);
     // Versions 10 (Redis 7.0) and 11 (Redis 7.2) each brought an encoding of streams with more fields.
     case "stream": {
       const [code, sinceVersion] = version >= 11 ? [21, 11] : version === 10 ? [19, 10] : [15, OLDEST_VERSION];
-      return { code, version: sinceVersion, parts: streamParts(value, sinceVersion) };
+      return { code, version: sinceVersion, parts: streamParts(value, sinceVersion, withCount) };
     }
   }
 }
 
-function* withCount<T>(count: number, items: Iterable<T>, partsOf: (item: T) => Iterable<Buffer>): Generator<Buffer> {
-  yield encodeLength(count);
+/** Holds one item in memory at a time, so an unknown count takes a walk of its own. */
+const streamWithCount: WithCount = function* (count, items, partsOf) {
+  yield encodeLength(count ?? countOf(items));
   for (const item of items) for (const part of partsOf(item)) yield part;
-}
+};
 
 function countOf(items: Iterable<unknown>): number {
   let count = 0;
@@ -120,9 +128,14 @@ function scoredParts({ name, score }: { readonly name: Buffer; readonly score: n
 }
 
 /** values.ts describes the two encodings for fields that expire. */
-function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue {
-  let [count, earliest] = [0, Number.POSITIVE_INFINITY];
-  for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
+function encodedHash(
+  { fields, size }: RdbValue & { type: "hash" },
+  version: number,
+  withCount: WithCount,
+): EncodedValue {
+  let [count, earliest] = [size ?? 0, Number.POSITIVE_INFINITY];
+  if (size === undefined)
+    for (const { expiresAt = earliest } of fields) [count, earliest] = [count + 1, Math.min(earliest, expiresAt)];
   const pair = ({ field, value }: HashField): readonly Buffer[] => [
     encodeLength(field.length),
     field,
@@ -150,7 +163,7 @@ function encodedHash(fields: Iterable<HashField>, version: number): EncodedValue
 const SHORT_LENGTHS = Array.from({ length: 64 }, (_, length) => Buffer.of(length));
 
 /** The top two bits of the first byte tell the form: 6 bits, 14 bits, or a number of 32 or 64 bits that follows. */
-function encodeLength(value: number | bigint): Buffer {
+export function encodeLength(value: number | bigint): Buffer {
   if (value < 64) return SHORT_LENGTHS[Number(value)] as Buffer;
   if (value < 16_384) return Buffer.of(0x40 | (Number(value) >> 8), Number(value) & 255);
   const bytes = allocate(value < 2 ** 32 ? 5 : 9);
@@ -164,18 +177,19 @@ const stringParts = (bytes: Buffer): readonly Buffer[] => [encodeLength(bytes.le
 
 function encodeTime(ms: number): Buffer {
   const bytes = allocate(8);
-  bytes.writeBigInt64LE(BigInt(ms));
+  bytes.writeUInt32LE(ms >>> 0, 0);
+  bytes.writeInt32LE(Math.floor(ms / 2 ** 32), 4);
   return bytes;
 }
 
 const encodeId = (id: Id): Buffer => Buffer.concat([encodeLength(msOf(id)), encodeLength(sequenceOf(id))]);
 
-function* streamParts(stream: RdbValue & { type: "stream" }, version: number): Generator<Buffer> {
+function* streamParts(stream: RdbValue & { type: "stream" }, version: number, withCount: WithCount): Generator<Buffer> {
   const { entries, size, lastId, oldest, maxDeletedId, added, groups } = stream;
-  yield* withCount(countOf(nodesOf(entries)), nodesOf(entries), nodeParts);
+  yield* withCount(undefined, { [Symbol.iterator]: () => nodesOf(entries) }, nodeParts);
   yield* [encodeLength(size), encodeId(lastId)];
   if (version >= 10) yield* [encodeId(oldest), encodeId(maxDeletedId), encodeLength(added)];
-  yield* withCount(groups.length, groups, (group) => groupParts(group, version));
+  yield* withCount(groups.length, groups, (group) => groupParts(group, version, withCount));
 }
 
 function* nodesOf(entries: Iterable<StreamEntry>): Generator<readonly StreamEntry[]> {
@@ -207,11 +221,11 @@ function nodeParts(entries: readonly StreamEntry[]): readonly Buffer[] {
 /** -1 as an unsigned 64-bit length, which Redis reads as "unknown". */
 const MINUS_ONE = 2n ** 64n - 1n;
 
-function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer> {
+function* groupParts(group: StreamGroupValue, version: number, withCount: WithCount): Generator<Buffer> {
   const { name, lastId, entriesRead, pending, consumers } = group;
   yield* [...stringParts(name), encodeId(lastId)];
   if (version >= 10) yield encodeLength(entriesRead ?? MINUS_ONE);
-  yield* withCount(countOf(pending), pending, (entry) => [
+  yield* withCount(undefined, pending, (entry) => [
     idBytes(entry.id),
     encodeTime(entry.deliveredAt),
     encodeLength(entry.deliveries),
@@ -219,6 +233,6 @@ function* groupParts(group: StreamGroupValue, version: number): Generator<Buffer
   yield* withCount(consumers.length, consumers, function* ({ name, seenAt, activeAt, owned }) {
     yield* [...stringParts(name), encodeTime(seenAt)];
     if (version >= 11) yield encodeTime(activeAt || -1);
-    yield* withCount(countOf(owned), owned, (id) => [idBytes(id)]);
+    yield* withCount(undefined, owned, (id) => [idBytes(id)]);
   });
 }

@@ -1,4 +1,5 @@
 /** DUMP and RESTORE: a single value in Redis' serialization format, for moving it between servers. */
+import { fromLatin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { KeyCommands, type Words } from "../../rdb/commands.ts";
 import { valueFor } from "../../rdb/content.ts";
@@ -105,7 +106,7 @@ function* commandsFor(
 function* perform(session: Session, commands: readonly Words[], context: ExecutionContext): Steps<CommandResult> {
   const operations: Operation[] = [];
   for (const [name, ...rest] of commands) {
-    const words = rest.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
+    const words = rest.map((word) => (typeof word === "string" ? fromLatin1(word) : word));
     const outcome = writeNow(session, findRestoreCommand(session, String(name)) as WriteCommand, words, context);
     // The earlier commands have already changed the overlay, so throw to have it discarded.
     if (outcome.reply instanceof ReplyError) throw new KvStoreError("ended", outcome.reply.message);

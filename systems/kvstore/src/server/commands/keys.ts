@@ -1,17 +1,16 @@
 /** Commands for keys of any type, and those that list keys. */
-import { isAscii } from "node:buffer";
-import { latin1 } from "../../buffers.ts";
+import { fromLatin1, latin1 } from "../../buffers.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import { peek } from "../../store/collections/strings.ts";
-import type { ReadableKeyspace, Row } from "../../store/keyspace.ts";
+import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
 import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";
-import { compileGlob, type Glob } from "../glob.ts";
+import { compileGlob } from "../glob.ts";
 import type { Command } from "../session/command.ts";
 import { randomKey } from "./random-key.ts";
 import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
@@ -19,25 +18,20 @@ import { BAD_CURSOR, isCursor, scanOptions } from "./scan-options.ts";
 const countExisting = (space: ReadableKeyspace, keys: Args): number =>
   keys.filter((key) => withTemporaryMemory(() => peek(space, key) !== undefined)).length;
 
-/** The rows whose keys begin with the pattern's literal prefix. */
-function* candidates(space: ReadableKeyspace, glob: Glob): Generator<Row> {
-  for (const row of space.range({ start: Buffer.from(glob.prefix, "latin1") })) {
-    if (!latin1(row.key).startsWith(glob.prefix)) return;
-    yield row;
-  }
-}
+const NOT_ASCII = /[\x80-\xff]/;
 
 function listKeys(space: ReadableKeyspace, args: Args): Reply {
   const glob = compileGlob(latin1(at(args, 0)));
   const keys: (Buffer | string)[] = [];
   let size = 0;
-  for (const { key } of exemptFromMemoryLimit(candidates(space, glob))) {
+  for (const { key } of exemptFromMemoryLimit(space.range({ start: fromLatin1(glob.prefix), reusesBuffers: true }))) {
     const text = latin1(key);
+    if (!text.startsWith(glob.prefix)) break;
     if (!glob.matches(text)) continue;
     size += replyBytes(key);
     if (size > MAX_REPLY_BYTES) return TOO_LARGE_A_REPLY;
     // A string takes a quarter of a buffer's memory, but is sent as UTF-8.
-    const isText = isAscii(key);
+    const isText = !NOT_ASCII.test(text);
     chargeMemory(key.length + (isText ? OBJECT_BYTES / 4 : OBJECT_BYTES));
     keys.push(isText ? text : Buffer.from(text, "latin1"));
   }

@@ -38,11 +38,11 @@ const restorePending: Edit = (space, args) => {
   const [group, consumer] = [at(args, 1), at(args, 2)];
   const entries = Array.from({ length: Math.floor(args.length / 3) - 1 }, (_, i) => {
     const [id, time, deliveries] = args.slice(3 * i + 3, 3 * i + 6);
-    return { id: idIn(id), consumer, deliveredAt: timeIn(time), deliveries: count(deliveries) };
+    return { id: idIn(id), deliveredAt: timeIn(time), deliveries: count(deliveries) };
   });
   return changeGroups(space, args, (groups) => {
     if (!groups.consumer(group, consumer)) throw refusal("no such consumer");
-    for (const entry of entries) groups.deliver(group, entry);
+    groups.deliverAll(group, consumer, entries);
   });
 };
 

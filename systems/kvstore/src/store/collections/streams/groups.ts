@@ -8,7 +8,7 @@
  *     (length | group) | (length | consumer) | id       the same pending entry, by its consumer
  */
 
-import { allocate, tailOf } from "../../../buffers.ts";
+import { allocate, concat, copyOf, tailOf } from "../../../buffers.ts";
 import { sizedLength, writeSized } from "../../bytes.ts";
 import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
@@ -38,6 +38,8 @@ export interface PendingEntry {
   readonly deliveries: number;
 }
 
+type Delivery = Omit<PendingEntry, "consumer">;
+
 export interface Consumer {
   readonly name: Buffer;
   readonly seenAt: number;
@@ -53,8 +55,8 @@ function lengthPrefixed(...names: readonly Uint8Array[]): Buffer {
 }
 
 const prefixRange = (prefix: Buffer, from: Id = 0n) => ({
-  start: Buffer.concat([prefix, idBytes(from)]),
-  end: Buffer.concat([prefix, idBytes(LAST_ID)]),
+  start: concat([prefix, idBytes(from)]),
+  end: concat([prefix, idBytes(LAST_ID)]),
 });
 
 /** Sorts after the names of all consumers of a group. */
@@ -69,7 +71,7 @@ export class GroupsReader {
 
   get(name: Uint8Array): Group | undefined {
     const value = this.#parts.get(GROUPS, name);
-    return value && groupOf(Buffer.from(name), value);
+    return value && groupOf(copyOf(name), value);
   }
 
   all(): readonly Group[] {
@@ -77,7 +79,7 @@ export class GroupsReader {
   }
 
   pendingAt(group: Uint8Array, id: Id): PendingEntry | undefined {
-    const value = this.#parts.get(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
+    const value = this.#parts.get(PENDING, concat([lengthPrefixed(group), idBytes(id)]));
     return value && pendingOf(id, value);
   }
 
@@ -110,13 +112,13 @@ export class GroupsReader {
   }
 
   consumer(group: Uint8Array, name: Uint8Array): Consumer | undefined {
-    const value = this.#parts.get(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]));
-    return value && consumerOf(Buffer.from(name), value);
+    const value = this.#parts.get(CONSUMERS, concat([lengthPrefixed(group), name]));
+    return value && consumerOf(copyOf(name), value);
   }
 
   consumers(group: Uint8Array): readonly Consumer[] {
     const prefix = lengthPrefixed(group);
-    const span = { start: prefix, end: Buffer.concat([prefix, AFTER_ALL_NAMES]) };
+    const span = { start: prefix, end: concat([prefix, AFTER_ALL_NAMES]) };
     return [...this.#parts.range(CONSUMERS, span)].map(({ key, value }) =>
       consumerOf(key.subarray(prefix.length), value),
     );
@@ -147,22 +149,33 @@ export class Groups extends GroupsReader {
     const value = allocate(18);
     let at = 0;
     for (const part of [seenAt, activeAt, pending]) at = value.writeUIntBE(part, at, 6);
-    this.#parts.put(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]), value);
+    this.#parts.put(CONSUMERS, concat([lengthPrefixed(group), name]), value);
   }
 
   /** Returns how many entries were pending for the consumer. They are not pending any more. */
   removeConsumer(group: Uint8Array, name: Uint8Array): number {
     const ids = [...this.owned(group, name)];
     for (const id of ids) {
-      this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
-      this.#parts.remove(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, name), idBytes(id)]));
+      this.#parts.remove(PENDING, concat([lengthPrefixed(group), idBytes(id)]));
+      this.#parts.remove(BY_CONSUMER, concat([lengthPrefixed(group, name), idBytes(id)]));
     }
-    this.#parts.remove(CONSUMERS, Buffer.concat([lengthPrefixed(group), name]));
+    this.#parts.remove(CONSUMERS, concat([lengthPrefixed(group), name]));
     return ids.length;
   }
 
   /** Assigns the entry to this consumer. */
-  deliver(group: Uint8Array, { id, consumer, deliveredAt, deliveries }: PendingEntry): void {
+  deliver(group: Uint8Array, entry: PendingEntry): void {
+    this.deliverAll(group, entry.consumer, [entry]);
+  }
+
+  /** Like `deliver` for each entry, but writes the consumer's row only once. */
+  deliverAll(group: Uint8Array, consumer: Buffer, entries: readonly Delivery[]): void {
+    const added = entries.filter((entry) => this.#assign(group, consumer, entry)).length;
+    if (added > 0) this.#addPending(group, consumer, added);
+  }
+
+  /** Returns whether the entry is new to the consumer. */
+  #assign(group: Uint8Array, consumer: Buffer, { id, deliveredAt, deliveries }: Delivery): boolean {
     const old = this.pendingAt(group, id);
     if (old && Buffer.compare(old.consumer, consumer) !== 0) this.acknowledge(group, id);
     const isNew = !old || Buffer.compare(old.consumer, consumer) !== 0;
@@ -170,18 +183,17 @@ export class Groups extends GroupsReader {
     value.writeUIntBE(deliveredAt, 0, 6);
     value.writeUInt32BE(Math.min(deliveries, MAX_DELIVERIES), 6);
     value.set(consumer, 10);
-    this.#parts.put(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]), value);
-    if (!isNew) return;
-    this.#parts.put(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, consumer), idBytes(id)]));
-    this.#addPending(group, consumer, 1);
+    this.#parts.put(PENDING, concat([lengthPrefixed(group), idBytes(id)]), value);
+    if (isNew) this.#parts.put(BY_CONSUMER, concat([lengthPrefixed(group, consumer), idBytes(id)]));
+    return isNew;
   }
 
   /** Returns whether the entry was pending. */
   acknowledge(group: Uint8Array, id: Id): boolean {
     const old = this.pendingAt(group, id);
     if (!old) return false;
-    this.#parts.remove(PENDING, Buffer.concat([lengthPrefixed(group), idBytes(id)]));
-    this.#parts.remove(BY_CONSUMER, Buffer.concat([lengthPrefixed(group, old.consumer), idBytes(id)]));
+    this.#parts.remove(PENDING, concat([lengthPrefixed(group), idBytes(id)]));
+    this.#parts.remove(BY_CONSUMER, concat([lengthPrefixed(group, old.consumer), idBytes(id)]));
     this.#addPending(group, old.consumer, -1);
     return true;
   }
