@@ -5,7 +5,7 @@ import { queriesWith } from "../src/server/commands/commands.ts";
 import { ScanCursors } from "../src/server/cursors.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
-import { metered, NO_LIMITS, WorkMeter } from "../src/store/meter.ts";
+import { LONG, metered, NO_LIMITS, unlessLong, WorkMeter } from "../src/store/meter.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
@@ -20,9 +20,8 @@ const untilBlocked = () =>
 beforeEach(async () => void (await run("flushall")));
 afterEach(() => void vi.restoreAllMocks());
 
-function stepsOf(line: string): number {
+function stepsOf(line: string, meter = new WorkMeter(NO_LIMITS)): number {
   const [name = "", ...args] = wordsOf(line);
-  const meter = new WorkMeter(NO_LIMITS);
   metered(meter, () =>
     queriesWith(new ScanCursors(), NO_LIMITS)(
       solo.store.reader(),
@@ -103,4 +102,25 @@ it("a large XREAD or BLMPOP runs on the worker thread", async () => {
     ":0",
   ]);
   expect(offloaded).toHaveBeenCalledTimes(2);
+});
+
+it("a walk that is too long for the main thread is not begun there, unless a limit may end it early", async () => {
+  await run(...times(600, (i) => `sadd s m${i}`));
+  const limits = { ...NO_LIMITS, longSteps: 2000 };
+  for (const line of ["smembers s", "dump s", "sinter s s", "zunion 1 s"]) {
+    const meter = new WorkMeter(NO_LIMITS);
+    expect(unlessLong(limits, () => stepsOf(line, meter))).toBe(LONG);
+    expect(meter.steps, line).toBeLessThan(50);
+  }
+  for (const line of ["sintercard 2 s s limit 1", "zintercard 2 s s limit 1"]) {
+    await solo.store.flush();
+    expect(unlessLong(limits, () => stepsOf(line))).toBeLessThan(50);
+  }
+});
+
+it("DUMP walks a hash or a stream once", async () => {
+  await run(...times(600, (i) => `hset h f${i} v`), ...times(600, (i) => `xadd s ${i}-1 f v`));
+  await solo.store.flush();
+  expect(stepsOf("dump h")).toBeLessThan(1.5 * stepsOf("hgetall h"));
+  expect(stepsOf("dump s")).toBeLessThan(1.5 * stepsOf("xrange s - +"));
 });

@@ -76,8 +76,11 @@ export function chargeSteps(steps: number, bytes = 0): void {
   current.check();
 }
 
+/** `expectedSteps` are certain to follow. */
+type OnSteps = (takenSteps: number, expectedSteps: number) => void;
+
 /** The countdown of the innermost `everySteps`, across all meters. */
-let stepTimer = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, callback: (_takenSteps: number): void => {} };
+let stepTimer = { leftSteps: Number.POSITIVE_INFINITY, steps: 0, callback: (() => {}) as OnSteps };
 
 function advance(steps: number): void {
   stepTimer.leftSteps -= steps;
@@ -92,11 +95,16 @@ export function checkClock(): void {
   if (stepTimer.steps === 0) return;
   const takenSteps = stepTimer.steps - stepTimer.leftSteps;
   stepTimer.leftSteps = stepTimer.steps;
-  stepTimer.callback(takenSteps);
+  stepTimer.callback(takenSteps, 0);
+}
+
+/** Announces work without charging it. If `unlessLong` would interrupt it halfway, it does so now. */
+export function expectSteps(steps: number): void {
+  if (current !== UNMETERED && steps > stepTimer.leftSteps) stepTimer.callback(0, steps);
 }
 
 /** Calls `callback` each time `run` has taken another `steps` steps. An enclosing `everySteps` does not count them. */
-export function everySteps<T>(steps: number, callback: (takenSteps: number) => void, run: () => T): T {
+export function everySteps<T>(steps: number, callback: OnSteps, run: () => T): T {
   const outer = stepTimer;
   stepTimer = { leftSteps: steps, steps, callback };
   try {
@@ -135,12 +143,12 @@ export function unlessLong<T>({ longSteps = Number.POSITIVE_INFINITY }: WorkLimi
 }
 
 /** A callback for `everySteps` that interrupts at either limit. The time counts from its first call. */
-function interruptAfter(maxSteps: number): (takenSteps: number) => void {
+function interruptAfter(maxSteps: number): OnSteps {
   let leftSteps = maxSteps;
   let turn: Turn | undefined;
-  return (takenSteps) => {
+  return (takenSteps, expectedSteps) => {
     leftSteps -= takenSteps;
-    if (leftSteps <= 0 || turn?.isOver()) interrupt();
+    if (leftSteps <= expectedSteps || turn?.isOver()) interrupt();
     turn ??= new Turn(MAX_ATTEMPT_MS);
   };
 }

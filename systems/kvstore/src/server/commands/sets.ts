@@ -33,7 +33,7 @@ function countCommon(space: ReadableKeyspace, args: Args): Reply {
   let limit = 0;
   readOptions(rest, { LIMIT: [1, (word) => (limit = integerFrom(0, word, "LIMIT can't be negative"))] });
   let common = 0;
-  for (const _ of exemptFromMemoryLimit(intersection(setsAt(space, keys)))) if (++common === limit) break;
+  for (const _ of exemptFromMemoryLimit(intersection(setsAt(space, keys), limit > 0))) if (++common === limit) break;
   return common;
 }
 

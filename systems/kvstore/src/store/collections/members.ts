@@ -12,7 +12,8 @@ import { createHash } from "node:crypto";
 import { allocate, copyInto, EMPTY, tailOf } from "../../buffers.ts";
 import { ByteReader, setUint32, sizedLength, uint32At, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace, Row } from "../keyspace.ts";
-import { chargeSteps } from "../meter.ts";
+import { ROW_STEPS } from "../layered-rows.ts";
+import { chargeSteps, expectSteps } from "../meter.ts";
 import { checksum } from "../row-checksum.ts";
 import type { FieldTimes } from "../value.ts";
 import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
@@ -54,8 +55,8 @@ export interface PackingLimits {
 export interface ReadableMembers {
   readonly size: number;
   get(name: Uint8Array): Buffer | undefined;
-  /** Finish the walk before you change anything. */
-  all(): Iterable<Member>;
+  /** Finish the walk before you change anything. Unless it `mayEndEarly`, its whole cost is expected (meter.ts). */
+  all(mayEndEarly?: boolean): Iterable<Member>;
   /** About `count` members from a cursor on. The cursor is 0 at the start, and 0 again after the last page. */
   page(cursor: number, count: number): { readonly next: number; readonly members: readonly Member[] };
   /** A random member; `random` is at least 0 and less than 1. Undefined if there are no members. */
@@ -274,7 +275,8 @@ class UnpackedMembers implements ReadableMembers {
     return readMember(this.#unpacked, name);
   }
 
-  *all(): Generator<Member> {
+  *all(mayEndEarly = false): Generator<Member> {
+    if (!mayEndEarly) expectSteps(this.size * ROW_STEPS);
     for (const part of this.#unpacked.rows(MEMBERS)) yield memberOf(part);
   }
 

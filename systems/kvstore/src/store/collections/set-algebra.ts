@@ -16,12 +16,12 @@ export function union(sets: Sets): readonly Buffer[] {
 }
 
 /** The members of the smallest set that all other sets have too. */
-export function* intersection(sets: Sets): Generator<Buffer> {
+export function* intersection(sets: Sets, mayEndEarly = false): Generator<Buffer> {
   const [smallest, ...others] = [...sets].sort((a, b) => a.size - b.size);
   if (!smallest) return;
   checkMemberCount(smallest.size * Math.max(1, others.length));
   const rest = others.map(membershipTest);
-  for (const [name] of smallest.all()) if (rest.every((has) => has(name))) yield name;
+  for (const [name] of smallest.all(mayEndEarly)) if (rest.every((has) => has(name))) yield name;
 }
 
 /** The members of the first set that no other set has. */

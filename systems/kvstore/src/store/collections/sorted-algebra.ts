@@ -62,7 +62,7 @@ export function combineSortedSets(space: ReadableKeyspace, args: Args, form: For
     ...(form.isCounted && { LIMIT: [1, (word) => (limit = integerFrom(0, word, "LIMIT can't be negative"))] }),
   });
   const sources = found.map((source, i) => ({ ...source, weight: weights[i] as number }));
-  return { withScores, limit, members: COMBINATIONS[form.combination](sources, aggregate) };
+  return { withScores, limit, members: COMBINATIONS[form.combination](sources, aggregate, limit > 0) };
 }
 
 function aggregateOf(word: Buffer | undefined): Aggregate {
@@ -82,7 +82,10 @@ const scoreOf = ({ isPlain, weight }: Source, value: Buffer): number => weight *
 const bySize = (sources: readonly Source[]): Source[] => [...sources].sort((a, b) => a.members.size - b.members.size);
 
 const COMBINATIONS: Readonly<
-  Record<Combination, (sources: readonly Source[], aggregate: Aggregate) => Iterable<ScoredMember>>
+  Record<
+    Combination,
+    (sources: readonly Source[], aggregate: Aggregate, mayEndEarly: boolean) => Iterable<ScoredMember>
+  >
 > = { union, inter: intersection, diff: difference };
 
 function union(sources: readonly Source[], aggregate: Aggregate): Iterable<ScoredMember> {
@@ -97,10 +100,14 @@ function union(sources: readonly Source[], aggregate: Aggregate): Iterable<Score
   return found.values();
 }
 
-function* intersection(sources: readonly Source[], aggregate: Aggregate): Generator<ScoredMember> {
+function* intersection(
+  sources: readonly Source[],
+  aggregate: Aggregate,
+  mayEndEarly: boolean,
+): Generator<ScoredMember> {
   const [smallest, ...others] = bySize(sources) as [Source, ...Source[]];
   checkMemberCount(smallest.members.size * sources.length);
-  next: for (const [name, value] of smallest.members.all()) {
+  next: for (const [name, value] of smallest.members.all(mayEndEarly)) {
     let score = orZero(scoreOf(smallest, value));
     for (const other of others) {
       const found = other.members.get(name);
