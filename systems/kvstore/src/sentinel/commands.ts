@@ -11,9 +11,9 @@ import {
   WRONG_PASSWORD,
   wrongArity,
 } from "../reply.ts";
+import { PROTECTED_MODE } from "../server/access.ts";
 import { type Args, at, hasArity, keyword } from "../server/command.ts";
 import { compileGlob } from "../server/glob.ts";
-import { PROTECTED_MODE } from "../server/listeners.ts";
 import { DEFAULT_USER } from "../server/session/client-state.ts";
 import { VERSION } from "../server/version.ts";
 import { replicasOf, sentinelsOf } from "./reports.ts";

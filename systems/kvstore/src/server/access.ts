@@ -15,13 +15,17 @@
  */
 
 import { damageIn } from "@coracle/base/integrity";
-import { LeaseLogError } from "@coracle/lease-log";
+import { LeaseLogError } from "@coracle/lease-log/errors";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
 import { DATABASES_VERSION, INTEGRITY_VERSION, SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
+
+export const PROTECTED_MODE = new ReplyError(
+  "DENIED kvstore is running in protected mode: without a password, it serves neither public addresses nor its external ports. Set a password, or add a public address to TRUSTED_NETWORKS",
+);
 
 const MAX_BUFFER_FILL = 0.5;
 

@@ -7,7 +7,6 @@
 import { createServer, type Server, type ServerOpts, type Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { type SourceCheck, trustedNetworks } from "@coracle/pod";
-import { ReplyError } from "../reply.ts";
 import { listen } from "./sockets.ts";
 
 export interface ListenerOptions {
@@ -23,10 +22,6 @@ export interface Origin {
   /** It may do without a password where none is set. */
   readonly isTrusted: boolean;
 }
-
-export const PROTECTED_MODE = new ReplyError(
-  "DENIED kvstore is running in protected mode: without a password, it serves neither public addresses nor its external ports. Set a password, or add a public address to TRUSTED_NETWORKS",
-);
 
 export class Listeners {
   externalPort: number | undefined;

@@ -14,8 +14,8 @@ import { readLmdb } from "../store/lmdb-reader.ts";
 import { isTooLarge, metered, WorkMeter } from "../store/meter.ts";
 import { lowerThreadPriority } from "../thread-priority.ts";
 import { answerRead, type ReadCommand } from "./command.ts";
-import { findCommand } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
+import { type FindCommand, loadCommands } from "./long-read-commands.ts";
 import type { ReadJob, ReadResult, ThreadData } from "./reads/long-reads.ts";
 import { failureOf } from "./thread-failure.ts";
 
@@ -23,33 +23,40 @@ const { dir, limits } = workerData as ThreadData;
 lowerThreadPriority();
 const lmdb = openLmdb(dir);
 
-parentPort?.on("message", (job: ReadJob) => {
-  const answer = runJob(job);
+parentPort?.on("message", async (job: ReadJob) => {
+  const answer = await runJob(job);
   parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
 });
 
-function runJob(job: ReadJob): ReadResult {
+async function runJob(job: ReadJob): Promise<ReadResult> {
   try {
-    return readLmdb(lmdb, { ...job, dir }, (space) => answerAll(space, job)) ?? { heldBytes: 0 };
+    const reads = decodeEntry(job.reads).operations;
+    const findCommand = await loadCommands(reads.map(({ args }) => String(args[0])));
+    return readLmdb(lmdb, { ...job, dir }, (space) => answerAll(findCommand, space, reads, job)) ?? { heldBytes: 0 };
   } catch (error) {
     return { failure: failureOf(error), heldBytes: Number.POSITIVE_INFINITY };
   }
 }
 
 /** The reads share the limits on work and on reply size. The memory limit applies to each read separately. */
-function answerAll(space: ReadableDatabase, { reads, encoding, position }: ReadJob): ReadResult {
+function answerAll(
+  findCommand: FindCommand,
+  space: ReadableDatabase,
+  reads: readonly DecodedOperation[],
+  { encoding, position }: ReadJob,
+): ReadResult {
   const cursors = new ScanCursors();
   if (position !== undefined) cursors.keep(position);
   const meter = new WorkMeter(limits);
   const output = new OutputBuffer();
   let heldBytes = 0;
-  const replies = decodeEntry(reads).operations.map((read) => {
+  const replies = reads.map((read) => {
     const { sizeBytes } = output;
     meter.bytes = 0;
     const reply =
       sizeBytes > MAX_REPLY_BYTES
         ? TOO_LARGE_A_REPLY
-        : answer(space.database(read.database ?? 0), read, meter, cursors);
+        : answer(findCommand, space.database(read.database ?? 0), read, meter, cursors);
     heldBytes += meter.bytes;
     if (reply instanceof ReplyError) return reply.message;
     if (encoding === "plain") writePlain(output, reply);
@@ -60,6 +67,7 @@ function answerAll(space: ReadableDatabase, { reads, encoding, position }: ReadJ
 }
 
 function answer(
+  findCommand: FindCommand,
   space: ReadableKeyspace,
   { args: [name, ...args] }: DecodedOperation,
   meter: WorkMeter,

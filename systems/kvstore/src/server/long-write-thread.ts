@@ -9,16 +9,15 @@ import { KvStoreError } from "../errors.ts";
 import { EncodedReply, type Reply, replyBytes } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
 import { DryRun } from "../store/dry-run.ts";
-import { decodeEntry } from "../store/entry.ts";
+import { type DecodedEntry, type DecodedOperation, decodeEntry } from "../store/entry.ts";
 import { reportGarbage } from "../store/garbage.ts";
 import { openLmdb } from "../store/lmdb-file.ts";
 import { keyspaceIn } from "../store/lmdb-reader.ts";
 import { everySteps } from "../store/meter.ts";
-import { type Query, runOperation } from "../store/operations.ts";
+import { OPERATIONS, type Query, runOperation } from "../store/operations.ts";
 import { buffersOf } from "../store/overlay.ts";
 import { NotificationBuffer } from "../store/prepared.ts";
 import { isRestoreOperation } from "../store/staged-restore.ts";
-import { queriesWith } from "./commands/commands.ts";
 import { ScanCursors } from "./cursors.ts";
 import { encoded } from "./encoded-reply.ts";
 import { failureOf } from "./thread-failure.ts";
@@ -37,8 +36,8 @@ const reportProgress = (): void => void Atomics.add(progress, 0, 1);
 reportProgress();
 const lmdb = openLmdb(dir);
 
-parentPort?.on("message", (job: WriteJob) => {
-  const answer = runJob(job);
+parentPort?.on("message", async (job: WriteJob) => {
+  const answer = await runJob(job);
   if ("failure" in answer) return parentPort?.postMessage(answer);
   const { changes, notifications } = answer;
   parentPort?.postMessage(answer, [
@@ -49,10 +48,13 @@ parentPort?.on("message", (job: WriteJob) => {
   setImmediate(reportGarbage, answer.heldBytes);
 });
 
-function runJob(job: WriteJob): WriteAnswer {
-  lmdb.renew();
+async function runJob(job: WriteJob): Promise<WriteAnswer> {
   try {
-    return everySteps(REPORT_STEPS, reportProgress, () => prepare(job));
+    const entry = decodeEntry(job.command);
+    reportProgress();
+    const query = await queryFor(entry.operations.some(mayQuery) ? job.replies : "none");
+    lmdb.renew();
+    return everySteps(REPORT_STEPS, reportProgress, () => prepare(job, entry, query));
   } catch (error) {
     return { failure: failureOf(error), heldBytes: Number.POSITIVE_INFINITY };
   } finally {
@@ -60,8 +62,14 @@ function runJob(job: WriteJob): WriteAnswer {
   }
 }
 
-function queryFor(replies: ReplyMode): Query {
+const mayQuery = ({ code }: DecodedOperation): boolean =>
+  code === OPERATIONS.query.code || code === OPERATIONS.transaction.code;
+
+async function queryFor(replies: ReplyMode): Promise<Query> {
   if (replies === "none") return () => null;
+  // Most jobs need no command table, which would take half of the thread's start.
+  const { queriesWith } = await import("./commands/commands.ts");
+  reportProgress();
   const query = queriesWith(new ScanCursors(), limits);
   if (replies === "values") return query;
   return (space, name, args) => {
@@ -75,16 +83,13 @@ function encodedIfLarge(reply: Reply, version: RespVersion): Reply {
   return reply instanceof EncodedReply || replyBytes(reply) <= SMALL_REPLY_BYTES ? reply : encoded(reply, version);
 }
 
-function prepare({ command, base, replies: replyMode }: WriteJob): WriteAnswer {
-  const entry = decodeEntry(command);
-  reportProgress();
+function prepare({ base, replies: replyMode }: WriteJob, entry: DecodedEntry, query: Query): WriteAnswer {
   if (entry.operations.some(isRestoreOperation)) throw new KvStoreError("failed", "A restore can't be prepared.");
   const data = keyspaceIn(lmdb, base.live, base.generations);
   const space = data.scratch();
   const notifications = new NotificationBuffer();
   const timeMs = Math.max(base.timeMs, entry.timeMs);
   Object.assign(space, { now: timeMs, tellsNew: base.tellsNew, onChange: notifications.add });
-  const query = queryFor(replyMode);
   // A replica applies no work limit: the cost depends on what is cached, and the primary has accepted the write.
   const entryLimits = replyMode === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
   const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, entryLimits, timeMs);

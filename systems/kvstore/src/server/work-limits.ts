@@ -12,6 +12,12 @@ const LONG_STEPS = 100_000;
 const MAX_DEFAULT_BYTES = 1024 * MIB;
 const UNIT_BYTES = 32 * MIB;
 
+/**
+ * When an unused worker thread ends. Starting one and warming up its code costs ten times as much as a usual job, so a
+ * command that comes once a minute must find it running.
+ */
+export const THREAD_IDLE_MS = 120_000;
+
 /** A quarter of the memory, rounded down to a multiple of 32 MiB. */
 export const commandBytesFor = (memoryBytes: number): number =>
   Math.min(MAX_DEFAULT_BYTES, Math.max(1, Math.floor(memoryBytes / 4 / UNIT_BYTES)) * UNIT_BYTES);

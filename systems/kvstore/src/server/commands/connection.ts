@@ -2,8 +2,8 @@
 import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { andThen, type MaybePromise } from "../../turns.ts";
+import { PROTECTED_MODE } from "../access.ts";
 import { type Args, at, keyword } from "../command.ts";
-import { PROTECTED_MODE } from "../listeners.ts";
 import { isOneOf } from "../passwords.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";

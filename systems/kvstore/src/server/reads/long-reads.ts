@@ -19,6 +19,7 @@ import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";
 import type { Args } from "../command.ts";
 import type { ScanCursors } from "../cursors.ts";
 import { errorOf, type ThreadFailure } from "../thread-failure.ts";
+import { THREAD_IDLE_MS } from "../work-limits.ts";
 
 /** Some minutes of work (store/meter.ts). That is acceptable, since only other slow reads wait for the thread. */
 const MAX_STEPS = 250_000_000;
@@ -80,7 +81,7 @@ export class LongReads {
         resourceLimits: heapLimits(Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20)),
         execArgv: [],
       });
-    this.#thread = new JobThread(start, { idleMs: 10_000 });
+    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
   }
 
   /** Runs `task` once all earlier tasks are done. */

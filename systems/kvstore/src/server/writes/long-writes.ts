@@ -20,6 +20,7 @@ import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
 import { inTurns, nextTurn } from "../../turns.ts";
 import { errorOf, type ThreadFailure } from "../thread-failure.ts";
+import { THREAD_IDLE_MS } from "../work-limits.ts";
 import { type PackedReply, unpackReply } from "./packed-reply.ts";
 
 /** More changes than this are written to LMDB first, rather than copied for the thread. */
@@ -87,7 +88,7 @@ export class LongWrites implements LongEntryPreparer {
         resourceLimits: { stackSizeMb: STACK_MIB },
         execArgv: [],
       });
-    this.#thread = new JobThread(start, { idleMs: 10_000 });
+    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
   }
 
   /** Prepares a committed entry. If this rejects, the store applies it unprepared. */
