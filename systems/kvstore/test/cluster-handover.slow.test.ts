@@ -92,3 +92,15 @@ it.each(WRITES.flatMap((lines) => [[lines, "serve"] as const, [lines, "moved"] a
     expect((await written).at(-1)).toMatch(end === "serve" ? ":1" : MOVED);
   },
 );
+
+it.each([
+  ["serve", [":1", "$1 1", ":1", "$1 1", ":2"]],
+  ["moved", [":1", "$1 1", MOVED, MOVED, ":2"]],
+] as const)("a pipeline of writes and reads stops at a frozen slot, until its route is %s", async (end, replies) => {
+  become("frozen");
+  const written = run("incr b", "get b", "incr a", "get a", "incr b");
+  await until(async () => (await run("get b"))[0] !== "$-1");
+  expect(await run("get a", "get b")).toEqual(["$-1", "$1 1"]);
+  become(end);
+  expect(await written).toEqual(replies);
+});

@@ -2,18 +2,24 @@
 import { hasFlag } from "./command.ts";
 import { type Call, mayBlock } from "./session/call.ts";
 import { isScript } from "./session/command.ts";
+import type { Step } from "./session/mixed-pipeline.ts";
 import type { Session } from "./session/session.ts";
 
 const MAX_GROUP_CALLS = 1024;
 /** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
 const MAX_GROUP_SCRIPTS = 32;
 /** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
-const MAX_GROUP_ACL_STEPS = 5000;
+export const MAX_GROUP_ACL_STEPS = 5000;
 
 export interface CallGroup {
   kind: Call["kind"];
   readonly calls: Call[];
+  /** Set if the calls are of several kinds (mixed-groups.ts). */
+  readonly steps?: readonly Step[];
 }
+
+export const maxGroupCalls = ({ server }: Session): number =>
+  Math.min(MAX_GROUP_CALLS, server.backend.store.maxOperations);
 
 /**
  * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
@@ -24,11 +30,12 @@ export interface CallGroup {
  * long before that one runs. A call that does not fit is pushed onto `deferred`.
  */
 export function collectGroup(
-  { client, server }: Session,
+  session: Session,
   next: (name?: string) => Call | undefined,
   deferred: Call[],
 ): CallGroup | undefined {
-  const maxCalls = Math.min(MAX_GROUP_CALLS, server.backend.store.maxOperations);
+  const { client } = session;
+  const maxCalls = maxGroupCalls(session);
   let group: CallGroup | undefined;
   let blockingName: string | undefined;
   client.checkSteps = 0;

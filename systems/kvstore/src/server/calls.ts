@@ -16,29 +16,29 @@ import type { Command } from "./session/command.ts";
 import type { Session } from "./session/session.ts";
 
 /** Undefined for a blank line. Throws `protocol` for a line that cannot be parsed. */
-export function callOf(request: Request, session: Session): Call | undefined {
-  if ("args" in request) return resolve(request.name, request.args, session, false);
+export function callOf(request: Request, session: Session, isInMulti: boolean): Call | undefined {
+  if ("args" in request) return resolve(request.name, request.args, session, false, isInMulti);
   const inline = parseInline(request.line);
   if (!inline) return undefined;
   const [name, ...args] = inline.args;
   if (/^HTTP\/\d/.test(String(args.at(-1))))
     return { kind: "session", command: HTTP_REQUEST, name: "http", args: [], isPlain: inline.isPlain };
-  return resolve(name?.toString("latin1") ?? "", args, session, inline.isPlain);
+  return resolve(name?.toString("latin1") ?? "", args, session, inline.isPlain, isInMulti);
 }
 
 /** A line that begins with one of these is HTTP, as a browser sends it, and not a Redis command. */
 const HTTP_WORDS = new Set(["post", "host:"]);
 
-function resolve(name: string, args: Args, session: Session, isPlain: boolean): Call {
+function resolve(name: string, args: Args, session: Session, isPlain: boolean, isInMulti: boolean): Call {
   const command = findCommand(name);
   if (!command && HTTP_WORDS.has(name.toLowerCase()))
     return { kind: "session", command: HTTP_REQUEST, name, args, isPlain };
   if (command) session.lastCommand = command.subcommands ? fullNameOf(command, args) : command.name;
-  const refusal = command ? checkCall(command, args, session) : unknownCommand(name, args);
+  const refusal = command ? checkCall(command, args, session, isInMulti) : unknownCommand(name, args);
   if (command && refusal) session.server.commandStats.rejected(command, args);
   if (refusal) return refuse(command, refusal, session, isPlain);
   const found = command as Command;
-  const isQueued = session.transaction.isOpen && !(found.kind === "session" && found.insideMulti);
+  const isQueued = isInMulti && !(found.kind === "session" && found.insideMulti);
   const effective = (!isQueued && found.kind === "write" && found.asRead?.(args)) || found;
   // Use a single object literal, so that V8 gives all calls the same hidden class.
   return { kind: isQueued ? "queue" : effective.kind, command: effective, name, args, isPlain } as Call;
@@ -53,7 +53,7 @@ function refuse(command: Command | undefined, reason: ReplyError, session: Sessi
   return { kind: "reply", reply: reason, isPlain };
 }
 
-function checkCall(command: Command, args: Args, session: Session): ReplyError | undefined {
+function checkCall(command: Command, args: Args, session: Session, isInMulti: boolean): ReplyError | undefined {
   if (!hasArity(command, args.length + 1)) return wrongArity(command.name);
   const refusal = checkSubcommand(command, args);
   if (refusal) return refusal;
@@ -62,7 +62,7 @@ function checkCall(command: Command, args: Args, session: Session): ReplyError |
   const denial =
     session.client.user === DEFAULT_USER || hasFlag(command, "no-auth")
       ? undefined
-      : session.server.users.denial(session, command, args);
+      : session.server.users.denial(session, command, args, isInMulti ? "multi" : "toplevel");
   if (denial) return denial;
   if (session.respVersion === 2 && isSubscribed(session) && !hasFlag(command, "allow-subscribed"))
     return new ReplyError(

@@ -2,6 +2,7 @@
  * A client's connection. Pipelined requests are executed in groups of consecutive reads, or of consecutive
  * writes. Each group waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
  * while every command still sees the effects of those before it. Other kinds of request (session/call.ts) end a group.
+ * Writes also share an entry across the reads, transactions and SELECTs between them (mixed-groups.ts).
  *
  * Backpressure: while a group is being executed, only a little more is read from the socket. While the client does not
  * accept its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself
@@ -21,8 +22,10 @@ import { keepRequestsYoung } from "../store/garbage.ts";
 import { nextTurn, Turn } from "../turns.ts";
 import { type CallGroup, collectGroup } from "./call-groups.ts";
 import { callOf } from "./calls.ts";
+import { MixedGroups } from "./mixed-groups.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
-import type { Call } from "./session/call.ts";
+import type { Call, OnReplies } from "./session/call.ts";
+import { MixedPipeline } from "./session/mixed-pipeline.ts";
 import { shouldDisconnectInstead, withExternalAddress } from "./session/read-access.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
@@ -53,6 +56,7 @@ export class Connection {
   readonly #output = new OutputBuffer();
   /** A stack of parsed calls left over from the previous group: they were of another kind, or it ended early. */
   readonly #deferredCalls: Call[] = [];
+  readonly #mixedGroups: MixedGroups;
   /** The request after a blocking command. It follows `#deferredCalls`. */
   #uncheckedRequest: Request | undefined;
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
@@ -75,6 +79,8 @@ export class Connection {
     this.#socket = socket;
     this.#limits = limits;
     this.#parser = new RequestParser(limits);
+    const next = (isAfterMulti: boolean) => this.#nextCall(undefined, isAfterMulti);
+    this.#mixedGroups = new MixedGroups(session, next, this.#deferredCalls);
     socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("drain", () => session.server.outputBudget.update(this));
     socket.on("end", () => (this.#isBlocked ? this.destroy() : this.retire()));
@@ -235,8 +241,9 @@ export class Connection {
     let isWaiting = false;
     let isAnswered = false;
     if (group.kind === "session" || group.calls.length > 1) this.#turn ??= Turn.byClock(TURN_MS);
-    this.session.execute(group.kind, group.calls, (replies) => {
+    const onReplies: OnReplies = (replies) => {
       this.#answer(group, replies);
+      this.#mixedGroups.answered(group, replies.length);
       this.session.pushHeld();
       // A command that had to wait may have subscribed after its client left.
       if (this.#socket.destroyed) stopMessages(this.session);
@@ -244,7 +251,9 @@ export class Connection {
       if (!isWaiting || !this.#mayContinue()) return;
       // Only a write is sure to have yielded to the event loop while it waited.
       if (group.kind === "write" || !this.#hasRequests || !this.#yieldIfTurnOver()) this.#run();
-    });
+    };
+    if (group.steps) new MixedPipeline(this.session, group.calls, group.steps).run(onReplies);
+    else this.session.execute(group.kind, group.calls, onReplies);
     isWaiting = !isAnswered;
     // Send the replies that are ready, instead of holding them back until this group is done.
     if (isWaiting) this.#sendSoon();
@@ -311,10 +320,11 @@ export class Connection {
   }
 
   #nextGroup(): CallGroup | undefined {
-    return this.#socket.destroyed ? undefined : collectGroup(this.session, this.#nextCall, this.#deferredCalls);
+    const group = this.#socket.destroyed ? undefined : collectGroup(this.session, this.#nextCall, this.#deferredCalls);
+    return group && this.#mixedGroups.extend(group);
   }
 
-  readonly #nextCall = (name?: string): Call | undefined => {
+  readonly #nextCall = (name?: string, isInMulti = this.session.transaction.isOpen): Call | undefined => {
     const call = this.#deferredCalls.pop();
     if (call || this.#protocolError || this.session.isEnding) return call;
     // A parsed request no longer counts as input, so no large one may wait behind a blocked call.
@@ -326,7 +336,7 @@ export class Connection {
           this.#uncheckedRequest = request;
           break;
         }
-        const found = callOf(request, this.session);
+        const found = callOf(request, this.session, isInMulti);
         if (found) return found;
       }
     } catch (error) {

@@ -56,7 +56,7 @@ export function planBatch(
       for (const operation of planned.operations) sizeBytes += operationSize(operation);
     }
     const isFull = sizeBytes >= MAX_ENTRY_BYTES || operationCount >= maxOperations || dryRun.isFull;
-    if (isOverlayInvalid || isFull || (isPlan && performance.now() >= deadline))
+    if (isOverlayInvalid || isFull || ((isPlan || proposal.hasReads) && performance.now() >= deadline))
       return { batch, rest: waiting.slice(index + 1) };
   }
   return { batch, rest: [] };
@@ -79,17 +79,21 @@ function runPlan(dryRun: DryRun, plan: Plan, proposal: Proposal, now: number, ba
  * every member.
  */
 function runOperations(
-  { dryRun, defer }: PlanningContext,
+  { dryRun, defer, blockedClients }: PlanningContext,
   operations: readonly Operation[],
   proposal: Proposal,
   batch: PlannedWrite[],
 ): boolean {
-  const { isPipeline = false } = proposal;
+  const { isPipeline = false, betweenOperations } = proposal;
   const taken: Operation[] = [];
   let isOverlayValid = true;
   try {
     for (const operation of proposal.isCancelled?.() ? [] : operations) {
       if (isPipeline && taken.length > 0 && dryRun.isFull) break;
+      if (betweenOperations && taken.length > 0) {
+        // As in Redis, a blocked client gets its item before the writer's next command can see it.
+        if (!isOverlayValid || blockedClients?.hasReadyKeys() || !betweenOperations(dryRun.space)) break;
+      }
       if (isPipeline) dryRun.begin();
       const outcome =
         isPipeline || operations.length === 1 ? dryRun.attemptUnlessLong(operation) : dryRun.attempt(operation);

@@ -12,6 +12,10 @@ export interface Proposal {
   readonly author?: object;
   /** Whether the operations are a pipeline, of which a prefix may be acknowledged and the rest proposed again. */
   readonly isPipeline?: boolean;
+  /** Called in a pipeline's dry run, if it has one. May read `space`. If it returns false, the pipeline ends there. */
+  readonly betweenOperations?: (space: Keyspace) => boolean;
+  /** Whether there must be a dry run for `betweenOperations`. */
+  readonly hasReads?: boolean;
   /** Called after the dry run of all earlier writes. If it returns true, the operations are skipped. */
   readonly isCancelled?: (() => boolean) | undefined;
   /** Called before the operations join a batch. If it returns a promise, they are requeued when that resolves. */

@@ -298,9 +298,10 @@ export class Proposer {
     );
   }
 
-  /** Whether a dry run is needed: for a plan, for WATCH, or because a client is blocked on one of the keys. */
+  /** Whether a dry run is needed: for a plan, reads or WATCH, or because a client is blocked on one of the keys. */
   readonly #needsDryRun = ({ operations, proposal }: QueuedWrite): boolean =>
     typeof operations === "function" ||
+    proposal.hasReads === true ||
     proposal.isCancelled !== undefined ||
     this.#blockedClients?.mayUnblock(operations) === true;
 

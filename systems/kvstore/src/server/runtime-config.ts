@@ -70,8 +70,8 @@ export class RuntimeConfig {
   }
 
   /** The values by name, as CONFIG GET shows them. */
-  get texts(): Readonly<Record<string, string>> {
-    return Object.fromEntries([...this.#settings].map(([name, { text }]) => [name, text]));
+  get settings(): ReadonlyMap<string, { readonly text: string }> {
+    return this.#settings;
   }
 
   has(name: string): boolean {

@@ -4,7 +4,7 @@
  */
 import { OK, type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import type { Args } from "../command.ts";
+import { type Args, at } from "../command.ts";
 import { EVICTION_CONFIG } from "../eviction/settings.ts";
 import { compileGlob } from "../glob.ts";
 import type { Session } from "../session/session.ts";
@@ -27,13 +27,17 @@ const EVENTS = "notify-keyspace-events";
 function allSettings(session: Session): ReadonlyMap<string, string> {
   const { events, config, eviction } = session.server;
   const all = new Map(Object.entries(fixedSettings(session))).set(EVENTS, events.flags);
-  for (const [name, text] of Object.entries(config.texts)) all.set(name, text);
+  for (const [name, { text }] of config.settings) all.set(name, text);
   for (const [name, [key]] of EVICTION_CONFIG) all.set(name, `${eviction.settings[key]}`);
   return all;
 }
 
 function get(session: Session, args: Args): Reply {
-  const settings = [...allSettings(session)];
+  const all = allSettings(session);
+  const onlyName = args.length === 2 ? at(args, 1).toString("latin1") : "";
+  const text = all.get(onlyName);
+  if (text !== undefined) return new ReplyMap([[onlyName, text]]);
+  const settings = [...all];
   const found = new Set<string>();
   // Patterns are the outer loop, since switching patterns reloads the matcher's tables (glob.ts).
   for (const pattern of args.slice(1)) {

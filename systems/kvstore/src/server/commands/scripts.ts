@@ -2,7 +2,9 @@
 
 import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import type { ReadablePartsTable } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
+import { canReadNow } from "../access.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import {
   type Args,
@@ -15,7 +17,9 @@ import {
   keysCounted,
   keyword,
 } from "../command.ts";
-import { changesToFlush, changesToLoad } from "../scripts/loaded.ts";
+import type { ScriptCache } from "../scripts/cache.ts";
+import { changesToFlush, changesToLoad, loadedSource } from "../scripts/loaded.ts";
+import { shaOf } from "../scripts/script.ts";
 import { shebangOf } from "../scripts/shebang.ts";
 import type { Command, FindCommand, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
@@ -122,12 +126,12 @@ const flush: Handler = ({ server: { scripts, metadata }, transaction }, args, co
   return { reply: OK, operations: metadata.changeNow("scripts", changes, context) };
 };
 
-const exists: Handler = ({ server: { scripts } }, [, ...shas], { space }) =>
-  shas.map((sha) => (scripts.has(String(sha), space.parts) ? 1 : 0));
+const existing = (scripts: ScriptCache, [, ...shas]: Args, parts: ReadablePartsTable): Reply =>
+  shas.map((sha) => (scripts.has(String(sha), parts) ? 1 : 0));
 
 const HANDLERS: Subcommands<Handler> = {
   LOAD: { arity: 3, flags: ["may-replicate"], run: load },
-  EXISTS: { arity: -3, run: exists },
+  EXISTS: { arity: -3, run: ({ server }, args, { space }) => existing(server.scripts, args, space.parts) },
   FLUSH: { arity: -2, flags: ["may-replicate"], run: flush },
   KILL: { arity: 2, flags: ["allow-busy"], run: ({ server }) => server.longScript.kill(false) },
 };
@@ -135,6 +139,17 @@ const HANDLERS: Subcommands<Handler> = {
 const { subcommands, run } = container("script", HANDLERS);
 
 const planScript: PlanCommand = (session, args, context) => asCommandResult(run(session, args, context));
+
+/** Answers EXISTS, and LOAD of a script that is stored already, without waiting among the writes. */
+function answerAsRead({ server: { backend, scripts } }: Session, args: Args): Reply | undefined {
+  if (!canReadNow(backend)) return undefined;
+  const { parts } = backend.store.reader();
+  const subcommand = keyword(args[0]);
+  if (subcommand === "EXISTS") return existing(scripts, args, parts);
+  const sha = subcommand === "LOAD" ? shaOf(at(args, 1)) : undefined;
+  // A SCRIPT FLUSH that is not committed yet has emptied the cache, and the script must be stored again after it.
+  return sha && scripts.isCached(sha) && loadedSource(parts, sha) ? scripts.find(sha, parts)?.sha : undefined;
+}
 
 const SCRIPT_COMMAND: SessionCommand = {
   kind: "session",
@@ -146,5 +161,7 @@ const SCRIPT_COMMAND: SessionCommand = {
   plan: planScript,
   // KILL bypasses the write queue, which the running script blocks.
   run: (session, args) =>
-    keyword(args[0]) === "KILL" ? session.server.longScript.kill(false) : runPlanned(planScript, session, args),
+    keyword(args[0]) === "KILL"
+      ? session.server.longScript.kill(false)
+      : (answerAsRead(session, args) ?? runPlanned(planScript, session, args)),
 };

@@ -29,6 +29,10 @@ export class ScriptCache {
     return [...this.#scripts.values()].reverse();
   }
 
+  isCached(sha: string): boolean {
+    return this.#scripts.has(sha);
+  }
+
   has(word: string, parts: ReadablePartsTable): boolean {
     const sha = word.toLowerCase();
     return this.#scripts.has(sha) || loadedSource(parts, sha) !== undefined;

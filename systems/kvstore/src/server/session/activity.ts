@@ -70,6 +70,18 @@ export class CommandStats {
     };
   }
 
+  /** Records a mixed pipeline. Its writes and EXECs took `commitMs` each, and the other calls share `readMs`. */
+  mixed(session: Session, calls: readonly Call[], replies: readonly Reply[], commitMs: number, readMs: number): void {
+    session.server.stats.commands += replies.length;
+    const commits = calls.map(
+      (call) => call.kind === "write" || (call.kind === "session" && call.command.name === "exec"),
+    );
+    const isWrite = (_: unknown, i: number): boolean => commits[i] === true;
+    const isOther = (_: unknown, i: number): boolean => commits[i] === false;
+    this.#record(session, "write", calls.filter(isWrite), replies.filter(isWrite), commitMs);
+    this.#record(session, "read", calls.filter(isOther), replies.filter(isOther), readMs);
+  }
+
   rejected(command: Command, args: Args): void {
     this.#activityOf(command, args).rejected++;
   }

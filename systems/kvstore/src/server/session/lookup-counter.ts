@@ -27,6 +27,17 @@ export class LookupCounter implements ReadableKeyspace {
     return this;
   }
 
+  /** Counts the lookups of `read` in another keyspace, such as a dry run's. */
+  countIn<T>(space: ReadableKeyspace, read: (counted: ReadableKeyspace) => T): T {
+    const before = this.#space;
+    this.#space = space;
+    try {
+      return read(this);
+    } finally {
+      this.#space = before;
+    }
+  }
+
   /** When and how often the key was used; undefined if that is not tracked. */
   accessOf(key: Uint8Array): Access | undefined {
     return this.#eviction.accessOf(this.#database, key);

@@ -173,7 +173,7 @@ export function readOrOffload(
 }
 
 /** The operation that answers a read. */
-export const queryOf = ({ name }: ReadCommand, args: Args, database: number): Operation =>
+export const queryOf = ({ name }: Pick<ReadCommand, "name">, args: Args, database: number): Operation =>
   inDatabase(operationOn("query", [Buffer.from(name), ...args]), database);
 
 const NOT_IN_SCRIPT = new ReplyError("ERR this command can't be in a script, or in one transaction with a script");

@@ -65,6 +65,16 @@ export class Router {
     });
   }
 
+  /** Whether the commands may run together here, without a wait, a redirection or a refusal. */
+  servesNow(commands: readonly QueuedCommand[]): boolean {
+    let slot: FoundSlot;
+    for (const { command, args } of commands) {
+      slot = checkClusterSupport(command, args) ?? commonSlot(slot, slotOfCommand(command, args));
+      if (slot instanceof ReplyError) return false;
+    }
+    return typeof slot === "number" ? this.#shards.route(slot, true).kind === "serve" : !this.#shards.isHandingOver;
+  }
+
   /** Resolves once no handover is under way here, or with false if it takes too long. */
   afterHandover(): Promise<boolean> {
     return this.#handovers.until(() => !this.#shards.isHandingOver);

@@ -202,7 +202,11 @@ export class Session {
   }
 
   #runCall(call: Call): Reply | Promise<Reply> {
-    if (call.kind === "reply") return call.reply;
+    if (call.kind === "reply") {
+      // The call may have been refused before its MULTI ran (mixed-groups.ts).
+      this.transaction.abort();
+      return call.reply;
+    }
     if (call.kind === "queue") return this.#queue(call);
     return call.kind === "session" ? call.command.run(this, call.args) : new ReplyError("ERR mixed calls");
   }

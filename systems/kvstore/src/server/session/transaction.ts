@@ -28,6 +28,8 @@ export class Transaction {
   refusal: ReplyError | undefined;
   /** The rules of the client's user at MULTI, unless it is `default`. */
   user: User | undefined;
+  /** The same when the connection began to check calls ahead of their MULTI, until they have run (mixed-groups.ts). */
+  userAtLookAhead: User | undefined;
   #isOpen = false;
   #isAborted = false;
   #queued: QueuedCommand[] = [];

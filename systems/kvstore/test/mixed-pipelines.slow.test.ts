@@ -1,0 +1,204 @@
+/** Pipelines that mix writes, reads, transactions and SELECT share commits, and behave as if they ran one by one. */
+import { LeaseLogError } from "@coracle/lease-log";
+import { Random } from "@coracle/sim";
+import { testSeed, until } from "@coracle/testing";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { slotOf } from "../src/shards/slot.ts";
+import type { Shards } from "../src/shards/types.ts";
+import { received, send, wordsOf } from "./support/conversation.ts";
+import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
+import { redis74 } from "./support/redis-server.ts";
+import { type SoloServer, startSolo } from "./support/solo-server.ts";
+
+const RUNS = Number(process.env.REDIS_FUZZ_RUNS ?? 12);
+const solo = sharedSolo();
+const commandsIn = (lines: string) => lines.split(";").map(wordsOf);
+const run = (lines: string, port = solo.server.port) => send(port, ...commandsIn(lines));
+const INDETERMINATE = new LeaseLogError("indeterminate", "deposed");
+
+beforeEach(async () => {
+  await run("flushall; config resetstat");
+});
+afterEach(() => void vi.restoreAllMocks());
+
+it.each([
+  "set a 1; get a; set a 2; hgetall h; get a; del a",
+  "multi; incr a; exec; multi; incr a; get a; exec; incr a",
+  "set a 1; select 1; set a 2; select 0; incr a",
+])("%s takes one entry", async (lines) => {
+  // On a busy machine, the clock would end the entry early.
+  vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  const { entries } = solo.log;
+  expect((await run(lines)).join()).not.toContain("ERR");
+  expect(solo.log.entries - entries).toBe(1);
+});
+
+it("counts the reads between writes, and does not log them", async () => {
+  const propose = vi.spyOn(solo.log, "propose");
+  const info = (await run("set a 1; get a; get missing; set a 2; info all")).at(-1);
+  for (const line of ["keyspace_hits:1", "keyspace_misses:1", "cmdstat_get:calls=2,"]) expect(info).toContain(line);
+  expect(Buffer.concat(propose.mock.calls.map(([entry]) => entry)).includes("missing")).toBe(false);
+});
+
+it("serves a blocked client before the writer's next read", async () => {
+  const popped = run("blpop l 0");
+  await until(async () => (await run("info clients")).join().includes("blocked_clients:1"));
+  expect(await run("rpush l x; llen l; lpop l")).toEqual([":1", ":0", "$-1"]);
+  expect(await popped).toEqual(["*2 [$1 l, $1 x]"]);
+});
+
+it("answers a read that is too large for the dry run in its place", async () => {
+  const replies = await run("setrange a 300000 x; get a; append a y; get a; del a");
+  expect(replies.map((reply) => reply.slice(0, 7))).toEqual([":300001", "$300001", ":300002", "$300002", ":1"]);
+});
+
+it.each([true, false])("shows nothing of an entry in doubt, and never repeats it (stored: %s)", async (isStored) => {
+  vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  const { propose } = solo.log;
+  let seenByOthers: string[] = [];
+  vi.spyOn(solo.log, "propose").mockImplementationOnce(async (...args) => {
+    seenByOthers = await run("get a");
+    if (isStored) await propose(...args);
+    throw INDETERMINATE;
+  });
+  const replies = await run("incr a; get a; multi; incr a; exec");
+  expect(replies.map((reply) => reply.split(" ")[0]).join(" ")).toBe("-UNCERTAIN -UNCERTAIN +OK +QUEUED -UNCERTAIN");
+  expect([...seenByOthers, ...(await run("get a"))]).toEqual(["$-1", isStored ? "$1 2" : "$-1"]);
+});
+
+it("checks a transaction again if its user has lost rights during the write before it", async () => {
+  await run("acl setuser ann on nopass ~* +@all");
+  const { propose } = solo.log;
+  let written: Promise<string[]> | undefined;
+  vi.spyOn(solo.log, "propose").mockImplementationOnce(async (...args) => {
+    const { commands } = solo.server.stats;
+    written = run("auth ann x; set a 1; multi; incr a; ping; exec");
+    await until(() => solo.server.stats.commands >= commands + 2);
+    return propose(...args);
+  });
+  await run("acl setuser ann -incr");
+  expect((await written)?.at(-1)).toMatch(/^-EXECABORT/);
+});
+
+it("stores a script again that is loaded while SCRIPT FLUSH is being committed", async () => {
+  await run(`script load "return 1"`);
+  const { propose, entries } = solo.log;
+  let loaded: Promise<string[]> | undefined;
+  vi.spyOn(solo.log, "propose").mockImplementationOnce(async (...args) => {
+    const { commands } = solo.server.stats;
+    loaded = run(`script load "return 1"`);
+    await until(() => solo.server.stats.commands > commands);
+    return propose(...args);
+  });
+  await run("script flush");
+  await loaded;
+  expect(solo.log.entries - entries).toBe(2);
+});
+
+const WRITES =
+  `set {s} #; incr {s}; append {s} #; setrange {s} 1 #; del {s}; getex {s} persist; hset {h} f #; hdel {h} f;
+  hincrby {h} g #; rpush {l} #; lpop {l}; lset {l} 0 #; zadd {z} # m#; zpopmin {z}; lpush {h}x #; incr {h}x`.split(";");
+const READS =
+  `get {s}; get {s}; strlen {s}; hget {h} f; hmget {h} f g; lrange {l} 0 -1; zrange {z} 0 -1; get {h}x`.split(";");
+const SELECTS = ["select 0", "select 1", "select 99"];
+const ODD = [
+  "nonsense",
+  "get",
+  "set {s} 1 2",
+  "ping",
+  "multi; incr {s}; get; exec",
+  "multi; incr {s}; discard",
+  "exec",
+];
+const tagOf = (line: string) => /\{.\}/.exec(line)?.[0];
+
+/** Each step is a command, or a transaction within one slot. */
+function randomSteps(random: Random, selects: readonly string[]): string[] {
+  const transaction = (write: string): string => {
+    const others = [...WRITES, ...READS].filter((line) => tagOf(line) === tagOf(write));
+    return ["multi", random.pick(others), write, random.pick(others), "exec"].join(";");
+  };
+  const step = (): string => {
+    if (random.chance(0.05)) return random.pick(ODD);
+    if (random.chance(0.2)) return transaction(random.pick(WRITES));
+    return random.pick(random.chance(0.1) ? selects : random.pick([WRITES, READS]));
+  };
+  return Array.from({ length: 60 }, () => step().replaceAll("#", () => random.pick(["1", "2", "3", "45"])));
+}
+
+describe.skipIf(!redis74())("random pipelines get the replies that Redis gives to the steps that took effect", () => {
+  const redis = sharedRedis74();
+  const REFUSED = /^-(NOREPLICAS|MISCONF|MOVED|UNCERTAIN)/;
+
+  /** `fault` runs before each entry, and may throw. Returns how many steps were refused. */
+  async function compare(
+    { server, log }: SoloServer,
+    fault: (random: Random) => void,
+    heal = () => {},
+    selects = SELECTS,
+  ) {
+    const { propose } = log;
+    let refused = 0;
+    for (let seed = testSeed; seed < testSeed + RUNS; seed++) {
+      const random = new Random(seed);
+      const steps = randomSteps(random, selects);
+      const spy = vi.spyOn(log, "propose").mockImplementation(async (...args) => {
+        fault(random);
+        return propose(...args);
+      });
+      const replies = await run(steps.join(";"), server.port);
+      spy.mockRestore();
+      heal();
+      const kept = steps
+        .map((lines) => ({ lines, replies: replies.splice(0, lines.split(";").length) }))
+        .filter((step) => !step.replies.some((reply) => REFUSED.test(reply)));
+      refused += steps.length - kept.length;
+      const audit = [...selects.flatMap((select) => [select, ...READS]), "flushall"].join(";");
+      kept.push({ lines: audit, replies: await run(audit, server.port) });
+      const commands = kept.flatMap(({ lines }) => commandsIn(lines));
+      const ours = kept.flatMap((step) => step.replies);
+      expect(received(commands, ours), `seed ${seed}`).toEqual(received(commands, await send(redis.port, ...commands)));
+    }
+    return refused;
+  }
+
+  it("without faults", async () => expect(await compare(solo, () => {})).toBe(0));
+
+  it.each([
+    ["refuses", new LeaseLogError("blocked", "no replica")],
+    ["loses", INDETERMINATE],
+  ])("when the log %s entries", async (_, error) => {
+    const fault = (random: Random): void => {
+      if (random.chance(0.3)) throw error;
+    };
+    expect(await compare(solo, fault)).toBeGreaterThan(0);
+  });
+
+  it("when the disk is full at times", async () => {
+    let refusal: string | undefined;
+    await using member = await startSolo({}, { disk: { freeBytes: 0, refusal: () => refusal } });
+    const fault = (random?: Random): void => {
+      refusal = random?.chance(0.4) ? "The disk is full." : undefined;
+    };
+    expect(await compare(member, fault, fault)).toBeGreaterThan(0);
+  });
+
+  it("when a slot moves away and back", async () => {
+    let movedSlot: number | undefined;
+    const other = { id: "other", client: { host: "other.example", port: 5555 }, isReady: true };
+    const shards = {
+      isOn: true,
+      route: (slot: number) => (slot === movedSlot ? { kind: "moved", shard: 1 } : { kind: "serve" }),
+      topology: { shard: 0, groups: () => [{ shard: 1, primary: other.id, members: [other] }] },
+      subscribe: () => {},
+      onSlotsLeft: () => {},
+      bus: { onMessage: () => {} },
+    };
+    await using member = await startSolo({}, { shards: shards as unknown as Shards });
+    const fault = (random?: Random): void => {
+      movedSlot = random?.chance(0.4) ? slotOf(Buffer.from("s")) : undefined;
+    };
+    expect(await compare(member, fault, fault, ["select 0"])).toBeGreaterThan(0);
+    expect((await run("incr a; multi; incr a; incr b; exec", member.server.port)).at(-1)).toMatch(/^-CROSSSLOT/);
+  });
+});
