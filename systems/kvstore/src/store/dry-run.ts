@@ -9,6 +9,7 @@
  */
 
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
+import { Turn } from "../turns.ts";
 import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
@@ -22,8 +23,10 @@ import type { ScratchKeyspace, Store } from "./store.ts";
 /** A log entry is closed once its commands have used this fraction of the memory limit, or this many steps. */
 export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
-/** The same by the clock, since steps are only an estimate. Each replica takes about as long to apply the entry. */
+/** The same in CPU time, since steps are only an estimate. Each replica takes about as long to apply the entry. */
 const ENTRY_MS = 20;
+/** With waits for the disk or a core. If it were lower, a busy machine would pay for many small entries. */
+const ENTRY_WALL_MS = 50;
 /** An entry whose operations took longer is applied on a worker thread. */
 const LONG_MS = 50;
 /** An operation that touches a few rows for each of so few arguments is never long. */
@@ -37,6 +40,7 @@ export class DryRun implements OperationRunner {
   readonly #store: Pick<Store, "stagedScratch">;
   readonly #limits: WorkLimits;
   readonly #query: Query;
+  readonly #turn = new Turn(ENTRY_MS);
   #staged: ScratchKeyspace | undefined;
   #record: DryRunRecord | undefined;
   #replyBytes = 0;
@@ -57,7 +61,8 @@ export class DryRun implements OperationRunner {
 
   /** Whether the log entry should take no more commands. */
   get isFull(): boolean {
-    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS || this.#spentMs > ENTRY_MS;
+    const maxMs = this.#turn.isOver() ? ENTRY_MS : ENTRY_WALL_MS;
+    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS || this.#spentMs > maxMs;
   }
 
   get steps(): number {
