@@ -7,6 +7,7 @@ import { slotOf } from "../src/shards/slot.ts";
 import type { Shards } from "../src/shards/types.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
 import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
+import { Group } from "./support/group.ts";
 import { redis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
 
@@ -93,6 +94,28 @@ it("stores a script again that is loaded while SCRIPT FLUSH is being committed",
   await run("script flush");
   await loaded;
   expect(solo.log.entries - entries).toBe(2);
+});
+
+it("shows only what the next primary has, if the role moves in the middle of a pipeline", async () => {
+  await using group = await Group.create();
+  for (const id of ["kvstore-0", "kvstore-1"]) await group.start(id);
+  const { log, server } = (await group.settled()).replica;
+  const propose = log.propose.bind(log);
+  let switchover: Promise<unknown> | undefined;
+  vi.spyOn(log, "propose").mockImplementationOnce((...args) => {
+    const committed = propose(...args);
+    switchover = log.switchover(log.status().id === "kvstore-0" ? "kvstore-1" : "kvstore-0");
+    return committed;
+  });
+  const replies = await run(Array(1100).fill("incr n; get n").join(";"), server.port);
+  await switchover;
+  let count = 0;
+  for (const reply of replies)
+    if (reply.startsWith(":")) expect(reply).toBe(`:${++count}`);
+    else expect(reply).toMatch(new RegExp(`^\\$\\d ${count}$|^-(MOVED|CLUSTERDOWN)`));
+  expect(count).toBeGreaterThan(0);
+  expect(count).toBeLessThan(1100);
+  expect(await run("incrby n 0", (await group.settled()).replica.server.port)).toEqual([`:${count}`]);
 });
 
 const WRITES =
