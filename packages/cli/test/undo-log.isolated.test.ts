@@ -33,6 +33,8 @@ it("undoes a dead drill's fault on its own cluster, and not on another whose con
     return { home: { dir }, context: "default" } as ClusterRef;
   };
   (await undoRecorder(on("staging")))({ kind: "fault", name: "drill-pause" });
+  const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   for (const name of ["production", "staging", "staging"]) await undoAbandoned(on(name));
   expect(requests).toEqual(["DELETE staging"]);
+  expect(stderr.mock.calls.flat()).toEqual([/drill-pause may still be in force/, /^Cleaned up/]);
 });

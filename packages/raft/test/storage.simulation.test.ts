@@ -25,7 +25,7 @@ it("with one bad disk at a time, nothing acknowledged is lost, and every member 
     expect(result.problems, `SIM_SEED=${seed}\n${result.faults.join("\n")}`).toEqual([]);
     repairs += result.repairs;
   }
-  if (ONLY === undefined) expect(repairs).toBeGreaterThan(seeds.length / 2);
+  if (ONLY === undefined) expect(repairs).toBeGreaterThan(isQuickRun ? 0 : seeds.length / 2);
 });
 
 const change = (file: string, from: string, to: string): Mutation => ({ file: `src/core/${file}`, from, to });

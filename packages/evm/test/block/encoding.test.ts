@@ -130,7 +130,10 @@ describe("a block with receipts of all types", () => {
   ])("is read by index, in any order, when it is %s", (_, indexed) => {
     expect(indexed.header).toEqual(prague);
     for (const index of [2, ...transactions.keys()]) {
-      expect([indexed.transaction(index), indexed.receipt(index)]).toEqual([transactions[index], receipts[index]]);
+      // A stored transaction has its fields as getters.
+      for (const [field, value] of Object.entries(transactions[index]))
+        expect(indexed.transaction(index)[field], field).toEqual(value);
+      expect(indexed.receipt(index)).toEqual(receipts[index]);
       expect(indexed.gasBefore(index)).toBe(100n * BigInt(index));
       expect(indexed.logsBefore(index)).toBe(receipts.slice(0, index).flatMap(({ logs }) => logs).length);
     }

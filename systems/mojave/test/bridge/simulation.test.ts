@@ -29,7 +29,7 @@ describe("the simulated bridge stays solvent and completes every withdrawal unde
 
   it("if the rollup is rebuilt from Bitcoin", { timeout: 3_600_000 }, async () => {
     let rebuilds = 0;
-    for (let seed = FROM; seed < FROM + seedCount(40); seed++) {
+    for (let seed = FROM; seed < FROM + Math.max(8, seedCount(40)); seed++) {
       const { problems, history } = await runWithRebuilds(seed);
       expect(problems, `replay with SIM_FROM=${seed}\n${history.join("\n")}`).toEqual([]);
       rebuilds += history.filter((line) => line.includes("rebuild")).length;
