@@ -1,7 +1,7 @@
 /** Counts what a memtable's changes add to the keys beneath it, and looks up each changed key only once. */
 import { copyOf } from "../buffers.ts";
 import type { Presence } from "./layer.ts";
-import { chargeSteps } from "./meter.ts";
+import { chargeSteps, expectSteps } from "./meter.ts";
 import type { RowLog } from "./row-log.ts";
 
 /** The cost (meter.ts) of finding out whether a changed key is new. */
@@ -34,6 +34,7 @@ export class KeyDelta {
 
   /** `peek` returns what is beneath. If this is interrupted, the next call goes on. */
   catchUp(peek: (key: Uint8Array) => Presence): void {
+    expectSteps(this.#pending.length * PEEK_STEPS);
     for (let key = this.#pending.at(-1); key; key = this.#pending.at(-1)) {
       chargeSteps(PEEK_STEPS);
       const lower = peek(key);
