@@ -1,11 +1,12 @@
 /** Counts what a memtable's changes add to the keys beneath it, and looks up each changed key only once. */
 import { copyOf } from "../buffers.ts";
 import type { Presence } from "./layer.ts";
-import { chargeSteps, expectSteps } from "./meter.ts";
+import { chargeSteps, checkClock } from "./meter.ts";
 import type { RowLog } from "./row-log.ts";
 
 /** The cost (meter.ts) of finding out whether a changed key is new. */
 const PEEK_STEPS = 3;
+const UNTIMED_PEEKS = 128;
 
 export class KeyDelta {
   /** Negative if the changes remove more keys than they add. Exact after `catchUp`. */
@@ -34,9 +35,10 @@ export class KeyDelta {
 
   /** `peek` returns what is beneath. If this is interrupted, the next call goes on. */
   catchUp(peek: (key: Uint8Array) => Presence): void {
-    expectSteps(this.#pending.length * PEEK_STEPS);
+    // In advance, so that many lookups move to another thread before any has waited for the disk here.
+    chargeSteps(this.#pending.length * PEEK_STEPS);
     for (let key = this.#pending.at(-1); key; key = this.#pending.at(-1)) {
-      chargeSteps(PEEK_STEPS);
+      if (this.#pending.length % UNTIMED_PEEKS === 0) checkClock();
       const lower = peek(key);
       this.#pending.pop();
       if (lower === "absent") continue;
