@@ -28,7 +28,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken build"
       "addTo(draft, names.minted(depositKeyOf(address, amount)), amount);",
       "draft.set(names.minted(depositKeyOf(address, amount)), fromInteger(amount));",
     ],
-    ["lets any donation cover an unbacked mint", "checks/bitcoin", "to && isCover(outputs)", "to?.[19] === 0xc0"],
+    ["lets any donation cover an unbacked mint", "checks/bitcoin", "isCover(outputs)", "to[19] === 0xc0"],
     ["accepts the refund of a paid withdrawal", "checks/mints", "addTo(draft, names.returned(script), amount);", ""],
     ["accepts a second refund of a withdrawal", "checks/mints", "withdrawal.isReturned ||", ""],
     [
