@@ -20,7 +20,7 @@ export interface Way extends Replacer {
 }
 
 export interface Replacements {
-  /** First the same transaction at a higher rate, then one for all withdrawals that can afford it. */
+  /** First the same transaction at a higher rate, then one for all withdrawals that can afford it, then a move. */
   readonly ways: readonly Way[];
   /** The withdrawals that the pending payout is for. */
   readonly own: readonly PendingWithdrawal[];
@@ -70,7 +70,9 @@ export async function replacementsOf(context: BridgeContext, pending: Pending): 
     : vault.quorum || payout.numbers.length === 0
       ? wayFor(own)
       : withSameCoins(context, pending, own);
-  const ways = [same, wayFor(all)];
+  // Otherwise anybody could hold up a change of signers, with a withdrawal that waits for lower fees.
+  const dueMove: Way = { draft, planAt: (feeRate) => mover?.plan(order, feeRate).move };
+  const ways = [same, wayFor(all), ...(vault.quorum && !isMove ? [dueMove] : [])];
   return {
     // A move that the next vault's signers refuse must not hold up withdrawals.
     ways: isMove && mover?.signer.isRefused ? ways.reverse() : ways,

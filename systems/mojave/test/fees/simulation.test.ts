@@ -34,6 +34,12 @@ it("the bridge stays solvent, every transfer ends, and each transaction is mined
   if (COUNT >= 40) expect(EVENTS.filter((event) => !total[event])).toEqual([]);
 });
 
+it("a payout that waits for its fee limit does not hold up a move to new signers", async () => {
+  const { problems, counts } = await (await load()).run(10_058);
+  expect(problems).toEqual([]);
+  expect(counts.move).toBeGreaterThan(0);
+});
+
 describe.skipIf(isQuickRun || ONLY || process.env.SIM_SEEDS)(
   "the simulation detects a deliberately broken engine",
   () => {
