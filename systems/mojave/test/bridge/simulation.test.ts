@@ -76,7 +76,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "return 1e9 ??",
       20,
     ],
-    ["lets a small withdrawal hold up others", "bridge/replacements", "[same, wayFor(all)]", "[same]"],
+    ["lets a small withdrawal hold up others", "bridge/replacements", "[same, wayFor(all),", "[same,"],
     [
       "waits for ever for a payout that a restore has erased",
       "bridge/payout-coins",
