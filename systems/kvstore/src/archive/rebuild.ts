@@ -43,7 +43,10 @@ export async function rebuild(
 ): Promise<string> {
   const shards: ReplayedShard[] = [];
   for (const history of histories)
-    shards.push(await withScratchStore(dirOf(context, history.shard), (store) => replay(context, store, history)));
+    await withScratchStore(dirOf(context, history.shard), async (store) => {
+      shards.push(await replay(context, store, history));
+      if (store.isImporting) throw duringImport(target.timeMs);
+    });
   const isUnsharded = shards.some(({ shard }) => shard === 0) && shards.every(({ record }) => !record);
   if (isUnsharded)
     return withScratchStore(dirOf(context, 0), async (store) => {
@@ -68,6 +71,13 @@ function slotsOfBackup(copies: readonly SlotsCopy[], { shard, timeMs }: RebuildT
   const claims = without(ALL_SLOTS, missing).map(([first, last]) => ({ first, last, shard, epoch: 0 }));
   return { storeId: "", shard, claims };
 }
+
+const duringImport = (timeMs: number): BackupError =>
+  new BackupError(
+    "out-of-range",
+    `At ${new Date(timeMs).toISOString()}, a migration from Redis was under way, so the data may be half a copy. ` +
+      "Nothing was changed. With --to-time, choose a time before the migration, or after its cut-over.",
+  );
 
 const slotsMissing = (missing: SlotRanges, timeMs: number): BackupError =>
   new BackupError(

@@ -9,6 +9,7 @@ import { callOnce, formatReply, type Target } from "../client/client.ts";
  */
 export type MemberStatus = Omit<LogStatus, "staleMs"> & {
   readonly keys: number;
+  readonly isImporting?: true;
   readonly pid: number;
   readonly staleMs: number | null;
 };
@@ -27,6 +28,7 @@ export function statusText(status: MemberStatus): string {
     ["in sync", status.inSync.join(", ") || "-"],
     ["log", `${status.last.index} written, ${status.commitIndex} committed, ${status.applied.index} applied`],
     ["keys", status.keys],
+    ...(status.isImporting ? ([["importing", "clients get LOADING; see kvstore migrate status"]] as const) : []),
     ...(status.blocked === undefined ? [] : ([["writes blocked", status.blocked]] as const)),
   ];
   const lines = fields.map(([name, value]) => `${name.padEnd(15)}${value}`);

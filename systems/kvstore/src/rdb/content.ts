@@ -80,7 +80,7 @@ function* smallKeys(
 }
 
 function keyOf([database, { key, stored }]: Head, parts: ReadablePartsTable): RdbKey {
-  const space: ReadableKeyspace = { now: 0, size: 1, get: () => stored, range: () => [], parts };
+  const space: ReadableKeyspace = { timeMs: 0, now: 0, size: 1, get: () => stored, range: () => [], parts };
   return { database, key, expiresAt: expiryIn(stored), value: valueFor(space, key, stored) };
 }
 

@@ -6,7 +6,7 @@
  * | `MOVED 0 host:port` | nothing was done; the primary is there                             | go there             |
  * | `CLUSTERDOWN`       | nothing was done; there is no primary now                          | try again            |
  * | `MASTERDOWN`        | nothing was read; this replica is too far behind, no primary known | try again            |
- * | `LOADING`           | nothing was done; the replica is copying the data                  | try again            |
+ * | `LOADING`           | nothing was done; the data is being copied or imported             | try again            |
  * | `NOREPLICAS`        | nothing was written; too few replicas to be safe                   | try again            |
  * | `TRYAGAIN`          | nothing was written; too many writes are waiting                   | slow down, try again |
  * | `BUSY`              | nothing was done; a slow script is running                         | try again            |
@@ -19,7 +19,7 @@ import { LeaseLogError } from "@coracle/lease-log/errors";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
-import { DATABASES_VERSION, INTEGRITY_VERSION, SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../store/versions.ts";
+import { DATABASES_VERSION, IMPORT_VERSION, INTEGRITY_VERSION, SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
 
@@ -67,6 +67,9 @@ export const checkShardsFormat = (backend: Backend): ReplyError | undefined =>
 
 export const checkSplitStringsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SPLIT_STRINGS_VERSION, hasSplitStrings(backend.store.reader().parts), "a split string");
+
+export const checkImportVersion = (backend: Backend): ReplyError | undefined =>
+  checkNewFormat(backend, IMPORT_VERSION, false, "IMPORT");
 
 /** An older member would stop at the entry that sets the store's time back. */
 export const checkRewindVersion = (backend: Backend): ReplyError | undefined =>

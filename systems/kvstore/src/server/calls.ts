@@ -1,4 +1,5 @@
 /** Looks up a request's command and checks it (arity, ACL, OOM). The result is a `Call`: a command or a reply. */
+import { checkDuringImport } from "./import/admission.ts";
 import { ReplyError, wrongArity } from "../reply.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
@@ -70,6 +71,8 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
     );
   const loading = checkFirstLoad(session.server.backend.firstLoad?.isAwaited === true, session.name, command, args);
   if (loading) return loading;
+  const importing = session.server.backend.store.isImporting && checkDuringImport(session, command, args);
+  if (importing) return importing;
   const busy = session.server.longScript.refusal;
   if (busy && isRefusedWhileBusy(command, args)) return busy;
   const oomError = session.server.eviction.refusal(session, command, args);

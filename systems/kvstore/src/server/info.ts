@@ -138,7 +138,10 @@ function persistence(server: ServerContext): Fields {
   const { backend } = server;
   const { store, disk, log } = backend;
   return {
-    loading: store.isRestoring ? 1 : 0,
+    loading: store.isRestoring || store.isImporting ? 1 : 0,
+    // ioredis waits this long before it asks again.
+    ...(store.isImporting && { loading_eta_seconds: 1 }),
+    importing: store.isImporting ? 1 : 0,
     rdb_changes_since_last_save: 0,
     rdb_bgsave_in_progress: 0,
     rdb_last_save_time: lastSaveSeconds(server),

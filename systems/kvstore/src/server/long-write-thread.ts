@@ -89,7 +89,7 @@ function prepare({ base, replies: replyMode }: WriteJob, entry: DecodedEntry, qu
   const space = data.scratch();
   const notifications = new NotificationBuffer();
   const timeMs = Math.max(base.timeMs, entry.timeMs);
-  Object.assign(space, { now: timeMs, tellsNew: base.tellsNew, onChange: notifications.add });
+  Object.assign(space.setTime(timeMs), { tellsNew: base.tellsNew, onChange: notifications.add });
   // A replica applies no work limit: the cost depends on what is cached, and the primary has accepted the write.
   const entryLimits = replyMode === "none" ? { ...limits, maxSteps: Number.POSITIVE_INFINITY } : limits;
   const dryRun = new DryRun({ scratch: () => space, stagedScratch: () => data.scratch() }, query, entryLimits, timeMs);

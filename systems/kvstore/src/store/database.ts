@@ -2,6 +2,7 @@
 
 import type {
   CurrentOperation,
+  ImportGate,
   Keyspace,
   KeyspaceSavepoint,
   OperationRunner,
@@ -24,6 +25,18 @@ export class Database implements Keyspace {
 
   get now(): number {
     return this.#root.now;
+  }
+
+  get timeMs(): number {
+    return this.#root.timeMs;
+  }
+
+  get importGate(): ImportGate {
+    return this.#root.importGate;
+  }
+
+  setImportGate(gate: ImportGate): void {
+    this.#root.setImportGate(gate);
   }
 
   get size(): number {

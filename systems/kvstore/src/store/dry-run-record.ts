@@ -20,7 +20,7 @@ const MAX_CHANGED_BYTES = 4 * 1024 * 1024;
 const hasEffectBesideRows = ({ code }: Operation): boolean =>
   code === OPERATIONS.reap.code || code === OPERATIONS.rewind.code || code === OPERATIONS.slots.code;
 
-type RecordedKeyspace = Pick<LayeredKeyspace, "now" | "tellsNew" | "changedBytes" | "commitTo">;
+type RecordedKeyspace = Pick<LayeredKeyspace, "timeMs" | "tellsNew" | "changedBytes" | "commitTo">;
 
 interface Notification {
   readonly operationIndex: number;

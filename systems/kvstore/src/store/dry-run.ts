@@ -126,8 +126,8 @@ export class DryRun implements OperationRunner {
     const { space } = this;
     const estimate = new CostEstimate(space, this.#limits.maxBytes * ENTRY_SHARE);
     if (estimate.add(operation) && estimate.isReliable) return hasManyArguments(operation, this.#limits);
-    const scratch = (): ScratchKeyspace => Object.assign(space.scratch(), { now: space.now });
-    const probe = new DryRun({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.now);
+    const scratch = (): ScratchKeyspace => space.scratch();
+    const probe = new DryRun({ scratch, stagedScratch: scratch }, this.#query, this.#limits, space.timeMs);
     return probe.attemptUnlessLong(operation) === "long";
   }
 
@@ -169,7 +169,9 @@ export class DryRun implements OperationRunner {
   }
 
   #meterSoFar(): WorkMeter {
-    const meter = new WorkMeter(this.#limits);
+    // The limit on work keeps one client from holding up the others. An import has the store to itself.
+    const isAlone = this.space.importGate === "open";
+    const meter = new WorkMeter(isAlone ? { ...NO_LIMITS, maxBytes: this.#limits.maxBytes } : this.#limits);
     meter.bytes = Math.max(0, this.#bytes - this.#earlierCost.bytes);
     meter.steps = this.#steps - this.#earlierCost.steps;
     return meter;

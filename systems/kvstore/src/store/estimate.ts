@@ -38,6 +38,7 @@ const OPERATION_BOUNDS: Readonly<Record<Exclude<OperationName, "edit" | "query" 
     move: "dry-run",
     swap: "dry-run",
     split: "dry-run",
+    import: "dry-run",
   },
 };
 

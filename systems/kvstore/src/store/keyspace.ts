@@ -114,7 +114,9 @@ export type SplitListener = (key: Uint8Array, sizeBytes: number, cause: SplitCau
 
 /** Invariant: an expired key is not visible, even if it has not been removed yet (`size` may still count it). */
 export interface ReadableKeyspace {
-  /** Milliseconds since 1970. Keys that expire by then are not visible. */
+  /** Milliseconds since 1970. */
+  readonly timeMs: number;
+  /** Keys and fields that expire by then are not visible. It is `timeMs`, but 0 during an import: the source decides. */
   readonly now: number;
   /** The number of keys stored. */
   readonly size: number;
@@ -149,6 +151,9 @@ export interface ReadableDatabase extends ReadableKeyspace {
   database(index: number): ReadableDatabase;
 }
 
+/** `none` unless an import is under way, and `open` only inside one of its batches (import-steps.ts). */
+export type ImportGate = "none" | "closed" | "open";
+
 export interface Keyspace extends ReadableDatabase {
   database(index: number): Keyspace;
   readonly runner: OperationRunner | undefined;
@@ -157,6 +162,8 @@ export interface Keyspace extends ReadableDatabase {
   readonly ownership: KeyspaceOwnership;
   readonly savepoint: KeyspaceSavepoint;
   readonly warn?: Warn | undefined;
+  readonly importGate: ImportGate;
+  setImportGate(gate: ImportGate): void;
   /** Like `get`, but a long string may be truncated after its expiry. */
   getHeader(key: Uint8Array): Buffer | undefined;
   /** Stores the key's value in another layout. Listeners hear nothing of it. */

@@ -5,6 +5,8 @@
  * database 0. The other databases (database.ts) call its methods with their index.
  */
 
+import { unlessDamaged } from "./damage.ts";
+import { readGate, writeGate } from "./import-record.ts";
 import { newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
@@ -26,6 +28,7 @@ import {
   type ChangeListener,
   type CurrentOperation,
   checkKeyLength,
+  type ImportGate,
   type Keyspace,
   MAX_KEY_BYTES,
   type OperationRunner,
@@ -44,6 +47,7 @@ import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
 export class LayeredKeyspace implements Keyspace {
   readonly index: number = 0;
+  timeMs = 0;
   now = 0;
   operation: CurrentOperation | undefined;
   runner: OperationRunner | undefined;
@@ -68,12 +72,36 @@ export class LayeredKeyspace implements Keyspace {
   #knownDirectory: DatabaseDirectory | undefined | null = null;
   /** Whether any key may be a large collection or have fields that expire. Undefined until it is read. */
   #mayHaveDependents: boolean | undefined;
+  /** Undefined until it is read. */
+  #importGate: ImportGate | undefined;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
     this.#rows = rows;
     this.parts = parts;
     this.ownership = new SlotOwnership(this, rows);
     this.savepoint = new Savepoint(this, rows, parts);
+  }
+
+  setTime(timeMs: number): this {
+    this.timeMs = timeMs;
+    this.now = this.isImporting ? 0 : timeMs;
+    return this;
+  }
+
+  /** Never throws, so that a damaged member still answers INFO. Operations read `importGate`, which does. */
+  get isImporting(): boolean {
+    return (this.#importGate ?? unlessDamaged(() => this.importGate) ?? "none") !== "none";
+  }
+
+  get importGate(): ImportGate {
+    this.#importGate ??= readGate(this.parts);
+    return this.#importGate;
+  }
+
+  setImportGate(gate: ImportGate): void {
+    writeGate(this.parts, gate);
+    this.#importGate = gate;
+    this.setTime(this.timeMs);
   }
 
   get size(): number {
@@ -270,6 +298,7 @@ export class LayeredKeyspace implements Keyspace {
     this.#lastReaped = undefined;
     this.#knownDirectory = null;
     this.#mayHaveDependents = undefined;
+    this.#importGate = undefined;
     this.ownership.invalidate();
   }
 
@@ -280,7 +309,8 @@ export class LayeredKeyspace implements Keyspace {
     scratch.#mayHaveDependents = this.#mayHaveDependents;
     scratch.onSplitSuggested = this.onSplitSuggested;
     scratch.ownership.inherit(this.ownership);
-    return scratch;
+    scratch.#importGate = this.importGate;
+    return scratch.setTime(this.timeMs);
   }
 
   /** The changes of a scratch keyspace, for `absorb`. They are not copied. */
@@ -306,6 +336,7 @@ export class LayeredKeyspace implements Keyspace {
     base.hasCollections ||= this.hasCollections;
     base.#mayHaveDisposed ||= this.#hasEverDisposed;
     [base.#mayHaveDependents, base.#knownDirectory] = [this.#mayHaveDependents, this.#knownDirectory];
+    base.#importGate = this.#importGate;
     return true;
   }
 
@@ -331,6 +362,7 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.abandon();
     this.ownership.abandon();
     this.#knownDirectory = undefined;
+    this.#importGate = "none";
   }
 
   /** Deletes the same keys on every replica, whether the replica has them in memory or in LMDB. */
@@ -348,7 +380,8 @@ export class LayeredKeyspace implements Keyspace {
   /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */
   nextReap(): number | undefined {
     const directory = this.#directory();
-    return (directory && hasLeftovers(directory)) || this.#hasDisposed() ? 0 : this.nextExpiry();
+    if ((directory && hasLeftovers(directory)) || this.#hasDisposed()) return 0;
+    return this.isImporting ? undefined : this.nextExpiry();
   }
 
   #markDisposed(): void {

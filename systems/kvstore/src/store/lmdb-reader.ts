@@ -25,7 +25,7 @@ export function readLmdb<T>(
     checkMetadata(meta, dir);
     if (isRestoring(meta) || readProgress(meta) || readPosition(meta, dir).index < index) return undefined;
     const space = keyspaceIn(lmdb, readRestoreState(meta).live);
-    space.now = Math.max(now, readTime(meta));
+    space.setTime(Math.max(now, readTime(meta)));
     return read(space);
   } finally {
     lmdb.release();

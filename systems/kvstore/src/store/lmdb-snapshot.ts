@@ -4,6 +4,9 @@
  * the store's own bookkeeping, from which the header is made.
  */
 
+import { KvStoreError } from "../errors.ts";
+import { GATE_KEY, isImportRow } from "./import-record.ts";
+import { IMPORTING } from "./import-steps.ts";
 import type { Position } from "@coracle/lease-log";
 import { corrupt } from "./damage.ts";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
@@ -46,6 +49,7 @@ function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
     const [row] = frozen.rows(partsOf(tableSet), { start: key, end: key });
     return row && valueIn(row.stored);
   };
+  if (!isForMember && partIn(live, GATE_KEY)) throw new KvStoreError("busy", IMPORTING.message);
   const tableSets = isForMember && restoreState.staged ? [live, otherTableSet(live)] : [live];
   const hasPart = (key: Buffer): boolean => tableSets.some((tableSet) => partIn(tableSet, key) !== undefined);
   const directory = partIn(live, DIRECTORY_KEY);
@@ -61,9 +65,10 @@ function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
     hasShardsFormat: hasPart(FORMAT_MARK_KEY),
     hasSplitStrings: hasPart(SPLIT_STRINGS_KEY),
   };
+  const keptParts = (rows: Iterable<Row>): Iterable<Row> => (isForMember ? rows : withoutImportRecord(rows));
   const contentOf = (tableSet: TableSet): SnapshotContent => ({
     rows: allRows(frozen, tableSet, dir),
-    parts: allRows(frozen, partsOf(tableSet), dir),
+    parts: keptParts(allRows(frozen, partsOf(tableSet), dir)),
   });
   const sendsRestoreState = isForMember && (restoreState.staged !== undefined || restoreState.replaced.length > 0);
   const ownershipJson = isForMember ? undefined : partIn(live, RECORD_KEY);
@@ -79,6 +84,10 @@ function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
         record ? ownContent(record, contentOf(live)) : contentOf(live),
       );
   return { at, frames };
+}
+
+function* withoutImportRecord(parts: Iterable<Row>): Generator<Row> {
+  for (const row of parts) if (!isImportRow(row.key)) yield row;
 }
 
 /** A damaged page may hide rows from LMDB's cursor, or lead it to others, without an error. */

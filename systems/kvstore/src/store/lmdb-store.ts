@@ -131,6 +131,10 @@ export class LmdbStore implements Store {
     return this.#isRestoring || this.#resumed !== undefined;
   }
 
+  get isImporting(): boolean {
+    return !this.isRestoring && this.#space.isImporting;
+  }
+
   get ownership(): SlotOwnership {
     return this.#space.ownership;
   }
@@ -176,8 +180,7 @@ export class LmdbStore implements Store {
   }
 
   reader(): ReadableDatabase {
-    this.#space.now = Math.max(this.#timeMs, this.#frozenTimeMs ?? this.#now());
-    return this.#space;
+    return this.#space.setTime(Math.max(this.#timeMs, this.#frozenTimeMs ?? this.#now()));
   }
 
   freezeClock(timeMs?: number): void {
@@ -185,9 +188,7 @@ export class LmdbStore implements Store {
   }
 
   scratch(now: number): ScratchKeyspace {
-    const scratch = this.#space.scratch();
-    scratch.now = Math.max(this.#timeMs, now);
-    return scratch;
+    return this.#space.scratch().setTime(Math.max(this.#timeMs, now));
   }
 
   stagedScratch(): ScratchKeyspace {
@@ -292,7 +293,7 @@ export class LmdbStore implements Store {
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
     if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
-    this.#space.now = this.#timeMs;
+    this.#space.setTime(this.#timeMs);
     this.#space.savepoint.reportsWrites = this.isListening();
     return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
   }
@@ -308,7 +309,7 @@ export class LmdbStore implements Store {
   }
 
   #replay({ space, notifications, replies }: RecordedEntry): readonly Reply[] {
-    [this.#timeMs, this.#space.now] = [space.now, space.now];
+    this.#timeMs = this.#space.setTime(space.timeMs).timeMs;
     const isListening = this.isListening();
     for (const { operationIndex, change } of notifications) {
       // As in savepoint.ts, only removals and expired fields are always reported.
@@ -322,7 +323,7 @@ export class LmdbStore implements Store {
   readonly #runOperation = (operation: DecodedOperation): Reply => {
     const reply = this.#stagedRestore.run(operation) ?? runOperation(this.#space, operation, this.#query);
     const timeMs = rewoundTo(operation, reply);
-    if (timeMs !== undefined) [this.#timeMs, this.#space.now] = [timeMs, timeMs];
+    if (timeMs !== undefined) this.#timeMs = this.#space.setTime(timeMs).timeMs;
     return reply;
   };
 

@@ -6,6 +6,7 @@
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a version token ("mark"), new after each change
  */
+import { clearExceptImport } from "./import-record.ts";
 import { OK, type Reply } from "../reply.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
@@ -124,7 +125,7 @@ function clearKeys(space: Keyspace, args: readonly Buffer[]): Reply {
   const kept = Object.values(KINDS).flatMap((table) =>
     [...reader.range(table)].map(({ key, value }) => [table, Buffer.from(key), Buffer.from(value)] as const),
   );
-  space.ownership.preserveSlotsDuring(() => space.clear());
+  space.ownership.preserveSlotsDuring(() => clearExceptImport(space));
   const metadata = new CollectionParts(space.parts, SYSTEM_ID);
   for (const [table, key, value] of kept) metadata.put(table, key, value);
   return OK;

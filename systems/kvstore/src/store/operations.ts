@@ -4,6 +4,7 @@
  * operation must return an answer for any arguments. Answer and effect must depend only on arguments and keyspace.
  */
 
+import { IMPORTING, runImportStep } from "./import-steps.ts";
 import { allocate, EMPTY, fromLatin1, wordOf } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
@@ -282,6 +283,7 @@ export const OPERATIONS = {
   copyInto: { code: 23, run: (space, args) => copy(space, args, space.database(Number(text(args, 3)))) },
   rewind: { code: REWIND_CODE, run: rewind },
   split: { code: 49, run: splitStrings },
+  import: { code: 50, run: runImportStep },
   slots: { code: 48, run: (space, args) => changeSlots(space.ownership as SlotOwnership, args) },
 } as const satisfies Record<string, OperationRow>;
 
@@ -317,11 +319,20 @@ export function runOperation(space: Keyspace, operation: DecodedOperation, query
   return space.runner.run(operation, (same) => perform(space, same, query));
 }
 
+const UPKEEP_CODES = new Set<number>(
+  (["import", "reap", "rewind", "split", "slots"] as const).map((name) => OPERATIONS[name].code),
+);
+
+/** Whether the operation may run between the batches of an import. */
+const passesImportGate = ({ code, args }: DecodedOperation): boolean =>
+  UPKEEP_CODES.has(code) || (code === OPERATIONS.edit.code && text(args, 0) === "note");
+
 function perform(space: Keyspace, operation: DecodedOperation, query: Query): Reply {
   const { code, args, database } = operation;
   space.operation = operation;
   const run = BY_CODE.get(code);
   if (!run) throw newerVersion(`operation ${code}`);
+  if (space.importGate === "closed" && !passesImportGate(operation)) return IMPORTING;
   const selected = database === undefined ? space : space.database(database);
   // As in Redis, a command that fails in a transaction does not undo the others. Each has a savepoint of its own.
   if (run === transaction) return orReplyError(() => transaction(selected, args, query));

@@ -182,6 +182,7 @@ export class SlotOwnership implements KeyspaceOwnership {
   /** The reason why this store can't become the given shard; undefined if it can. */
   whyNotJoin(shard: number): string | undefined {
     const { space } = this;
+    if (space.importGate !== "none") return IMPORT_UNDER_WAY;
     if (shard !== 0 && space.count().size > 0)
       return "it has keys from before it was a shard; remove them with FLUSHALL if they are not needed";
     return multiDatabaseProblem(space);
@@ -199,5 +200,6 @@ export function multiDatabaseProblem(space: LayeredKeyspace): string | undefined
 const notHere = (key: Uint8Array): KvStoreError =>
   new KvStoreError("wrong-slot", `TRYAGAIN slot ${slotOf(key)} is not served by this shard; the key was not touched`);
 
+export const IMPORT_UNDER_WAY = "a migration from Redis is under way; see kvstore migrate status";
 export const HANDING_OVER = new KvStoreError("wrong-slot", "TRYAGAIN slots are being handed over; nothing was changed");
 const ONE_DATABASE = new KvStoreError("bad-arguments", "ERR a store with shards has only database 0");

@@ -7,6 +7,8 @@
  * A staged restore belongs to one client of one primary. It is discarded when that client disconnects (the primary logs
  * this), when another staged restore begins, and at the first entry of the next primary.
  */
+import { isImportRow } from "./import-record.ts";
+import { IMPORTING } from "./import-steps.ts";
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { afterAdoption } from "../shards/record.ts";
 import type { Adoption } from "../shards/types.ts";
@@ -136,7 +138,7 @@ export class StagedRestore {
     const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2)
-      if (!isSlotsRow(rows[i] as Buffer)) this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
+      if (!isSlotsRow(rows[i] as Buffer) && !isImportRow(rows[i] as Buffer)) this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#countBatch(staged);
   }
 
@@ -155,7 +157,7 @@ export class StagedRestore {
     if (staged instanceof ReplyError) return staged;
     const before = this.#staging.count().size;
     // At time 0 no restored key counts as expired before everything is restored.
-    this.#staging.now = 0;
+    this.#staging.setTime(0);
     for (const operation of operations) {
       const reply = runOperation(this.#staging, decodeOperation(operation), NO_QUERIES);
       if (reply instanceof ReplyError) return reply;
@@ -168,7 +170,7 @@ export class StagedRestore {
     if (done) return done.keys;
     const staged = this.#checkSequence(id, batchCount);
     if (staged instanceof ReplyError) return staged;
-    const refusal = this.#refusalOfShard();
+    const refusal = this.#live.importGate === "none" ? this.#refusalOfShard() : IMPORTING;
     if (refusal) return refusal;
     // Swap the content, but keep this shard's slot assignment. `true`: restored keys may belong to other shards.
     this.#live.ownership.preserveSlotsDuring(() => this.#live.exchange(this.#staging), true);

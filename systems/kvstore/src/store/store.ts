@@ -64,6 +64,8 @@ export interface Store extends StateMachine {
   readonly place: number;
   /** Whether a snapshot is being copied in, or a crash has left a part of an entry. Reads would see only half of it. */
   readonly isRestoring: boolean;
+  /** Whether a live migration from Redis is under way (import-steps.ts). False while `isRestoring`. */
+  readonly isImporting: boolean;
   /** The time of the newest applied entry. Only `rewind` (clock.ts) sets it back. */
   readonly timeMs: number;
   /** `StoreOptions.now`. Whatever enters the data must come from this clock. */
@@ -96,7 +98,7 @@ export interface Store extends StateMachine {
   readonly use: FileUse & Pick<DiskUse, "pendingBytes">;
   /** The new content that a client has sent so far to replace the store's (staged-restore.ts). */
   readonly staged: PendingRestore | undefined;
-  /** Like `snapshot`, but with the data alone. */
+  /** Like `snapshot`, but with the data alone. Rejects with `busy` during an import. */
   backup(): ReturnType<StateMachine["snapshot"]>;
   close(): Promise<void>;
 }

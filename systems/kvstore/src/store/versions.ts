@@ -18,4 +18,6 @@ export const INTEGRITY_VERSION = 7;
 export const ADOPTION_VERSION = 8;
 /** Strings in pieces (collections/strings.ts). */
 export const SPLIT_STRINGS_VERSION = 9;
-export const COMMANDS_VERSION = SPLIT_STRINGS_VERSION;
+/** A live migration from Redis (import-steps.ts). */
+export const IMPORT_VERSION = 10;
+export const COMMANDS_VERSION = IMPORT_VERSION;

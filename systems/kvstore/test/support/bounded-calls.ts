@@ -89,6 +89,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
     "replacement",
     "hold begin part more rows parts more-part split-strings do finish",
   ),
+  "their request, and the memory of a dry run": of("import", "begin restart apply note finish abort status read"),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
   "the size of a transaction, whose commands of the session run in turns": ["multi", "discard", "watch", "unwatch"],
   "the memory for unread output": ["spublish", "monitor"],

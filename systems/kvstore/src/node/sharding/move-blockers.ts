@@ -1,4 +1,5 @@
 /** The reasons why a shard can't send or receive hash slots now, such as async mode, a backup or a full disk. */
+import { IMPORT_UNDER_WAY } from "../../store/slot-ownership.ts";
 import type { MemberLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { MoveBlockers } from "../../shards/status.ts";
@@ -19,6 +20,7 @@ export function moveBlockersOf(
   const obstacle =
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
+    (store.isImporting ? IMPORT_UNDER_WAY : undefined) ??
     (areMovesPaused || store.staged ? "a backup or restore is under way" : undefined);
   const noRoom = disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined);
   return { obstacle, noRoom, splitStrings: splitStringsOf(backend) };

@@ -1,5 +1,6 @@
 /** The command table: every Redis command that kvstore implements, by name. */
 
+import { IMPORT_COMMAND } from "./import.ts";
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
@@ -76,7 +77,7 @@ export const COMMANDS: readonly Command[] = withOneShape([
     commandCommand(() => COMMANDS),
   ),
   ...inGroup("server", ...SERVER_COMMANDS, CONFIG_COMMAND, ...LATENCY_COMMANDS, ACL_COMMAND, MODULE_COMMAND),
-  ...inGroup("server", STAGED_RESTORE_COMMAND, ARCHIVE_COMMAND, CLOCK_COMMAND),
+  ...inGroup("server", STAGED_RESTORE_COMMAND, IMPORT_COMMAND, ARCHIVE_COMMAND, CLOCK_COMMAND),
   ...inGroup("cluster", ...CLUSTER_COMMANDS),
 ]);
 

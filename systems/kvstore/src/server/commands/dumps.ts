@@ -87,7 +87,7 @@ function* commandsFor(
   const elements = elementsInPayload(at(args, 2));
   if (!elements) throw refusal(BAD_CHECKSUM);
   const expiresAt = ttl === 0 ? undefined : Math.min(MAX_TIME_MS, isAbsolute ? ttl : now + ttl);
-  const translator = new KeyCommands({ database: space.index, key, expiresAt }, now, Number.POSITIVE_INFINITY);
+  const translator = new KeyCommands({ database: space.index, key, expiresAt }, space.now, Number.POSITIVE_INFINITY);
   const commands: Words[] = [["DEL", key]];
   let isEmpty = true;
   for (const element of elements) {
@@ -99,7 +99,7 @@ function* commandsFor(
     isEmpty = false;
   }
   if (isEmpty) throw refusal(BAD_FORMAT);
-  return expiresAt !== undefined && expiresAt <= now ? [["DEL", key]] : [...commands, ...translator.end()];
+  return expiresAt !== undefined && expiresAt <= space.now ? [["DEL", key]] : [...commands, ...translator.end()];
 }
 
 /** Runs the commands on the context's throwaway overlay, all or none of them. */

@@ -102,7 +102,7 @@ const timeCommand = (name: string, summary: string, show: (expiresAt: number, no
     const stored = peek(space, at(args, 0));
     if (!stored) return -2;
     const expiresAt = expiryIn(stored);
-    return expiresAt === undefined ? -1 : show(expiresAt, space.now);
+    return expiresAt === undefined ? -1 : show(expiresAt, Math.min(expiresAt, space.timeMs));
   },
 });
 

@@ -69,6 +69,7 @@ const statusJson = ({ server }: Session): Reply =>
   JSON.stringify({
     ...server.backend.log.status(),
     blocked: writesBlocked(server.backend),
+    isImporting: server.backend.store.isImporting || undefined,
     keys: server.backend.store.count().size,
     pid: process.pid,
   });

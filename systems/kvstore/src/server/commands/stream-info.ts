@@ -52,7 +52,7 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
   for (const entry of consumer ? groups.pendingFor(group.name, consumer, start) : groups.pending(group.name, start)) {
     if (entry.id > span.end || replies.length >= span.maxCount) break;
     // The store's time may have been set back since.
-    const age = Math.max(0, space.now - entry.deliveredAt);
+    const age = Math.max(0, space.timeMs - entry.deliveredAt);
     if (age < span.minIdle) continue;
     replies.push([textOfId(entry.id), entry.consumer, age, entry.deliveries]);
   }
@@ -206,8 +206,8 @@ const infoConsumers: InfoHandler = (space, [, key, name]) => {
     return new ReplyMap([
       ["name", consumerName],
       ["pending", owned],
-      ["idle", Math.max(0, space.now - seenAt)],
-      ["inactive", activeAt ? Math.max(0, space.now - activeAt) : -1],
+      ["idle", Math.max(0, space.timeMs - seenAt)],
+      ["inactive", activeAt ? Math.max(0, space.timeMs - activeAt) : -1],
     ]);
   });
 };

@@ -182,7 +182,7 @@ const NO_ENTRIES: CommandResult = { reply: NULL_ARRAY, operations: [] };
 
 function wasSeenLately(space: ReadableKeyspace, key: Buffer, group: Buffer, consumer: Buffer): boolean {
   const known = new GroupsReader((readStream(space, key) as StreamReader).parts).consumer(group, consumer);
-  return known !== undefined && Math.abs(space.now - known.seenAt) < SEEN_EVERY_MS;
+  return known !== undefined && Math.abs(space.timeMs - known.seenAt) < SEEN_EVERY_MS;
 }
 
 /** A logged read would wrap around after the highest id. All versions must apply it alike, so check before logging. */

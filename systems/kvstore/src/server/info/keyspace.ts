@@ -34,7 +34,7 @@ const MEANS = new WeakMap<object, { readonly expiresAt: number; readonly now: nu
 /** Like that of Redis, the average of many keys lags a little. It takes longer to find than the rest of INFO. */
 function averageTtl(store: Pick<Store, "expiries">, space: ReadableDatabase, expiring: number): number {
   if (expiring === 0) return 0;
-  const { now, index } = space;
+  const { timeMs: now, index } = space;
   const means = MEANS.get(store) ?? [];
   let mean = expiring > FEW ? means[index] : undefined;
   if (!mean || Math.abs(now - mean.now) > MAX_AGE_MS || Math.abs(expiring - mean.expiring) > expiring / 2)
@@ -47,7 +47,7 @@ function averageTtl(store: Pick<Store, "expiries">, space: ReadableDatabase, exp
 function measureTtl(store: Pick<Store, "expiries">, space: ReadableDatabase, expiring: number): number {
   const sampled = expiring > MAX_LOOKED_AT ? sampleOf(space) : [];
   const expiries = sampled.length > 0 ? sampled : store.expiries(MAX_LOOKED_AT, space.index);
-  const sum = expiries.reduce((total, expiresAt) => total + Math.max(0, expiresAt - space.now), 0);
+  const sum = expiries.reduce((total, expiresAt) => total + Math.max(0, expiresAt - space.timeMs), 0);
   return expiries.length === 0 ? 0 : Math.round(sum / expiries.length);
 }
 

@@ -106,7 +106,7 @@ export class LongReads {
         () => false,
       );
       if (!isFlushed || this.#isStopped) break;
-      const answer = await this.#thread.call({ ...options, reads, index, now: store.reader().now });
+      const answer = await this.#thread.call({ ...options, reads, index, now: store.reader().timeMs });
       if (answer instanceof Error)
         return requests.map(() => new ReplyError(`ERR the read was ended: ${answer.message}`));
       const { replies, bytes, failure, position, heldBytes } = answer;

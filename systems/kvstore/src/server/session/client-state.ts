@@ -15,6 +15,8 @@ export class ClientState {
   isReadonly = false;
   /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */
   isNoTouch = false;
+  /** Whether the client has sent IMPORT READ, and so accepts half a copy. */
+  readsImport = false;
   /** Set by CLIENT REPLY, until the connection picks it up. */
   #repliesToSkip: number | undefined;
   #areRepliesOff = false;
@@ -51,6 +53,7 @@ export class ClientState {
     this.isNoEvict = false;
     this.isReadonly = false;
     this.isNoTouch = false;
+    this.readsImport = false;
     this.setReplyMode("ON");
     this.tracking = undefined;
   }

@@ -54,7 +54,9 @@ export class Eviction {
     else {
       const evictor = new Evictor(this.#options, this.#settings);
       this.#evictor = evictor;
-      this.#options.proposer.takePriorityWrite = () => evictor.nextEvictions();
+      const { proposer, backend } = this.#options;
+      // During an import, the source's later commands need every key that it has.
+      proposer.takePriorityWrite = () => (backend.store.isImporting ? undefined : evictor.nextEvictions());
     }
   }
 

@@ -53,6 +53,10 @@ export class LookupCounter implements ReadableKeyspace {
     return this.#space;
   }
 
+  get timeMs(): number {
+    return this.#space.timeMs;
+  }
+
   get now(): number {
     return this.#space.now;
   }

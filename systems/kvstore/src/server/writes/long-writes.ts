@@ -126,7 +126,7 @@ export class LongWrites implements LongEntryPreparer {
       const base = await this.#base();
       const { rows, parts } = dryRun.space.changes;
       const generations = [...base.generations, { rows: copyOfOverlay(rows), parts: copyOfOverlay(parts) }];
-      const command = encodeEntry(dryRun.space.now, [operation]);
+      const command = encodeEntry(dryRun.space.timeMs, [operation]);
       const result = resultOf(await this.#call({ command, base: { ...base, generations }, replies }));
       if (operation.code !== OPERATIONS.query.code) dryRun.absorb(result, result.steps);
       return unpackReply(result.replies[0]);

@@ -43,7 +43,7 @@ const expire =
     const hash = openExpiringHash(space, at(args, 0));
     const time = integer(args[1]);
     if (time < 0) throw refusal("invalid expire time, must be >= 0");
-    const expiresAt = time * unitMs + (isRelative ? space.now : 0);
+    const expiresAt = time * unitMs + (isRelative ? space.timeMs : 0);
     if (expiresAt > MAX_FIELD_TIME_MS) throw refusal(`invalid expire time in '${name}' command`);
     const condition = CONDITIONS.get(keyword(args[2]));
     const fields = fieldsIn(args.slice(condition ? 3 : 2), "Parameter `numFields` should be greater than 0");

@@ -28,7 +28,7 @@ const add: Edit = (space, args) => {
   if (wanted.id === 0n && !wanted.isPartial) throw refusal("The ID specified in XADD must be greater than 0-0");
   const stream = Stream.at(space, key);
   if (!stream && !createsStream) return null;
-  const id = nextId(wanted, stream?.lastId ?? EMPTY_META.lastId, space.now);
+  const id = nextId(wanted, stream?.lastId ?? EMPTY_META.lastId, space.timeMs);
   const changed = stream ?? Stream.make(space, key);
   changed.append(id, fields);
   if (trimming) changed.trim(trimming);

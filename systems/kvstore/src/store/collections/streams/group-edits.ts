@@ -103,7 +103,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
   CREATECONSUMER: (space, key, [name, consumer]) => {
     const { stream, groups } = openGroupOrThrow(space, key, name);
     if (groups.consumer(name as Buffer, checkedName(consumer))) return 0;
-    groups.putConsumer(name as Buffer, { name: consumer as Buffer, seenAt: space.now, activeAt: 0, pending: 0 });
+    groups.putConsumer(name as Buffer, { name: consumer as Buffer, seenAt: space.timeMs, activeAt: 0, pending: 0 });
     stream.save();
     return 1;
   },
@@ -118,7 +118,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
 
 /** Creates the consumer if needed, and records when it was last seen. */
 function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
-  const { now } = space;
+  const now = space.timeMs;
   const known = groups.consumer(group, name);
   if (!known && space.operation) space.operation = { ...space.operation, event: "xgroup-createconsumer" };
   const old = known ?? { name, seenAt: now, activeAt: 0, pending: 0 };
@@ -138,7 +138,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
       const entry = stream.reader.get(id);
       if (!entry) return [textOfId(id), NULL_ARRAY];
       const deliveries = (groups.pendingAt(group.name, id)?.deliveries ?? 0) + 1;
-      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.now, deliveries });
+      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.timeMs, deliveries });
       return entryReply(entry);
     });
     stream.save();
@@ -153,7 +153,7 @@ const readGroup: Edit = (space, [key, name, consumer, from, limit, noAck]) => {
   groups.put({ ...group, lastId: last.id, read: readAfter(reader, group, ids) });
   if (String(noAck) !== "NOACK")
     for (const id of ids)
-      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.now, deliveries: 1 });
+      groups.deliver(group.name, { id, consumer: consumerName, deliveredAt: space.timeMs, deliveries: 1 });
   stream.save();
   return entries.map(entryReply);
 };
@@ -229,7 +229,7 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
   const known = words.map((word) => parseId(String(word), 0n));
   const end = known.includes(undefined) ? known.indexOf(undefined) : known.length;
   const ids = known.slice(0, end) as readonly Id[];
-  const options = claimOptions(words.slice(end), space.now);
+  const options = claimOptions(words.slice(end), space.timeMs);
   if (options.lastId > group.lastId) groups.put({ ...group, lastId: options.lastId });
   const consumerName = checkedName(consumer);
   const claimed: Reply[] = [];
@@ -238,7 +238,7 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
     const old = groups.pendingAt(group.name, id);
     // A deleted entry cannot be claimed, so it is no longer pending either.
     if (!entry && old) groups.acknowledge(group.name, id);
-    if (!entry || !(old || options.isForced) || (old && minIdle > 0 && space.now - old.deliveredAt < minIdle)) continue;
+    if (!entry || !(old || options.isForced) || (old && minIdle > 0 && space.timeMs - old.deliveredAt < minIdle)) continue;
     if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
     groups.deliver(group.name, claimedEntry(id, consumerName, old, options));
     claimed.push(options.justIds ? textOfId(id) : entryReply(entry));
@@ -289,10 +289,10 @@ const autoClaim: Edit = (space, [key, name, consumer, idle, from, ...words]) => 
     if (!entry) {
       groups.acknowledge(group.name, old.id);
       deleted.push(textOfId(old.id));
-    } else if (space.now - old.deliveredAt >= minIdle) {
+    } else if (space.timeMs - old.deliveredAt >= minIdle) {
       if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
       const deliveries = old.deliveries + (justIds ? 0 : 1);
-      groups.deliver(group.name, { id: old.id, consumer: consumerName, deliveredAt: space.now, deliveries });
+      groups.deliver(group.name, { id: old.id, consumer: consumerName, deliveredAt: space.timeMs, deliveries });
       claimed.push(justIds ? textOfId(old.id) : entryReply(entry));
     }
   }
