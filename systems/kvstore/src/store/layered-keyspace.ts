@@ -5,12 +5,13 @@
  * database 0. The other databases (database.ts) call its methods with their index.
  */
 
-import { unlessDamaged } from "./damage.ts";
-import { readGate, writeGate } from "./import-record.ts";
+import { DisposedParts } from "./disposed-parts.ts";
+import { countKeys } from "./key-counts.ts";
+import { KeyspaceTime } from "./keyspace-time.ts";
 import { newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
-import { dispose, hasDisposed, lastCollectionId, reapDisposed } from "./collections/parts.ts";
+import { dispose, lastCollectionId } from "./collections/parts.ts";
 import { isWholeAbove, LONG_BYTES } from "./collections/strings.ts";
 import { Database } from "./database.ts";
 import {
@@ -28,7 +29,6 @@ import {
   type ChangeListener,
   type CurrentOperation,
   checkKeyLength,
-  type ImportGate,
   type Keyspace,
   MAX_KEY_BYTES,
   type OperationRunner,
@@ -45,10 +45,8 @@ import { Savepoint } from "./savepoint.ts";
 import { SlotOwnership } from "./slot-ownership.ts";
 import { hasFieldTimes, isCollection, isExpired } from "./value.ts";
 
-export class LayeredKeyspace implements Keyspace {
+export class LayeredKeyspace extends KeyspaceTime implements Keyspace {
   readonly index: number = 0;
-  timeMs = 0;
-  now = 0;
   operation: CurrentOperation | undefined;
   runner: OperationRunner | undefined;
   warn: Keyspace["warn"];
@@ -63,45 +61,19 @@ export class LayeredKeyspace implements Keyspace {
   readonly ownership: SlotOwnership;
   readonly savepoint: Savepoint;
   readonly #rows: LayeredRows;
-  /** Whether deleted collections may still have rows. Cached, since looking for them sorts all recent changes. */
-  #mayHaveDisposed = true;
-  #hasEverDisposed = false;
-  /** The cursor of `reapDisposed`. Reset it whenever its collection id may be reused. */
-  #lastReaped: Buffer | undefined;
+  readonly #disposed: DisposedParts;
   /** The database directory, cached because every key access needs it. Null: not read yet. Undefined: there is none. */
   #knownDirectory: DatabaseDirectory | undefined | null = null;
   /** Whether any key may be a large collection or have fields that expire. Undefined until it is read. */
   #mayHaveDependents: boolean | undefined;
-  /** Undefined until it is read. */
-  #importGate: ImportGate | undefined;
 
   constructor(rows: LayeredRows, parts: LayeredRows) {
+    super(parts);
     this.#rows = rows;
     this.parts = parts;
+    this.#disposed = new DisposedParts(parts);
     this.ownership = new SlotOwnership(this, rows);
     this.savepoint = new Savepoint(this, rows, parts);
-  }
-
-  setTime(timeMs: number): this {
-    this.timeMs = timeMs;
-    this.now = this.isImporting ? 0 : timeMs;
-    return this;
-  }
-
-  /** Never throws, so that a damaged member still answers INFO. Operations read `importGate`, which does. */
-  get isImporting(): boolean {
-    return (this.#importGate ?? unlessDamaged(() => this.importGate) ?? "none") !== "none";
-  }
-
-  get importGate(): ImportGate {
-    this.#importGate ??= readGate(this.parts);
-    return this.#importGate;
-  }
-
-  setImportGate(gate: ImportGate): void {
-    writeGate(this.parts, gate);
-    this.#importGate = gate;
-    this.setTime(this.timeMs);
   }
 
   get size(): number {
@@ -151,19 +123,7 @@ export class LayeredKeyspace implements Keyspace {
   /** Counts the keys of one database, or of all. Counting the table of keys is slow, so `main` may give its counts. */
   count(database?: number, main: KeyCounts = this.#rows): KeyCounts {
     const physicalDbs = this.#directory()?.areas ?? [MAIN_DB];
-    const tables = physicalDbs
-      .filter((_, index) => index === (database ?? index))
-      .map((physicalDb) => (physicalDb === MAIN_DB ? main : new PhysicalDbRows(this.parts, physicalDb)));
-    const hashes = !this.parts.isUnused && tables.includes(main) ? hashCountsOf(this.parts, MAIN_DB) : undefined;
-    const { ownership } = this;
-    return {
-      get size() {
-        return ownership.visibleCount(tables.reduce((sum, { size }) => sum + size, 0));
-      },
-      get expiring() {
-        return Math.max(0, tables.reduce((sum, { expiring }) => sum + expiring, 0) - (hashes?.withoutExpiry ?? 0));
-      },
-    };
+    return countKeys(this, database === undefined ? physicalDbs : physicalDbs.slice(database, database + 1), main);
   }
 
   /** The memory that the changes of the newest layer take. */
@@ -290,15 +250,15 @@ export class LayeredKeyspace implements Keyspace {
 
   /** Drops all that was derived from the rows. */
   invalidate(): void {
-    this.#mayHaveDisposed = true;
+    this.#disposed.mayExist = true;
     this.#resetCaches();
   }
 
   #resetCaches(): void {
-    this.#lastReaped = undefined;
+    this.#disposed.lastReaped = undefined;
     this.#knownDirectory = null;
     this.#mayHaveDependents = undefined;
-    this.#importGate = undefined;
+    this.cacheImportGate(undefined);
     this.ownership.invalidate();
   }
 
@@ -309,14 +269,14 @@ export class LayeredKeyspace implements Keyspace {
     scratch.#mayHaveDependents = this.#mayHaveDependents;
     scratch.onSplitSuggested = this.onSplitSuggested;
     scratch.ownership.inherit(this.ownership);
-    scratch.#importGate = this.importGate;
+    scratch.cacheImportGate(this.importGate);
     return scratch.setTime(this.timeMs);
   }
 
   /** The changes of a scratch keyspace, for `absorb`. They are not copied. */
   get changes(): KeyspaceChanges {
     const [rows, parts] = [this.#rows.layer.overlay.image, this.parts.layer.overlay.image];
-    return { rows, parts, hasCollections: this.hasCollections, hasDisposed: this.#hasEverDisposed };
+    return { rows, parts, hasCollections: this.hasCollections, hasDisposed: this.#disposed.hasAdded };
   }
 
   /** Commits the changes of a scratch keyspace, without calling `onChange`. */
@@ -325,7 +285,7 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.absorb(parts);
     this.#resetCaches();
     this.hasCollections = hasCollections || (this.hasCollections && !parts.hidesLower);
-    this.#mayHaveDisposed ||= hasDisposed;
+    this.#disposed.mayExist ||= hasDisposed;
   }
 
   /** Copies this scratch keyspace's changes to its base. Returns false instead after a flush or a change of slots. */
@@ -334,9 +294,9 @@ export class LayeredKeyspace implements Keyspace {
     this.#rows.commitTo(base.#rows);
     this.parts.commitTo(base.parts);
     base.hasCollections ||= this.hasCollections;
-    base.#mayHaveDisposed ||= this.#hasEverDisposed;
+    base.#disposed.mayExist ||= this.#disposed.hasAdded;
     [base.#mayHaveDependents, base.#knownDirectory] = [this.#mayHaveDependents, this.#knownDirectory];
-    base.#importGate = this.#importGate;
+    base.cacheImportGate(this.importGate);
     return true;
   }
 
@@ -362,7 +322,7 @@ export class LayeredKeyspace implements Keyspace {
     this.parts.abandon();
     this.ownership.abandon();
     this.#knownDirectory = undefined;
-    this.#importGate = "none";
+    this.cacheImportGate("none");
   }
 
   /** Deletes the same keys on every replica, whether the replica has them in memory or in LMDB. */
@@ -371,27 +331,17 @@ export class LayeredKeyspace implements Keyspace {
     const dueCount = expireDue(this, this.#rows, directory, limit);
     if (directory && hasLeftovers(directory)) {
       this.#setDirectory(reclaim(this.parts, directory, limit));
-      this.#markDisposed();
+      this.#disposed.added();
     }
-    if (this.#hasDisposed()) this.#lastReaped = reapDisposed(this.parts, limit, this.#lastReaped);
+    this.#disposed.reap(limit);
     return dueCount;
   }
 
   /** The time at which there is expired or deleted data to clean up; undefined if there never will be. */
   nextReap(): number | undefined {
     const directory = this.#directory();
-    if ((directory && hasLeftovers(directory)) || this.#hasDisposed()) return 0;
+    if ((directory && hasLeftovers(directory)) || this.#disposed.exist()) return 0;
     return this.isImporting ? undefined : this.nextExpiry();
-  }
-
-  #markDisposed(): void {
-    this.#mayHaveDisposed = true;
-    this.#hasEverDisposed = true;
-  }
-
-  #hasDisposed(): boolean {
-    if (this.#mayHaveDisposed) this.#mayHaveDisposed = !this.parts.isUnused && hasDisposed(this.parts);
-    return this.#mayHaveDisposed;
   }
 
   nextExpiry(): number | undefined {
@@ -417,7 +367,7 @@ export class LayeredKeyspace implements Keyspace {
     const id = stored && collectionIdIn(stored);
     if (oldId !== undefined && oldId !== id && !this.parts.isUnused) {
       (this.hasDatabases ? disposeMarked : dispose)(this.parts, oldId);
-      this.#markDisposed();
+      this.#disposed.added();
     }
     if (id !== undefined || (stored && hasFieldTimes(stored))) this.#mayHaveDependents = true;
     const isRemoval = !stored && this.#isVisible(old);

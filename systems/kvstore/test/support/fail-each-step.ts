@@ -13,7 +13,7 @@ import { COMMAND_WORKLOADS, INTERNAL_WORKLOADS } from "./workloads.ts";
 const query = queriesWith(new ScanCursors(), NO_LIMITS);
 
 export const WORKLOADS = [...COMMAND_WORKLOADS, ...INTERNAL_WORKLOADS];
-export const scratchOf = (space: LayeredKeyspace) => Object.assign(space.scratch(), { now: space.now });
+export const scratchOf = (space: LayeredKeyspace) => space.scratch();
 export const slots = (change: object, batch = Buffer.alloc(0)) => operation("slots", JSON.stringify(change), batch);
 export const join = (shard: number) => slots({ type: "join", storeId: "store", shard, incarnation: `shard ${shard}` });
 

@@ -2,7 +2,6 @@
  * Runs a command of a replication stream. Redis and Valkey propagate nearly all writes in forms that clients may send
  * too, with times and random choices already decided. `REPLICA_FORMS` has the exceptions.
  */
-import { wordOf } from "../../buffers.ts";
 import { librariesIn } from "../../rdb/libraries.ts";
 import { OK, ReplyError, wrongArity } from "../../reply.ts";
 import { refusal } from "../../store/collections/arguments.ts";
@@ -121,6 +120,6 @@ export function runPropagated(
 ): MaybePromise<CommandResult> {
   if (database >= DATABASES) throw refusal(`the last database here is ${DATABASES - 1}`);
   const context = contextIn(outerContext, database);
-  const word = wordOf(name).toUpperCase();
+  const word = keyword(name);
   return REPLICA_FORMS.get(word)?.(importer, args, context) ?? runAsClient(importer, word, args, context);
 }
