@@ -22,8 +22,12 @@ const solo = soloPerTest({}, { onDamage });
 const live = () => solo.store.ownership.space;
 const apply = (...operations: Operation[]) => solo.log.propose(encodeEntry(NOW, operations));
 
+const IMPORT = ["begin a source", "open a s  1", "advance a s 1", "note a n x", "restart a b", "abort b"].map((line) =>
+  operation("import", ...line.split(" ")),
+);
+
 it("every operation has a workload", () => {
-  const writes = [...WORKLOADS.map((words) => operationOf(words, NOW)), transactionOf([], []), join(0)];
+  const writes = [...WORKLOADS.map((words) => operationOf(words, NOW)), transactionOf([], []), join(0), ...IMPORT];
   const covered = new Set(writes.flatMap(({ code, args }) => [code, code === OPERATIONS.edit.code && String(args[0])]));
   const all = [...Object.values(OPERATIONS).map(({ code }) => code), ...EDITS.keys()];
   expect(all.filter((one) => !covered.has(one))).toEqual([]);
@@ -47,6 +51,10 @@ describe("an operation that throws at any step changes nothing, and only a refus
     const notMoving = new ReplyError("ERR A move has sent a key of a slot that is not moving.");
     expect(steps.map((step) => failAtEachStep(live(), step, String(step.args[0])))).toEqual([1, notMoving, 1, 1]);
     expect(live().size).toBe(4);
+  });
+
+  it("in each step of an import", () => {
+    expect(IMPORT.map((step) => failAtEachStep(live(), step, String(step.args[0])))).toEqual(IMPORT.map(() => 1));
   });
 
   it("in a batch of a restore, which can then be sent again", async () => {

@@ -1,4 +1,5 @@
 /** An entry that is too large for memory is written in parts. After a crash at any of them, it has the same result. */
+import { valueIn } from "../src/store/value.ts";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
@@ -49,9 +50,9 @@ async function contentOf(store: Store): Promise<string> {
 }
 
 /** Applies both entries. Returns the store, and a folder for each moment at which a part was written. */
-async function spilled() {
+async function spilled(first = FIRST, large = LARGE) {
   const store = await openStore({ dir: join(dir, "spilling"), spillBytes: SPILL_BYTES });
-  store.apply([FIRST]);
+  store.apply([first]);
   await store.flush();
   const crashes: string[] = [];
   const { spill } = WriteBehind.prototype;
@@ -61,7 +62,7 @@ async function spilled() {
     crashes.push(join(dir, `crash-${crashes.length}`));
     cpSync(store.dir, crashes.at(-1) as string, { recursive: true });
   });
-  const [replies] = store.apply([LARGE]);
+  const [replies] = store.apply([large]);
   spy.mockRestore();
   return { store, crashes, replies };
 }
@@ -79,6 +80,18 @@ it("a log entry spilled to disk in parts gives the same result as an unspilled o
     again.apply([LARGE]);
     expect([again.isRestoring, await contentOf(again)]).toEqual([false, wanted.content]);
   }
+}, 120_000);
+
+it("a batch of an import is completed after a crash in its middle, and is not applied again", async () => {
+  const step = (name: string, ...args: string[]) => operation("import", name, "id", ...args);
+  const overdue = operation("expireAt", "n", "5");
+  const batch = [step("open", "s", "", "1"), count, overdue, grow("a"), grow("b"), count, step("advance", "s", "1")];
+  const { store, crashes } = await spilled(entry(1, step("begin", "source")), entry(2, ...batch));
+  await store.close();
+  const again = await openStore({ dir: crashes[0] as string });
+  again.apply([entry(2, ...batch), entry(3, ...batch)]);
+  expect(String(valueIn(again.reader().get(Buffer.from("n")) as Buffer))).toBe("2");
+  await again.close();
 }, 120_000);
 
 it("a store with a half-applied entry is emptied if a different entry arrives at that index", async () => {
