@@ -8,7 +8,12 @@ export const NOT_MEASURED: Readonly<Record<string, readonly string[]>> = {
   "they end the connection, or turn it into a stream": ["QUIT", "MONITOR", "SNAPSHOT"],
   "they need a script that hangs": ["SCRIPT KILL", "FUNCTION KILL"],
   "they need other members, or shards": ["FAILOVER", "CLUSTER", "ASKING", "READONLY", "READWRITE"],
-  "steps of a backup, a restore, a migration or a repair, which Valkey does not have": ["ARCHIVE", "REPLACEMENT", "IMPORT", "CLOCK"],
+  "steps of a backup, a restore, a migration or a repair, which Valkey does not have": [
+    "ARCHIVE",
+    "REPLACEMENT",
+    "IMPORT",
+    "CLOCK",
+  ],
   "they are about files of settings, which kvstore does not have": ["CONFIG REWRITE", "ACL LOAD", "ACL SAVE"],
 };
 

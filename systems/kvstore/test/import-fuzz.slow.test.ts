@@ -123,39 +123,49 @@ async function restoreSome(source: Client, random: Random): Promise<void> {
 }
 
 for (const [name, path = ""] of Object.entries(SERVERS))
-  it.skipIf(!path)(`${RUNS} random replication streams of ${name} give its data`, { timeout: 60_000 + RUNS * 1000 }, async () => {
-    await using server = await startRedisAt(path, ...FLAGS);
-    await using replicaServer = await startRedisAt(path, ...FLAGS, "--replicaof", "127.0.0.1", String(server.port));
-    await using solo = await startSolo();
-    await using source = await Client.open({ ...solo.target, port: server.port });
-    await using replica = await Client.open({ ...solo.target, port: replicaServer.port });
-    await using store = await Client.open(solo.target);
-    using stream = await tapStream(server.port);
-    const failures: string[] = [];
-    let keys = 0;
-    for (let seed = SEED; seed < SEED + RUNS; seed++) {
-      const random = new Random(seed);
-      for (const client of [source, store]) await client.callAll([["flushall"], ["function", "flush"]]);
-      const commands = (seed % 2 === 0 ? conversation : propagatingCommands)(random, LENGTH);
-      await talk(server.port, Buffer.concat([...commands, ["discard"], ["quit"]].map((words) => resp(...words))));
-      await restoreSome(source, random);
-      await ask(source, "debug", "sleep", String((SHORT_LIFE_MS + 2) / 1000));
-      await source.callAll([["publish", "end", ""], ["wait", "1", "0"]]);
-      const written = await stream.take();
+  it.skipIf(!path)(
+    `${RUNS} random replication streams of ${name} give its data`,
+    { timeout: 60_000 + RUNS * 1000 },
+    async () => {
+      await using server = await startRedisAt(path, ...FLAGS);
+      await using replicaServer = await startRedisAt(path, ...FLAGS, "--replicaof", "127.0.0.1", String(server.port));
+      await using solo = await startSolo();
+      await using source = await Client.open({ ...solo.target, port: server.port });
+      await using replica = await Client.open({ ...solo.target, port: replicaServer.port });
+      await using store = await Client.open(solo.target);
+      using stream = await tapStream(server.port);
+      const failures: string[] = [];
+      let keys = 0;
+      for (let seed = SEED; seed < SEED + RUNS; seed++) {
+        const random = new Random(seed);
+        for (const client of [source, store]) await client.callAll([["flushall"], ["function", "flush"]]);
+        const commands = (seed % 2 === 0 ? conversation : propagatingCommands)(random, LENGTH);
+        await talk(server.port, Buffer.concat([...commands, ["discard"], ["quit"]].map((words) => resp(...words))));
+        await restoreSome(source, random);
+        await ask(source, "debug", "sleep", String((SHORT_LIFE_MS + 2) / 1000));
+        await source.callAll([
+          ["publish", "end", ""],
+          ["wait", "1", "0"],
+        ]);
+        const written = await stream.take();
 
-      await using copy = await beginImport(solo.target);
-      const problems: string[] = [];
-      for (const left = [...written]; left.length > 0; )
-        await copy.applyAll(left.splice(0, random.pick([1, 5, 50]))).catch((error) => problems.push(String(error)));
-      await copy.client.finish(ID);
-      const [ours, theirs, replicated] = await Promise.all([contentOf(store), contentOf(source), contentOf(replica)]);
-      keys += theirs.size - 1;
-      for (const key of new Set([...ours.keys(), ...theirs.keys()]))
-        if (ours.get(key) !== theirs.get(key) && ours.get(key) !== replicated.get(key))
-          problems.push(`${key}\n  here    ${ours.get(key)}\n  source  ${theirs.get(key)}\n  replica ${replicated.get(key)}`);
-      const lines = written.map(({ database, words }) => `${database} ${words.join(" ").slice(0, 120)}`);
-      if (problems.length > 0) failures.push(`seed ${seed}: ${problems[0]}\n  stream ${JSON.stringify(lines.join("; "))}`);
-    }
-    expect(failures.join("\n")).toBe("");
-    expect(keys).toBeGreaterThan(RUNS);
-  });
+        await using copy = await beginImport(solo.target);
+        const problems: string[] = [];
+        for (const left = [...written]; left.length > 0; )
+          await copy.applyAll(left.splice(0, random.pick([1, 5, 50]))).catch((error) => problems.push(String(error)));
+        await copy.client.finish(ID);
+        const [ours, theirs, replicated] = await Promise.all([contentOf(store), contentOf(source), contentOf(replica)]);
+        keys += theirs.size - 1;
+        for (const key of new Set([...ours.keys(), ...theirs.keys()]))
+          if (ours.get(key) !== theirs.get(key) && ours.get(key) !== replicated.get(key))
+            problems.push(
+              `${key}\n  here    ${ours.get(key)}\n  source  ${theirs.get(key)}\n  replica ${replicated.get(key)}`,
+            );
+        const lines = written.map(({ database, words }) => `${database} ${words.join(" ").slice(0, 120)}`);
+        if (problems.length > 0)
+          failures.push(`seed ${seed}: ${problems[0]}\n  stream ${JSON.stringify(lines.join("; "))}`);
+      }
+      expect(failures.join("\n")).toBe("");
+      expect(keys).toBeGreaterThan(RUNS);
+    },
+  );

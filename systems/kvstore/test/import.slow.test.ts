@@ -91,7 +91,13 @@ describe("an import", () => {
   it("lets nothing expire before it finishes, also after the source's FLUSHALL", async () => {
     await using solo = await startSolo();
     await using copy = await beginImport(solo.target);
-    await copy.apply("flushall", "set n 1 pxat 5", "set gone 1 pxat 5", "hset h f 1 g 1", "hpexpireat h 5 fields 2 f g");
+    await copy.apply(
+      "flushall",
+      "set n 1 pxat 5",
+      "set gone 1 pxat 5",
+      "hset h f 1 g 1",
+      "hpexpireat h 5 fields 2 f g",
+    );
     expect(solo.store.nextReap()).toBeUndefined();
     await solo.log.propose(encodeEntry(Date.now(), [operation("reap", "100")]));
     const [payload] = (await copy.client.read([["dump", "h"]])) as [Buffer];
@@ -116,7 +122,11 @@ describe("an import", () => {
     const writes = ["del jobs", "flushall", "eval return 0", "function flush", "replacement begin", "snapshot"];
     const all = [...writes, "get k", "scan 0", "dbsize", "xread streams s 0", "randomkey", "keys *"];
     expect(await ask(solo.target, ...all)).toEqual(all.map(() => LOADING));
-    expect(await ask(solo.target, "import read", "llen jobs", ...writes)).toEqual(["OK", 1, ...writes.map(() => LOADING)]);
+    expect(await ask(solo.target, "import read", "llen jobs", ...writes)).toEqual([
+      "OK",
+      1,
+      ...writes.map(() => LOADING),
+    ]);
     const allowed = await ask(solo.target, "ping", "acl setuser app on", "info persistence");
     expect(allowed).toEqual(["PONG", "OK", expect.stringMatching(/loading:1.*importing:1/s)]);
   });
@@ -218,7 +228,8 @@ describe("an import", () => {
     const apply = (client: ImportClient, from: string, ...lines: string[]) =>
       client.apply(ID, { stream: "s", from, to: `${from}+`, commands: commandsOf(...lines) });
     for (const client of clients) await client.begin(ID, { source: "" });
-    await refusedAs(apply(low, "", "set a 1"), "command");
+    for (const line of ["set a 1", "move b 1", "swapdb 0 1", "copy b b db 1", "sort b by * store c"])
+      await refusedAs(apply(low, "", "rpush b a", line), "command");
     await apply(low, "", "flushall", "mset b 1 c 1", "pexpireat b 5");
     await apply(high, "", "set a 1");
     await archive.takeBase();

@@ -1,5 +1,5 @@
 /** An entry that is too large for memory is written in parts. After a crash at any of them, it has the same result. */
-import { valueIn } from "../src/store/value.ts";
+
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
@@ -8,6 +8,7 @@ import { digestOf } from "../src/store/digest.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { operation, transactionOf } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
+import { valueIn } from "../src/store/value.ts";
 import { WriteBehind } from "../src/store/write-behind.ts";
 import { tempDir } from "./support/fixtures.ts";
 

@@ -6,7 +6,8 @@ import { KvStoreError, messageOf } from "../errors.ts";
 export class UnchangedError extends KvStoreError {}
 
 const RETRY_MS = 500;
-const TRANSIENT_REPLIES = /^(CLUSTERDOWN|MASTERDOWN|LOADING(?! kvstore is importing)|NOREPLICAS|TRYAGAIN|MOVED|READONLY|UNCERTAIN) /;
+const TRANSIENT_REPLIES =
+  /^(CLUSTERDOWN|MASTERDOWN|LOADING(?! kvstore is importing)|NOREPLICAS|TRYAGAIN|MOVED|READONLY|UNCERTAIN) /;
 
 /** Errors after a change are wrapped in others that say so, and never count. */
 function isTransient(error: unknown): boolean {

@@ -144,7 +144,10 @@ export function openImportClients(target: Target, options: RetryOptions = {}): P
     await using client = await Client.open(target);
     const [known] = await client.callEach([["IMPORT", "READ"]]);
     if (known instanceof ReplyError && known.message.startsWith("ERR unknown command"))
-      throw new KvStoreError("refused", `${target.host}:${target.port} can't import: that needs kvstore 0.2.0 or later.`);
+      throw new KvStoreError(
+        "refused",
+        `${target.host}:${target.port} can't import: that needs kvstore 0.2.0 or later.`,
+      );
     const owners = (await layoutAt(client))?.shards.filter(({ slots }) => slots.length > 0);
     if (!owners) return [new ImportClient(target, 0, undefined, options)];
     if (countSlots(owners.flatMap(({ slots }) => slots)) !== SLOTS)

@@ -19,7 +19,13 @@ import { LeaseLogError } from "@coracle/lease-log/errors";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
-import { DATABASES_VERSION, IMPORT_VERSION, INTEGRITY_VERSION, SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../store/versions.ts";
+import {
+  DATABASES_VERSION,
+  IMPORT_VERSION,
+  INTEGRITY_VERSION,
+  SHARDS_VERSION,
+  SPLIT_STRINGS_VERSION,
+} from "../store/versions.ts";
 import type { Backend } from "./backend.ts";
 import type { FreesSpace } from "./command.ts";
 

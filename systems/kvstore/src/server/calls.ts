@@ -1,5 +1,5 @@
 /** Looks up a request's command and checks it (arity, ACL, OOM). The result is a `Call`: a command or a reply. */
-import { checkDuringImport } from "./import/admission.ts";
+
 import { ReplyError, wrongArity } from "../reply.ts";
 import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
@@ -10,6 +10,7 @@ import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
 import { checkFirstLoad } from "./first-load.ts";
+import { checkDuringImport } from "./import/admission.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import { DEFAULT_USER } from "./session/client-state.ts";

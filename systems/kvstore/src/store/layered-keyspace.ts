@@ -5,9 +5,6 @@
  * database 0. The other databases (database.ts) call its methods with their index.
  */
 
-import { DisposedParts } from "./disposed-parts.ts";
-import { countKeys } from "./key-counts.ts";
-import { KeyspaceTime } from "./keyspace-time.ts";
 import { newerVersion } from "../errors.ts";
 import { clearHashCounts, countHashes, hashCountsOf, MAIN_COUNTS_KEY } from "./collections/fields/counts.ts";
 import { collectionIdIn } from "./collections/head.ts";
@@ -24,7 +21,9 @@ import {
 } from "./databases/directory.ts";
 import { PhysicalDbRows } from "./databases/physical-db-rows.ts";
 import { directoryAfterFlush, disposeMarked, hasLeftovers, reclaim, spareUntilFlush } from "./databases/reclaim.ts";
+import { DisposedParts } from "./disposed-parts.ts";
 import { expireDue } from "./expiry.ts";
+import { countKeys } from "./key-counts.ts";
 import {
   type ChangeListener,
   type CurrentOperation,
@@ -38,6 +37,7 @@ import {
   type SplitListener,
   withoutLimit,
 } from "./keyspace.ts";
+import { KeyspaceTime } from "./keyspace-time.ts";
 import { type KeyCounts, type KeyRows, type LayeredRows, ROW_STEPS, rowMemory } from "./layered-rows.ts";
 import { chargeLoadedMemory, chargeSteps } from "./meter.ts";
 import type { KeyspaceChanges } from "./overlay.ts";

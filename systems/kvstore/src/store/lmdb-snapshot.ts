@@ -4,13 +4,13 @@
  * the store's own bookkeeping, from which the header is made.
  */
 
-import { KvStoreError } from "../errors.ts";
-import { GATE_KEY, isImportRow } from "./import-record.ts";
-import { IMPORTING } from "./import-steps.ts";
 import type { Position } from "@coracle/lease-log";
+import { KvStoreError } from "../errors.ts";
 import { corrupt } from "./damage.ts";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
 import { FORMAT_MARK_KEY, SPLIT_STRINGS_KEY } from "./format-mark.ts";
+import { GATE_KEY, isImportRow } from "./import-record.ts";
+import { IMPORTING } from "./import-steps.ts";
 import type { Row } from "./keyspace.ts";
 import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";

@@ -6,10 +6,11 @@
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a version token ("mark"), new after each change
  */
-import { clearExceptImport } from "./import-record.ts";
+
 import { OK, type Reply } from "../reply.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
+import { clearExceptImport } from "./import-record.ts";
 import { clearsOneDatabase, type Keyspace, MAX_ROW_KEY_BYTES, type ReadablePartsTable, type Row } from "./keyspace.ts";
 import { chargeSteps } from "./meter.ts";
 import { valueIn } from "./value.ts";

@@ -4,7 +4,6 @@
  * operation must return an answer for any arguments. Answer and effect must depend only on arguments and keyspace.
  */
 
-import { IMPORTING, runImportStep } from "./import-steps.ts";
 import { allocate, EMPTY, fromLatin1, wordOf } from "../buffers.ts";
 import { KvStoreError, newerVersion } from "../errors.ts";
 import {
@@ -23,6 +22,7 @@ import { copyValue } from "./collections/copy-value.ts";
 import { byteIn, isString, lengthIn, PIECE_BYTES, peek, rangeIn, stringIn } from "./collections/strings.ts";
 import { EDITS } from "./edits.ts";
 import { type DecodedOperation, decodeOperation, encodeOperation, type Operation } from "./entry.ts";
+import { IMPORTING, runImportStep } from "./import-steps.ts";
 import { clearsOneDatabase, type Keyspace, type ReadableKeyspace } from "./keyspace.ts";
 import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";

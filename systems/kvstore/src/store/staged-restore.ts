@@ -7,13 +7,14 @@
  * A staged restore belongs to one client of one primary. It is discarded when that client disconnects (the primary logs
  * this), when another staged restore begins, and at the first entry of the next primary.
  */
-import { isImportRow } from "./import-record.ts";
-import { IMPORTING } from "./import-steps.ts";
+
 import { OK, type Reply, ReplyError } from "../reply.ts";
 import { afterAdoption } from "../shards/record.ts";
 import type { Adoption } from "../shards/types.ts";
 import type { Args } from "./collections/arguments.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
+import { isImportRow } from "./import-record.ts";
+import { IMPORTING } from "./import-steps.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import { atomically, MAX_VALUE_BYTES, orReplyError, type Query, runOperation } from "./operations.ts";
@@ -138,7 +139,8 @@ export class StagedRestore {
     const staged = this.#checkSequence(id, batch);
     if (staged instanceof ReplyError) return staged;
     for (let i = 0; i + 1 < rows.length; i += 2)
-      if (!isSlotsRow(rows[i] as Buffer) && !isImportRow(rows[i] as Buffer)) this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
+      if (!isSlotsRow(rows[i] as Buffer) && !isImportRow(rows[i] as Buffer))
+        this.#staging.restorePart(rows[i] as Buffer, rows[i + 1] as Buffer);
     return this.#countBatch(staged);
   }
 

@@ -1,10 +1,11 @@
 /** The reasons why a shard can't send or receive hash slots now, such as async mode, a backup or a full disk. */
-import { IMPORT_UNDER_WAY } from "../../store/slot-ownership.ts";
+
 import type { MemberLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { MoveBlockers } from "../../shards/status.ts";
 import { unlessDamaged } from "../../store/damage.ts";
 import { hasSplitStrings } from "../../store/format-mark.ts";
+import { IMPORT_UNDER_WAY } from "../../store/slot-ownership.ts";
 import { SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../../store/versions.ts";
 
 export interface ShardBackend extends Pick<Backend, "store" | "disk"> {

@@ -1,6 +1,5 @@
 /** The command table: every Redis command that kvstore implements, by name. */
 
-import { IMPORT_COMMAND } from "./import.ts";
 import { ReplyError } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Query } from "../../store/operations.ts";
@@ -23,6 +22,7 @@ import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { functionCommands } from "./functions.ts";
 import { GEO_COMMANDS } from "./geo.ts";
 import { HASH_COMMANDS } from "./hashes.ts";
+import { IMPORT_COMMAND } from "./import.ts";
 import { KEY_COMMANDS } from "./keys.ts";
 import { LCS_COMMAND } from "./lcs.ts";
 import { LEGACY_COMMANDS } from "./legacy.ts";

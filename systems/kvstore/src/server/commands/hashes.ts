@@ -47,7 +47,9 @@ const timeCommand = (name: string, unitMs: number, isRelative: boolean, summary:
     return fieldsIn(args.slice(1)).map((field) => {
       if (!withTemporaryMemory(() => hash.get(field))) return NO_FIELD;
       const expiresAt = hash.expiryOf(field);
-      return expiresAt === undefined ? NO_EXPIRY : Math.ceil((expiresAt - (isRelative ? Math.min(expiresAt, space.timeMs) : 0)) / unitMs);
+      return expiresAt === undefined
+        ? NO_EXPIRY
+        : Math.ceil((expiresAt - (isRelative ? Math.min(expiresAt, space.timeMs) : 0)) / unitMs);
     });
   },
 });

@@ -24,7 +24,8 @@ const GROUP_COMMANDS = 8;
 const QUOTED_BYTES = 128;
 
 /** Errors about this member's state, whatever the command was (access.ts). */
-const MEMBER_ERROR = /^(MOVED|CLUSTERDOWN|NOREPLICAS|TRYAGAIN|MISCONF|NOIMPORT|ERR older version|ERR the write was ended)/;
+const MEMBER_ERROR =
+  /^(MOVED|CLUSTERDOWN|NOREPLICAS|TRYAGAIN|MISCONF|NOIMPORT|ERR older version|ERR the write was ended)/;
 const COMMAND_ERRORS = new Set(["ended", "bad-arguments", "wrong-type", "wrong-slot", "bad-snapshot", "corrupt"]);
 const FULL = importRefusal("oom", "the data has reached maxmemory, and an import evicts nothing; raise maxmemory");
 const REAPING = new ReplyError("TRYAGAIN the data is above maxmemory until deleted keys are cleaned up");
@@ -164,5 +165,7 @@ export async function applyBatch(importer: Importer, given: Args): Promise<Reply
     [...given.slice(0, 4), packed],
     (_, args, context) => new BatchPlan(importer, args, context).runInTurns(),
   );
-  return reply instanceof ReplyError && TOO_LARGE.test(reply.message) ? importRefusal("too-large", reply.message) : reply;
+  return reply instanceof ReplyError && TOO_LARGE.test(reply.message)
+    ? importRefusal("too-large", reply.message)
+    : reply;
 }

@@ -55,7 +55,8 @@ export function packCommands(commands: readonly ImportCommand[]): Buffer {
   let at = 0;
   for (const { database, words } of commands) {
     at = writeVarint(packed, words.length, writeVarint(packed, database, at));
-    for (const word of words) at = typeof word === "string" ? writeText(packed, word, at) : writeSized(packed, word, at);
+    for (const word of words)
+      at = typeof word === "string" ? writeText(packed, word, at) : writeSized(packed, word, at);
   }
   return packed;
 }

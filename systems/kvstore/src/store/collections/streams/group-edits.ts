@@ -238,7 +238,8 @@ const claim: Edit = (space, [key, name, consumer, idle, ...words]) => {
     const old = groups.pendingAt(group.name, id);
     // A deleted entry cannot be claimed, so it is no longer pending either.
     if (!entry && old) groups.acknowledge(group.name, id);
-    if (!entry || !(old || options.isForced) || (old && minIdle > 0 && space.timeMs - old.deliveredAt < minIdle)) continue;
+    if (!entry || !(old || options.isForced) || (old && minIdle > 0 && space.timeMs - old.deliveredAt < minIdle))
+      continue;
     if (claimed.length === 0) touchConsumer(space, groups, group.name, consumerName, true);
     groups.deliver(group.name, claimedEntry(id, consumerName, old, options));
     claimed.push(options.justIds ? textOfId(id) : entryReply(entry));
