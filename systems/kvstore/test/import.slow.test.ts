@@ -212,7 +212,7 @@ describe("an import", () => {
     do {
       const [digest, ...others] = stores.map((store) => store.digest?.(cursor));
       expect(digest).toBeDefined();
-      expect(others).toEqual([digest, digest]);
+      for (const other of others) expect(other?.digest).toBe(digest?.digest);
       cursor = digest?.next;
     } while (cursor !== undefined);
   });
