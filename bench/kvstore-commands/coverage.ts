@@ -14,6 +14,7 @@ export const NOT_MEASURED: Readonly<Record<string, readonly string[]>> = {
     "IMPORT",
     "CLOCK",
   ],
+  "they are about stored settings, which Valkey does not have": ["CONFIG RESET", "CONFIG SOURCES"],
   "they are about files of settings, which kvstore does not have": ["CONFIG REWRITE", "ACL LOAD", "ACL SAVE"],
 };
 

@@ -42,9 +42,12 @@ config:
   READ_FROM_REPLICA: never
   MAX_STALENESS_MS: 1000
   # A bound on the data of each shard, such as 2gb. For a cache, add a policy such as allkeys-lru.
+  # CONFIG SET wins over these, until CONFIG RESET.
   MAXMEMORY: 0
   MAXMEMORY_POLICY: noeviction
   MAXMEMORY_SAMPLES: 5
+  # NOTIFY_KEYSPACE_EVENTS: Ex
+  # DEFAULT_USER_RULES: -flushall -flushdb
 
 # FULLNAME-master, which leads to the primary. Each Service also takes labels, nodePort, clusterIP, ipFamilies,
 # ipFamilyPolicy, externalTrafficPolicy, loadBalancerClass and loadBalancerIP. externalTrafficPolicy is Local until an

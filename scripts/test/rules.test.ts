@@ -40,6 +40,7 @@ const pureParts = [
   "packages/pod/src/election/decide.ts",
   "packages/raft/src/core/",
   "packages/bft/src/core/",
+  "systems/kvstore/src/shards/settings/",
   "systems/mojave/src/fees/",
   "packages/bridge/src/",
   "packages/cluster/src/kubelet/pod/decide.ts",

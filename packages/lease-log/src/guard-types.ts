@@ -58,6 +58,18 @@ export interface MemberLog extends OpenReplicatedLog {
   time(): ClusterTime;
   /** For a state machine whose `apply` left entries for later: calls `apply` with them again. */
   resumeApply(): void;
+  readonly forwarding: Forwarding;
+}
+
+/** Lets the application on a replica ask the application on the primary. */
+export interface Forwarding {
+  /** Answers other members, and should not reject. This member may have lost the primary's role by then. */
+  onRequest: ((body: Buffer) => Promise<Uint8Array>) | undefined;
+  /**
+   * Resolves with undefined if the primary has no `onRequest`, as in earlier versions. Rejects with `not-primary` if no
+   * primary is known, and with `indeterminate` if it does not answer.
+   */
+  request(body: Uint8Array, timeoutMs: number): Promise<Buffer | undefined>;
 }
 
 /** Satisfies `IntegritySource` of `@coracle/pod`. */

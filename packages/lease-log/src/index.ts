@@ -20,6 +20,7 @@ export type {
   CommittedEntries,
   DataGuard,
   DataGuardOptions,
+  Forwarding,
   GuardedLogOptions,
   MemberLog,
   MemberOptions,

@@ -25,13 +25,15 @@ data:
   READ_FROM_REPLICA: "never"
   MAX_STALENESS_MS: "1000"
   # A bound on the data of each shard, such as 2gb; 0 for none. At the bound, noeviction refuses writes, and Redis' other
-  # policies, such as allkeys-lru, evict keys. Read at start.
+  # policies, such as allkeys-lru, evict keys. Read at start. CONFIG SET wins over this file, until CONFIG RESET.
   MAXMEMORY: "0"
   MAXMEMORY_POLICY: "noeviction"
   MAXMEMORY_SAMPLES: "5"
   # These have no value here, so that applying this file again never turns off what you have set. Read at start.
   # TLS_REQUIRED: "true"              refuses plain clients; needs the Secret kvstore-tls
   # TLS_AUTH_CLIENTS: "yes"           clients need a certificate of its ca.crt; or "optional"
+  # NOTIFY_KEYSPACE_EVENTS: "Ex"      publishes these keyspace events
+  # DEFAULT_USER_RULES: "-flushall -flushdb"  denies commands to the user default
   # SENTINEL_MASTER_NAME: "mymaster"  the name by which Sentinel's clients ask for the primary
   # Spreads the keys over shards; clients must then speak Redis Cluster's protocol, for good. The StatefulSet needs
   # SHARDS times MEMBERS_PER_SHARD replicas. `coracle scale kvstore --shards N` sets all three. They are left out here,

@@ -208,6 +208,18 @@ spec:
                   name: kvstore-config
                   key: MAXMEMORY_SAMPLES
                   optional: true
+            - name: NOTIFY_KEYSPACE_EVENTS
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: NOTIFY_KEYSPACE_EVENTS
+                  optional: true
+            - name: DEFAULT_USER_RULES
+              valueFrom:
+                configMapKeyRef:
+                  name: kvstore-config
+                  key: DEFAULT_USER_RULES
+                  optional: true
             # Once this Secret exists, clients must log in with AUTH:
             #   printf PASSWORD | kubectl create secret generic kvstore-auth -n kvstore --from-file=password=/dev/stdin
             # The file may have several passwords, one a line. Changes to the Secret apply without a restart.

@@ -78,7 +78,7 @@ groups:
         for: 10m
         labels: { severity: warning, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The settings for shards are wrong, or slots can't move."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The settings for shards are wrong or differ, or slots can't move."
           action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }}, or the log of shard 0's primary, says what to do."
           runbook: docs/guides/kvstore-troubleshooting.md#kvstoreshardproblem
       - alert: KvstoreReplicaBehind

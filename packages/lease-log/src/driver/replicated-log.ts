@@ -5,7 +5,6 @@ import type { Core } from "../core/core.ts";
 import type { EffectBatch, Input, Meta, StepTime } from "../core/types.ts";
 import { corrupt, LeaseLogError } from "../errors.ts";
 import type { BeforeClose, CommittedEntries, MemberLog } from "../guard-types.ts";
-import { answerCall } from "../integrity/peer-calls.ts";
 import type { Candidacy, ClusterTime, LeaderElection, LogStatus, ObservedLease, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
@@ -13,6 +12,7 @@ import { readCommitted } from "./committed.ts";
 import { Compaction, compact } from "./compaction.ts";
 import type { DiskFullTracker } from "./disk-full.ts";
 import { Feeder } from "./feeder.ts";
+import { Forwarder } from "./forwarding.ts";
 import { Handover } from "./handover.ts";
 import { Integrity } from "./integrity.ts";
 import { LeaseWatch } from "./lease-watch.ts";
@@ -36,6 +36,7 @@ const HALTED = { role: "replica", primary: undefined, inSync: [], replicas: [], 
 /** Submits every event to `Stepper` as an input. `#perform` hands each step's effects to the parts that run them. */
 export class LogDriver implements MemberLog {
   readonly integrity: Integrity;
+  readonly forwarding: Forwarder = new Forwarder(() => [this.#endpoint, this.status().primary]);
   readonly #requests: Requests;
   readonly #settings: Settings;
   readonly #storage: Storage;
@@ -88,7 +89,7 @@ export class LogDriver implements MemberLog {
     });
     this.#endpoint = createTransport(settings, (input, payload) => this.#receive(input, payload), {
       stream: (from, header, chunks) => this.#snapshots.receive(from, header, chunks),
-      request: (from, method, payload) => answerCall(this.integrity.calls, from, method, payload),
+      request: (from, method, payload) => this.forwarding.answer(this.integrity.calls, from, method, payload),
     });
     const parts = { core, storage, meta: this.#meta, endpoint: this.#endpoint, status: () => this.status() };
     this.integrity = new Integrity(settings, { ...parts, submit, fail: (error) => this.#fail(error) });

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, callOnce, type Target } from "../client/client.ts";
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, messageOf } from "../errors.ts";
 import type { Layout, ShardLayout } from "../server/cluster/layout.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
 import type { ReshardProgress } from "../shards/types.ts";
@@ -105,6 +105,7 @@ export async function replaceInShards(
         ...(adopts ? [adopts.epoch, ...adopts.slots.flat()].map(String) : []),
       ]),
     );
+    if (only !== undefined) await keepSettings(shards[0] as PausedShard, commitCommands[0] as CommitCommand);
     const mayLackSlots = only !== undefined || shards.some(({ adopts }) => adopts);
     safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir, mayLackSlots) : undefined;
     if (only !== undefined) await shards[0]?.client.call("CLIENT", "PAUSE", String(MAX_WRITE_PAUSE_MS), "WRITE");
@@ -125,6 +126,13 @@ export async function replaceInShards(
   if (states.some((state) => state !== "unchanged")) throw incompleteError(shards, states, failure.reason, safetyCopy);
   await removeSafetyCopy(safetyCopy);
   throw unchangedError(failure.reason);
+}
+
+/** A server that does not know the subcommand does not share its settings either. */
+async function keepSettings({ client }: PausedShard, [, , id = ""]: CommitCommand): Promise<void> {
+  await client.call("REPLACEMENT", "SINGLE-SHARD", id).catch((error: unknown) => {
+    if (!messageOf(error).includes("unknown subcommand")) throw error;
+  });
 }
 
 export const resumeWriters = ({ primary }: PausedShard): Promise<unknown> => callOnce(primary, "CLIENT", "UNPAUSE");

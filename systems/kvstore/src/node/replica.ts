@@ -89,6 +89,8 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       isTrusted: trustedNetworks(settings.trustedNetworks),
       maxClients: settings.maxClients,
       eviction: settings,
+      notifyKeyspaceEvents: settings.notifyKeyspaceEvents,
+      defaultUserRules: settings.defaultUserRules,
       idleTimeoutMs: settings.idleTimeoutSeconds * 1000,
       limits,
       passwords,

@@ -100,6 +100,12 @@ export const SETTINGS = {
     min: 1,
     max: MAX_SAMPLES,
   }),
+  notifyKeyspaceEvents: setting.string({
+    help: "which keyspace events are published, in Redis' letters, such as Ex (default: none)",
+  }),
+  defaultUserRules: setting.string({
+    help: "ACL rules for the commands of the user default, such as -flushall -flushdb (default: it may run all)",
+  }),
   diskReserveMib: setting.integer({
     help: "refuse writes while less disk space is free",
     default: 64,
@@ -172,8 +178,8 @@ export const SETTINGS = {
 } as const;
 
 type AllSettings = ConfigOf<typeof SETTINGS>;
-type EmergencySetting = "ignoreDamage" | "skipEntry" | "startFromBackup";
+type OptionalSetting = "notifyKeyspaceEvents" | "defaultUserRules" | "ignoreDamage" | "skipEntry" | "startFromBackup";
 
-export type ServerSettings = Omit<AllSettings, EmergencySetting> & Partial<Pick<AllSettings, EmergencySetting>>;
+export type ServerSettings = Omit<AllSettings, OptionalSetting> & Partial<Pick<AllSettings, OptionalSetting>>;
 
 export const mibToBytes = (mib: number): number => mib * MIB;

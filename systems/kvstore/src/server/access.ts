@@ -19,10 +19,12 @@ import { LeaseLogError } from "@coracle/lease-log/errors";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
+import { hasStamps } from "../store/settings.ts";
 import {
   DATABASES_VERSION,
   IMPORT_VERSION,
   INTEGRITY_VERSION,
+  SETTINGS_VERSION,
   SHARDS_VERSION,
   SPLIT_STRINGS_VERSION,
 } from "../store/versions.ts";
@@ -76,6 +78,9 @@ export const checkSplitStringsFormat = (backend: Backend): ReplyError | undefine
 
 export const checkImportVersion = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, IMPORT_VERSION, false, "IMPORT");
+
+export const checkSettingsFormat = (backend: Backend): ReplyError | undefined =>
+  checkNewFormat(backend, SETTINGS_VERSION, hasStamps(backend.store.ownership.space.parts), "a stored setting");
 
 /** An older member would stop at the entry that sets the store's time back. */
 export const checkRewindVersion = (backend: Backend): ReplyError | undefined =>

@@ -17,7 +17,7 @@ export interface Backend {
     ReplicatedLog,
     "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
   > &
-    Partial<Pick<MemberLog, "dataId" | "readCommitted">>;
+    Partial<Pick<MemberLog, "dataId" | "readCommitted" | "forwarding">>;
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
   /** Absent if this member does not support cluster mode. */

@@ -13,7 +13,6 @@ import { checkFirstLoad } from "./first-load.ts";
 import { checkDuringImport } from "./import/admission.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
-import { DEFAULT_USER } from "./session/client-state.ts";
 import type { Command } from "./session/command.ts";
 import type { Session } from "./session/session.ts";
 
@@ -62,7 +61,7 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
   if (!session.isAuthenticated && !hasFlag(command, "no-auth"))
     return session.isDenied ? PROTECTED_MODE : new ReplyError("NOAUTH Authentication required.");
   const denial =
-    session.client.user === DEFAULT_USER || hasFlag(command, "no-auth")
+    session.server.users.isExempt(session, command.name) || hasFlag(command, "no-auth")
       ? undefined
       : session.server.users.denial(session, command, args, isInMulti ? "multi" : "toplevel");
   if (denial) return denial;

@@ -12,6 +12,11 @@ import type { ExecutionContext } from "./command.ts";
 const VERSION_TAG_BYTES = 8;
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' does not change a note`);
 
+function runIn(space: ExecutionContext["space"], change: Operation): Operation {
+  runOperation(space, change as DecodedOperation, NO_QUERIES);
+  return change;
+}
+
 export class MetadataWriter {
   readonly #backend: Backend;
   /** Whether this server has made a change, which the store may not show yet. */
@@ -32,11 +37,17 @@ export class MetadataWriter {
   }
 
   /** Like `change`, but also makes the changes in the context's throwaway overlay. */
-  changeNow(kind: MetadataKind, changes: readonly MetadataChange[], { space }: ExecutionContext): readonly Operation[] {
-    if (changes.length === 0) return [];
-    const operation = this.change(kind, changes);
-    runOperation(space, operation as DecodedOperation, NO_QUERIES);
-    return [operation];
+  changeNow(
+    kind: MetadataKind,
+    changes: readonly MetadataChange[],
+    { space }: Pick<ExecutionContext, "space">,
+  ): readonly Operation[] {
+    return changes.length === 0 ? [] : [runIn(space, this.change(kind, changes))];
+  }
+
+  /** Like `changeNow`, but only gives the kind a new version token. */
+  touchNow(kind: MetadataKind, { space }: Pick<ExecutionContext, "space">): Operation {
+    return runIn(space, this.change(kind, []));
   }
 
   /** The operation that makes the changes ("note" is its name in the log format). Call `refusal` first. */

@@ -1,4 +1,4 @@
-/** Settings that CONFIG SET changes while the server runs. They only affect this member, and are lost when it stops. */
+/** The values in force of the CONFIG settings that have no other home. settings/member-config.ts decides them. */
 
 import { MAX_LONG } from "../store/collections/arguments.ts";
 import { parseInteger } from "../store/numbers.ts";
@@ -26,6 +26,12 @@ const IGNORED_SETTINGS: readonly (readonly [name: string, alias: string | undefi
   ["stream-node-max-bytes", undefined, 4096],
   ["hll-sparse-max-bytes", undefined, 3000],
 ];
+
+/** Redis' earlier names, and the present name of each. */
+export const ALIASES: ReadonlyMap<string, string> = new Map([
+  ["lua-time-limit", "busy-reply-threshold"],
+  ...IGNORED_SETTINGS.flatMap(([name, alias]) => (alias ? [[alias, name] as const] : [])),
+]);
 
 /** Each setting's name, its field in `RuntimeConfig`, and its minimum. */
 const NUMBER_SETTINGS = [
@@ -55,11 +61,8 @@ export class RuntimeConfig {
   constructor() {
     for (const [name, field, min] of NUMBER_SETTINGS)
       this.#addNumber(name, min, this[field], (value) => (this[field] = value));
-    this.#addAlias("lua-time-limit", "busy-reply-threshold");
-    for (const [name, alias, value] of IGNORED_SETTINGS) {
+    for (const [name, , value] of IGNORED_SETTINGS)
       this.#addNumber(name, value < 0 ? -(2n ** 31n) : 0n, value, () => {});
-      if (alias) this.#addAlias(alias, name);
-    }
     this.#add("latency-tracking", "yes", (text) => {
       const word = text.toLowerCase();
       if (word !== "yes" && word !== "no") return "argument must be 'yes' or 'no'";
@@ -74,10 +77,6 @@ export class RuntimeConfig {
     return this.#settings;
   }
 
-  has(name: string): boolean {
-    return this.#settings.has(name);
-  }
-
   /** Changes a setting. Returns the reason if the value is invalid. */
   set(name: string, text: string): string | undefined {
     const setting = this.#settings.get(name);
@@ -88,10 +87,6 @@ export class RuntimeConfig {
 
   #add(name: string, text: string, set: Setter): void {
     this.#settings.set(name, { text, set });
-  }
-
-  #addAlias(alias: string, name: string): void {
-    this.#settings.set(alias, this.#settings.get(name) as Setting);
   }
 
   #addNumber(name: string, min: bigint, value: number, apply: (value: number) => void): void {

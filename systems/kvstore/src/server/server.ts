@@ -13,7 +13,7 @@ import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { TurnQueue } from "../turns.ts";
 import { CounterRates } from "./activity/counter-rates.ts";
-import type { Backend } from "./backend.ts";
+import { type Backend, isPrimary } from "./backend.ts";
 import { receiveMessages } from "./cluster/messages.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
 import { abandonRestore } from "./commands/staged-restore.ts";
@@ -38,15 +38,21 @@ import { Channels, isSubscribed } from "./session/channels.ts";
 import type { ServerContext } from "./session/context.ts";
 import { EVICTED, KeyEvents } from "./session/events.ts";
 import { Eviction } from "./session/eviction.ts";
+import { answerForwarded } from "./session/forwarded.ts";
 import { LookupCounter } from "./session/lookup-counter.ts";
 import { Monitors } from "./session/monitors.ts";
+import { parametersOf, type StartupParameters } from "./session/parameters.ts";
 import { ClientPause } from "./session/pause.ts";
+import { disconnectRevoked } from "./session/revoked.ts";
 import { Router } from "./session/router.ts";
 import { Session, stopMessages } from "./session/session.ts";
 import { notifySlotsMoved } from "./session/slots-moved.ts";
 import { Tracking } from "./session/tracking.ts";
 import { Users } from "./session/users.ts";
 import { Waiters } from "./session/waiters.ts";
+import { MemberConfig } from "./settings/member-config.ts";
+import { Settings } from "./settings/settings.ts";
+import { StoredSettings } from "./settings/stored-settings.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
 import { isEncrypted, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
@@ -56,7 +62,7 @@ import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
 import { LongWrites } from "./writes/long-writes.ts";
 
-export interface ServerOptions extends ListenerOptions {
+export interface ServerOptions extends ListenerOptions, StartupParameters {
   readonly backend: Backend;
   readonly cursors: ScanCursors;
   readonly logger: ServerContext["logger"];
@@ -92,6 +98,7 @@ export interface KvServer {
   readonly stats: Readonly<ServerStats>;
   readonly clients: number;
   readonly eviction: Pick<Eviction, "settings" | "evictor">;
+  readonly settings: Settings;
   /** The number of TLS clients. */
   readonly tlsClients: number;
   readonly users: Pick<Users, "deniedLogInElsewhere">;
@@ -140,7 +147,12 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   );
   const port = await listeners.listen(options.host, options.port);
   Object.assign(context, { port });
-  const { shards } = options.backend;
+  const { shards, log } = options.backend;
+  if (log.forwarding) log.forwarding.onRequest = (body) => answerForwarded(context, body);
+  // The only primary makes all changes itself, and its commands disconnect whom they concern.
+  context.settings.onUsersChanged = () => {
+    if (shards?.isOn || !isPrimary(log.status())) disconnectRevoked(context);
+  };
   shards?.onSlotsLeft((slots) => notifySlotsMoved(context, slots));
   if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
@@ -163,6 +175,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     stats: context.stats,
     users: context.users,
     eviction: context.eviction,
+    settings: context.settings,
     proposer: context.proposer,
     get clients() {
       return connections.size;
@@ -180,6 +193,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     retireClients,
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.counterRates.stop();
+      context.settings.stop();
       context.eviction.stop();
       gate?.drop(accepted);
       stopped ??= stop(listeners, connections, retireClients, drainMs).then(async () => {
@@ -241,6 +255,13 @@ function contextOf(
     if (tracking.isOn) tracking.changed(key, isExpiry ? undefined : proposer.authorAt(backend.store.operationIndex));
     if (events.isOn) events.notify(key, stored, isEvicted ? EVICTED : operation, isNew, database);
   };
+  const longScript = new LongScript(config, (reason) => proposer.refuseWaiting(reason));
+  const metadata = new MetadataWriter(backend);
+  const libraries = new Libraries(logger);
+  const users = new Users({ backend, config, commands: COMMANDS, passwords });
+  const parameters = parametersOf({ backend, config, events, eviction, tracking, users }, options);
+  const stored = new StoredSettings({ backend, proposer, metadata, libraries });
+  const memberConfig = new MemberConfig(backend.store, parameters, logger);
   return {
     backend,
     router: backend.shards && new Router(backend.shards),
@@ -270,10 +291,11 @@ function contextOf(
     pause,
     eviction,
     monitors: new Monitors(),
-    longScript: new LongScript(config, (reason) => proposer.refuseWaiting(reason)),
-    metadata: new MetadataWriter(backend),
-    libraries: new Libraries(logger),
-    users: new Users({ backend, config, commands: COMMANDS, passwords }),
+    longScript,
+    metadata,
+    libraries,
+    users,
+    settings: new Settings(backend, memberConfig, stored, () => longScript.isRunning),
     stats,
     sessions: () => [...connections.keys()],
     connectionOf: (session) => connections.get(session),

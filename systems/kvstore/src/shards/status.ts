@@ -12,6 +12,8 @@ export interface MoveBlockers {
   readonly noRoom?: string | undefined;
   /** A shard that `has` split strings gives slots only to one whose members all know them. Older versions say nothing. */
   readonly splitStrings?: "has" | "knows" | undefined;
+  /** Whether all its members take part in the exchange of settings (settings/sync.ts). */
+  readonly sharesSettings?: boolean | undefined;
 }
 
 export interface ShardStatus extends MoveBlockers {

@@ -76,6 +76,8 @@ export interface ReshardProgress {
   readonly slotsUnavailable: number;
   /** What keeps slots from moving or from being served, as sentences for the operator. */
   readonly waitsFor: readonly string[];
+  /** Names the users and function libraries in which the shards differ, if any. Only primaries know. */
+  readonly conflicts?: string | undefined;
   /** How long writes waited in the latest handovers of each shard's present primary. */
   readonly pausesMs: readonly number[];
 }

@@ -54,6 +54,7 @@ export class LmdbStore implements Store {
   hasHadDatabases: boolean;
   hasHadShardsFormat: boolean;
   onRecord: (() => void) | undefined;
+  onApplied: (() => void) | undefined;
   isListening = (): boolean => true;
   readonly #lmdb: LmdbFile;
   readonly #tables: LmdbTables;
@@ -278,6 +279,7 @@ export class LmdbStore implements Store {
     this.#applied = { epoch: entry.epoch, index: entry.index };
     this.#writeBehind.advance(this.#state);
     if (this.ownership.record !== before) this.onRecord?.();
+    this.onApplied?.();
     return replies;
   };
 
@@ -380,6 +382,7 @@ export class LmdbStore implements Store {
       this.#version++;
       this.onChange?.(undefined, undefined, undefined, false);
       this.onRecord?.();
+      this.onApplied?.();
     }
   }
 

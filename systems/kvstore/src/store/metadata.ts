@@ -1,13 +1,14 @@
 /**
- * Metadata: texts that belong to the store and not to a key, namely function libraries, users, and loaded scripts. They
- * are stored with the rows of large collections, under the id 0, which no collection has (collections/parts.ts). So
- * the log, snapshots and backups include them like any other data. FLUSHALL leaves them.
+ * Metadata: texts that belong to the store and not to a key, namely function libraries, users, loaded scripts, CONFIG
+ * values and their stamps (settings.ts). They are stored with the rows of large collections, under the id 0, which no
+ * collection has (collections/parts.ts). So the log and snapshots include them like any other data. FLUSHALL leaves them.
  *
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a version token ("mark"), new after each change
  */
 
 import { OK, type Reply } from "../reply.ts";
+import { uint48At } from "./bytes.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
 import { clearExceptImport } from "./import-record.ts";
@@ -16,7 +17,15 @@ import { chargeSteps } from "./meter.ts";
 import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; parts.ts defines the lower ones. */
-const KINDS = { libraries: 2, users: 3, scripts: 4 } as const;
+const KINDS = {
+  libraries: 2,
+  users: 3,
+  scripts: 4,
+  config: 24,
+  configStamps: 25,
+  userStamps: 26,
+  libraryStamps: 27,
+} as const;
 export type MetadataKind = keyof typeof KINDS;
 export const METADATA_KINDS = Object.keys(KINDS) as readonly MetadataKind[];
 
@@ -69,7 +78,15 @@ export const isMetadataOfKind = (kind: MetadataKind, key: Buffer): boolean =>
 /** Whether a metadata row holds the version token of its kind, and not a text. */
 export const isVersionRow = (key: Buffer): boolean => key.length === PREFIX_BYTES;
 
-export const isMetadataKey = (key: Buffer): boolean => METADATA_KINDS.some((kind) => isMetadataOfKind(kind, key));
+/** Whether the row is a CONFIG value or a stamp. These are no data: no restore brings them, and `maxmemory` ignores them. */
+export function isBookkeepingKey(key: Uint8Array): boolean {
+  const table = key[PREFIX_BYTES - 1] ?? 0;
+  return table >= KINDS.config && table <= KINDS.libraryStamps && uint48At(key, 0) === SYSTEM_ID;
+}
+
+/** Whether the row belongs to the users, function libraries or loaded scripts. */
+export const isMetadataKey = (key: Buffer): boolean =>
+  !isBookkeepingKey(key) && METADATA_KINDS.some((kind) => isMetadataOfKind(kind, key));
 
 /** A name and its new text; undefined removes it. Names have at least one byte. */
 export type MetadataChange = readonly [name: string, text: Uint8Array | undefined];
@@ -96,7 +113,7 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
   const table = kind?.[0] ?? 0;
   chargeSteps(CHANGE_STEPS);
   // A frozen slot migration has already copied the metadata, so abort it. Clients resend a missing script anyway.
-  if (table !== KINDS.scripts) space.ownership.endFreeze();
+  if (table === KINDS.users || table === KINDS.libraries) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
     if (name.length > MAX_METADATA_NAME_BYTES) warnOfLongName(space, table, name);

@@ -20,11 +20,14 @@ export class SizeCounter {
   bytes = 0;
   isComplete = false;
   readonly #table: { readonly layer: Layer };
+  readonly #isExempt: ((key: Uint8Array) => boolean) | undefined;
   /** The last key that the walk has passed. */
   #last: Buffer | undefined;
   #saved: readonly [bytes: number, isComplete: boolean, last: Buffer | undefined] = [0, false, undefined];
 
-  constructor(table: { readonly layer: Layer }) {
+  /** Rows for which `isExempt` holds are not counted. */
+  constructor(table: { readonly layer: Layer }, isExempt?: (key: Uint8Array) => boolean) {
+    this.#isExempt = isExempt;
     this.#table = table;
   }
 
@@ -58,7 +61,7 @@ export class SizeCounter {
     let left = limit;
     const from = this.#last && { start: this.#last, afterStart: true };
     for (const { key } of this.#table.layer.rows({ ...from, keysOnly: true, withRemoved: true })) {
-      this.bytes += this.#bytesOf(key);
+      if (!this.#isExempt?.(key)) this.bytes += this.#bytesOf(key);
       this.#last = key;
       if (--left === 0) return;
     }
@@ -66,6 +69,7 @@ export class SizeCounter {
   }
 
   #covers(key: Uint8Array): boolean {
+    if (this.#isExempt?.(key)) return false;
     return this.isComplete || (this.#last !== undefined && Buffer.compare(key, this.#last) <= 0);
   }
 

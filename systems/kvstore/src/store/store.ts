@@ -54,6 +54,8 @@ export interface Store extends StateMachine {
   readonly ownership: SlotOwnership;
   /** Called at once after entries or a snapshot have changed `ownership.record`. */
   onRecord: (() => void) | undefined;
+  /** Called after each entry, and after a snapshot was copied in. */
+  onApplied?: (() => void) | undefined;
   /** Whether `onChange` has anything to do now. If not, it is not called for a precomputed entry or a plain write. */
   isListening: () => boolean;
   /** Whether to tell `onChange` which keys are new. */

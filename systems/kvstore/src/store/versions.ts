@@ -20,4 +20,6 @@ export const ADOPTION_VERSION = 8;
 export const SPLIT_STRINGS_VERSION = 9;
 /** A live migration from Redis (import-steps.ts). */
 export const IMPORT_VERSION = 10;
-export const COMMANDS_VERSION = IMPORT_VERSION;
+/** CONFIG values and the stamps of settings (settings.ts), which the FLUSHALL of earlier versions would remove. */
+export const SETTINGS_VERSION = 11;
+export const COMMANDS_VERSION = SETTINGS_VERSION;

@@ -133,7 +133,7 @@ export const WITHOUT_KEYS = [
     replicate reset failover bumpepoch saveconfig set-config-epoch count-failure-reports links`,
   ),
   ...of("command", "count list getkeys"),
-  ...of("config", "set resetstat rewrite"),
+  ...of("config", "set reset sources resetstat rewrite"),
   ...of("pubsub", "numsub shardnumsub"),
   ...of("script", "exists kill"),
   ...of("slowlog", "len reset"),
@@ -155,5 +155,6 @@ export const SENTINEL_BOUNDS: Readonly<Record<string, readonly string[]>> = {
 export const BUS_BOUNDS: Readonly<Record<string, string>> = {
   publish: "the memory for unread output, as for PUBLISH",
   spublish: "the same",
+  settings: "a page of an index, or a batch of 256 KiB, or one library",
   slots: "one status or order, or one batch of rows, of which a move has two under way",
 };

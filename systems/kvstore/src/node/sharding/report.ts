@@ -46,7 +46,8 @@ export interface ReportInputs {
 
 export function reportOf(inputs: ReportInputs): ShardsReport {
   const { settings, layout, isCoordinator, minReplicas, progress, waitsFor } = inputs;
-  const problems = [settings.problem, waitsFor, ...(layout ? misconfigurationsOf(inputs, layout) : [])];
+  const conflicts = progress?.conflicts && sentence(progress.conflicts);
+  const problems = [settings.problem, waitsFor, conflicts, ...(layout ? misconfigurationsOf(inputs, layout) : [])];
   return {
     setting: settings.shards ?? null,
     layout: layout ?? null,

@@ -3,6 +3,7 @@
  * routes slots by it. As a primary, it runs slot migrations (shards/mover.ts). A shard's "record" is its replicated
  * state of slot ownership (shards/record.ts); a shard has none until it has joined the sharded store.
  */
+
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { allocate, EMPTY } from "../../buffers.ts";
@@ -25,6 +26,7 @@ import { operation } from "../../store/operations.ts";
 import { SlotCopy } from "../../store/slots/copy.ts";
 import { startSweep } from "../../store/slots/sweep.ts";
 import { moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";
+import { SharedSettings } from "./shared-settings.ts";
 
 export interface ShardMemberOptions extends ShardBackend {
   readonly id: string;
@@ -33,7 +35,7 @@ export interface ShardMemberOptions extends ShardBackend {
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
 }
 
-type Server = Pick<KvServer, "proposer" | "eviction">;
+type Server = Pick<KvServer, "proposer" | "eviction" | "settings">;
 
 const TOPIC = "slots";
 const RESTART_MOVER_MS = 1000;
@@ -50,6 +52,7 @@ export class MemberShards implements Shards {
   /** One callback for each `holdMoves` call, which resolves it once no slots are moving. */
   readonly #pauseWaiters = new Set<() => void>();
   #server: Server | undefined;
+  #settings: SharedSettings | undefined;
   #subscriptions: readonly (() => void)[] = [];
   #mover: SlotMover | undefined;
   #epoch = 0;
@@ -82,6 +85,7 @@ export class MemberShards implements Shards {
   async start(server: Server): Promise<void> {
     const update = (): void => this.#update();
     this.#server = server;
+    this.#settings = new SharedSettings(this, this.#statuses, server.settings);
     this.#subscriptions = [this.topology.subscribe(update), this.#options.log.subscribe(update)];
     update();
     await this.#busOpening;
@@ -97,6 +101,8 @@ export class MemberShards implements Shards {
     const { role, epoch } = this.#options.log.status();
     if (role !== "primary" || epoch !== this.#epoch) this.#stopMover();
     this.#epoch = epoch;
+    if (role === "primary") this.#settings?.lead();
+    else this.#settings?.resign();
     if (role !== "primary" || this.#mover) return;
     this.#mover = new SlotMover(this.#portsFor(this.#server));
     // Until its first step, even this member would report that its shard has no primary.
@@ -135,7 +141,8 @@ export class MemberShards implements Shards {
 
   progress(): ReshardProgress {
     const present = this.topology.groups().map(({ shard }) => shard);
-    return progressOf(this.storeId, this.#statuses, this.topology.wanted(), present);
+    const conflicts = this.#settings?.conflicts;
+    return { ...progressOf(this.storeId, this.#statuses, this.topology.wanted(), present), conflicts };
   }
 
   subscribe(listener: () => void): () => void {
@@ -194,6 +201,7 @@ export class MemberShards implements Shards {
 
   #tick(): void {
     if (this.#options.store.isRestoring) return;
+    this.#settings?.tick();
     this.#runMoverStep(() => this.#mover?.tick());
   }
 
@@ -289,11 +297,13 @@ export class MemberShards implements Shards {
       broadcast: (message) => this.bus.broadcast(TOPIC, encode(message)),
       wanted: () => topology.wanted(),
       shardsToConsult: () => this.#shardsToConsult(),
-      blockers: () =>
-        moveBlockersOf(this.#options, topology.shard, {
+      blockers: () => {
+        const blockers = moveBlockersOf(this.#options, topology.shard, {
           areMovesPaused: this.#pauseWaiters.size > 0,
           wouldOverflow: eviction.evictor?.wouldOverflow === true,
-        }),
+        });
+        return this.#settings?.addBlockers(blockers) ?? blockers;
+      },
       isBacklogged: () => store.fill >= THROTTLE_FILL,
       countKeys: () => store.written.size,
       startCopy: (slots, withMetadata) => new SlotCopy(store.ownership, slots, withMetadata),

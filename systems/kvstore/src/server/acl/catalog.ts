@@ -27,6 +27,10 @@ export class CommandCatalog {
     this.all = bit - 1n;
   }
 
+  get names(): readonly string[] {
+    return [...this.#byName.keys()];
+  }
+
   get(name: string): CommandSpec | undefined {
     return this.#byName.get(name)?.command;
   }

@@ -67,6 +67,11 @@ export class User {
     else this.#applyWord(rule.toLowerCase());
   }
 
+  dropRepeatedSelectors(): void {
+    const [root, ...others] = this.#selectors;
+    this.#selectors = [root, ...new Map(others.map((selector) => [selector.words.join(" "), selector])).values()];
+  }
+
   /** Whether the user may log in with this password. Takes the same time for every wrong password. */
   mayLogIn(password: Uint8Array, isTrusted: boolean): boolean {
     const given = hashOf(password);

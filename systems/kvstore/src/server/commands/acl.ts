@@ -2,18 +2,16 @@
  * The ACL command. Work on large users is written as generators (`Steps`), which run at once or, if `mayYield` says
  * so, in time slices between which other clients are served.
  */
+
 import { randomBytes } from "node:crypto";
 import { EMPTY, fromLatin1 } from "../../buffers.ts";
-import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
-import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
 import { LONG } from "../../store/meter.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../../turns.ts";
 import { CATEGORIES } from "../acl/categories.ts";
-import { BLANK, type Selector } from "../acl/selector.ts";
-import { storedUser, textOfRules, type UserTotals } from "../acl/stored-users.ts";
-import type { User } from "../acl/user.ts";
+import type { Selector } from "../acl/selector.ts";
+import { activeShards, isPrimary } from "../backend.ts";
 import {
   type Args,
   asCommandResult,
@@ -24,170 +22,17 @@ import {
   keyword,
 } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
-import { countSubscriptions } from "../session/channels.ts";
-import { DEFAULT_USER } from "../session/client-state.ts";
 import type { SessionCommand } from "../session/command.ts";
+import { forwardAcl } from "../session/forwarded.ts";
 import { type FirstAttempt, runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { checkMeterFor, checkWithin } from "../session/users.ts";
+import { runEverywhere } from "../session/setting-changes.ts";
+import { bytesOfWords, type Change, MAX_RULES_BYTES, planDeleteUsers, planSetUser } from "./acl-changes.ts";
 import { container, type Subcommands } from "./container.ts";
 
 const latin1 = (word: Buffer | undefined): string => word?.toString("latin1") ?? "";
 
 type Handler = (session: Session, args: Args) => Reply | Promise<Reply>;
-type Change = (session: Session, args: Args, context: ExecutionContext) => Steps<CommandResult>;
-
-const MAX_USERS = 10_000;
-/** Per user, as ACL LIST shows them. Parsing that much blocks the event loop for some hundredths of a second. */
-const MAX_RULES_BYTES = 256 * 1024;
-const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
-const MAX_USERS_BYTES = 16 * 1024 * 1024;
-const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTES / 2 ** 20} MiB; delete some first`);
-const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_METADATA_NAME_BYTES} bytes`);
-const TOO_MANY_NAMES = new ReplyError(`ERR at most ${MAX_USERS} users can be deleted at once`);
-const DEFAULT_USER_IS_FIXED = new ReplyError(
-  "ERR the user 'default' may do everything, with the passwords that the server was started with; make other users",
-);
-
-/** Rejoins selectors that were split into words, such as `(~a` and `+get)`. `open`: the start of an unclosed one. */
-function joinedRules(words: readonly string[]): {
-  readonly rules: readonly string[];
-  readonly open: string | undefined;
-} {
-  const rules: string[] = [];
-  let open: string[] | undefined;
-  for (const word of words) {
-    if (open) open.push(word);
-    else if (word.startsWith("(") && !word.endsWith(")")) open = [word];
-    else rules.push(word);
-    if (open && word.endsWith(")")) {
-      rules.push(open.join(" "));
-      open = undefined;
-    }
-  }
-  return { rules, open: open?.[0] };
-}
-
-/** The least bytes in ACL LIST, by a rule's first character: a password shows as `#` and 64 hex digits. */
-const MIN_RULE_BYTES: Readonly<Record<string, number>> = { ">": 65, "<": 65, "(": "(&* -@all)".length };
-
-/** The length of the rules in ACL LIST, with the spaces between them. */
-const bytesOfRules = (rules: readonly string[]): number =>
-  rules.reduce((sum, rule) => sum + Math.max(rule.length, MIN_RULE_BYTES[rule.charAt(0)] ?? 0) + 1, -1);
-
-function checkName(name: string): ReplyError | undefined {
-  if (BLANK.test(name)) return new ReplyError("ERR Usernames can't contain spaces or null characters");
-  if (name.length > MAX_METADATA_NAME_BYTES) return LONG_NAME;
-  return name === DEFAULT_USER || name === "" ? DEFAULT_USER_IS_FIXED : undefined;
-}
-
-const bytesOfWords = (words: Args): number => words.reduce((sum, { length }) => sum + length + 1, -1);
-
-/** The rules of ACL SETUSER, unless they are too long by themselves. */
-function* rulesIn(words: Args): Steps<readonly string[] | ReplyError> {
-  if (bytesOfWords(words) > MAX_RULES_BYTES) return TOO_MANY_RULES;
-  const { rules, open } = joinedRules(yield* mapInSteps(words, latin1));
-  if (open !== undefined) return new ReplyError(`ERR Unmatched parenthesis in acl selector starting at '${open}'.`);
-  return bytesOfRules(rules) > MAX_RULES_BYTES ? TOO_MANY_RULES : rules;
-}
-
-function* applyRules(user: User, rules: readonly string[]): Steps<ReplyError | undefined> {
-  let currentRule = "";
-  try {
-    yield* mapInSteps(rules, (rule) => {
-      currentRule = rule;
-      user.apply(rule);
-    });
-    return undefined;
-  } catch (error) {
-    return new ReplyError(`ERR Error in ACL SETUSER modifier '${currentRule}': ${messageOf(error)}`);
-  }
-}
-
-function checkGrowth(words: readonly string[], isNew: boolean, after: UserTotals): ReplyError | undefined {
-  if (bytesOfRules(words) > MAX_RULES_BYTES) return TOO_MANY_RULES;
-  if (isNew && after.count > MAX_USERS) return new ReplyError("ERR too many users");
-  return after.sizeBytes > MAX_USERS_BYTES ? NO_ROOM : undefined;
-}
-
-/** ACL SETUSER name rule ... */
-const planSetUser: Change = function* (session, args, context) {
-  const { metadata, users } = session.server;
-  const { parts } = context.space;
-  const name = latin1(args[1]);
-  const rules = checkName(name) ?? (yield* rulesIn(args.slice(2)));
-  if (rules instanceof ReplyError) return asCommandResult(rules);
-  const storedRules = storedUser(parts, name);
-  // A new user also adds its name to the total size, hence the negative start.
-  const storedBytes = storedRules?.length ?? -name.length;
-  const user = yield* users.stored.parse(name, storedRules);
-  // Redis 7.4 gives new users this flag. Those that were stored without it stay as they are.
-  if (!storedRules) user.apply("sanitize-payload");
-  const refusal = (yield* applyRules(user, rules)) ?? session.transaction.failOn(metadata.refusal());
-  if (refusal) return asCommandResult(refusal);
-  const words = yield* user.words();
-  yield;
-  const text = textOfRules(words);
-  const growthBytes = text.length - storedBytes;
-  const { count, sizeBytes } = users.stored.totals(parts);
-  const after = { count: storedRules ? count : count + 1, sizeBytes: sizeBytes + growthBytes };
-  // No limit may keep a user from losing rules, or from being switched off.
-  const isSwitchedOff = storedRules && rules.length === 1 && rules[0]?.toLowerCase() === "off";
-  const tooLarge = growthBytes > 0 && !isSwitchedOff ? checkGrowth(words, !storedRules, after) : undefined;
-  if (tooLarge) return asCommandResult(tooLarge);
-  const operations = metadata.changeNow("users", [[name, text]], context);
-  users.stored.setTotals(parts, after);
-  return { reply: OK, operations, afterCommit: [() => disconnectSubscribers(session, user)] };
-};
-
-/**
- * Disconnects subscribers that the user's new rights no longer allow, and those that would take too long to check. All
- * other clients are checked at their next command.
- */
-function disconnectSubscribers(session: Session, user: User): void {
-  const clients = session.server.sessions().filter(({ client }) => client.user === user.name);
-  const meter = checkMeterFor(
-    clients.reduce((sum, subscriber) => sum + countSubscriptions(subscriber) + subscriber.subscriptions.shard.size, 0),
-  );
-  for (const other of clients) {
-    const { channel, pattern, shard } = other.subscriptions;
-    const isAllowed = checkWithin(
-      meter,
-      () =>
-        [...channel, ...shard].every((name) => user.mayListen(name, false)) &&
-        [...pattern].every((name) => user.mayListen(name, true)),
-    );
-    if (isAllowed !== true) session.disconnect(other);
-  }
-}
-
-/** ACL DELUSER name ... */
-const planDeleteUsers: Change = function* (session, [, ...words], context) {
-  if (words.length > MAX_USERS) return { reply: TOO_MANY_NAMES, operations: [] };
-  const names = new Set(words.map(latin1));
-  if (names.has(DEFAULT_USER))
-    return { reply: new ReplyError("ERR The 'default' user cannot be removed"), operations: [] };
-  const { metadata, users } = session.server;
-  const refusal = session.transaction.failOn(metadata.refusal());
-  if (refusal) return { reply: refusal, operations: [] };
-  const { parts } = context.space;
-  let { count, sizeBytes } = users.stored.totals(parts);
-  const changes: MetadataChange[] = [];
-  yield* mapInSteps([...names], (name) => {
-    const text = storedUser(parts, name);
-    if (!text) return;
-    changes.push([name, undefined]);
-    count--;
-    sizeBytes -= name.length + text.length;
-  });
-  const operations = metadata.changeNow("users", changes, context);
-  users.stored.setTotals(parts, { count, sizeBytes });
-  return { reply: changes.length, operations, afterCommit: [() => disconnectUsers(session, names)] };
-};
-
-function disconnectUsers(session: Session, users: ReadonlySet<string>): void {
-  for (const other of session.server.sessions()) if (users.has(other.client.user)) session.disconnect(other);
-}
 
 const joinWords = (words: readonly string[]): Buffer => (words.length === 0 ? EMPTY : fromLatin1(words.join(" ")));
 
@@ -315,10 +160,16 @@ const readHandler =
 /** Runs a change atomically. A large one returns LONG to restart in time slices, while other writes wait. */
 const changeHandler =
   (change: Change): Handler =>
-  (session, args) => {
+  async (session, args) => {
+    const { backend } = session.server;
+    const isForPrimary =
+      activeShards(backend) && !isPrimary(backend.log.status()) && bytesOfWords(args) <= MAX_RULES_BYTES;
+    const forwarded = isForPrimary ? await forwardAcl(session, args) : undefined;
     const plan: FirstAttempt = (_, __, context) =>
       mayYield(session, args) ? LONG : atOnce(change(session, args, context));
-    return runPlanned(plan, session, args, async (_, __, context) => inTurns(change(session, args, context)));
+    const run = () =>
+      runPlanned(plan, session, args, async (_, __, context) => inTurns(change(session, args, context)));
+    return forwarded ?? runEverywhere(session, run);
   };
 
 const NO_FILE = new ReplyError(

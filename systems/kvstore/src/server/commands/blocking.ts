@@ -20,7 +20,6 @@ import {
   keysCounted,
   type WriteCommand,
 } from "../command.ts";
-import { DEFAULT_USER } from "../session/client-state.ts";
 import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned, writeNow, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
@@ -53,7 +52,7 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
   };
   /** The user may have lost its rights while this call, or one before it, was waiting. */
   const denialOf = (session: Session, args: Args): ReplyError | undefined =>
-    session.client.user === DEFAULT_USER ? undefined : session.server.users.denial(session, command, args);
+    session.server.users.denial(session, command, args);
   const tryOnce = (
     request: BlockingRequest,
     session: Session,

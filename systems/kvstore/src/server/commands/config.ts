@@ -1,13 +1,14 @@
-/**
- * CONFIG: shows all settings and changes some of them. Changes only affect this member. Clients that need them after a
- * failover must set them again when they reconnect.
- */
+/** CONFIG: shows all settings, and changes some of them for the whole store (settings/member-config.ts). */
 import { OK, type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
+import type { MaybePromise } from "../../turns.ts";
+import { DEFAULT_RULES_SETTING } from "../acl/default-rules.ts";
 import { type Args, at } from "../command.ts";
-import { EVICTION_CONFIG } from "../eviction/settings.ts";
 import { compileGlob } from "../glob.ts";
+import { ALIASES } from "../runtime-config.ts";
+import type { Command } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
+import { changeConfig } from "../session/setting-changes.ts";
 import { containerCommand, type Subcommands, withFewArguments } from "./container.ts";
 
 /** Settings that cannot change while the server runs, in Redis' notation. */
@@ -22,15 +23,16 @@ const fixedSettings = ({ server }: Session): Readonly<Record<string, string>> =>
   timeout: String(Math.ceil(server.idleTimeoutMs / 1000)),
 });
 
-const EVENTS = "notify-keyspace-events";
-
 function allSettings(session: Session): ReadonlyMap<string, string> {
-  const { events, config, eviction } = session.server;
-  const all = new Map(Object.entries(fixedSettings(session))).set(EVENTS, events.flags);
-  for (const [name, { text }] of config.settings) all.set(name, text);
-  for (const [name, [key]] of EVICTION_CONFIG) all.set(name, `${eviction.settings[key]}`);
+  const all = new Map(Object.entries(fixedSettings(session)));
+  for (const [name, parameter] of session.server.settings.config.parameters) all.set(name, parameter.get());
+  for (const [alias, name] of ALIASES) all.set(alias, all.get(name) as string);
+  // The right to CONFIG SET is not the right to ACL SETUSER.
+  all.delete(DEFAULT_RULES_SETTING);
   return all;
 }
+
+const presentName = (name: string): string => ALIASES.get(name) ?? name;
 
 function get(session: Session, args: Args): Reply {
   const all = allSettings(session);
@@ -47,7 +49,7 @@ function get(session: Session, args: Args): Reply {
   return new ReplyMap(settings.filter(([name]) => found.has(name)));
 }
 
-const WRONG_EVENTS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
+const MAX_VALUE_BYTES = 16 * 1024;
 const IMMUTABLE =
   "can't set immutable config: it comes from the environment and flags of `kvstore server`; restart it to change it";
 
@@ -56,19 +58,14 @@ const setError = (name: string, why: string): ReplyError =>
 
 /** Changes a setting. Returns the reason if the value is invalid. */
 function setOne(session: Session, name: string, text: string): string | undefined {
-  const { events, config } = session.server;
-  if (name === EVENTS) {
-    if (!events.set(text)) return WRONG_EVENTS;
-    session.server.backend.store.tellsNew = events.tellsNew;
-    return undefined;
-  }
-  if (EVICTION_CONFIG.has(name)) return session.server.eviction.set(name, text);
-  if (config.has(name)) return config.set(name, text);
+  if (text.length > MAX_VALUE_BYTES) return `argument may have ${MAX_VALUE_BYTES} bytes`;
+  const parameter = session.server.settings.config.parameters.get(presentName(name));
+  if (parameter) return parameter.set(text);
   return fixedSettings(session)[name] === text.toLowerCase() ? undefined : IMMUTABLE;
 }
 
 /** CONFIG SET name value ...: changes all of the settings or none. */
-function set(session: Session, [, ...words]: Args): Reply {
+function set(session: Session, [, ...words]: Args): MaybePromise<Reply> {
   if (words.length % 2 !== 0) return SYNTAX_ERROR;
   const before = allSettings(session);
   const pairs: (readonly [name: string, text: string])[] = [];
@@ -85,8 +82,32 @@ function set(session: Session, [, ...words]: Args): Reply {
     for (const [done] of pairs.slice(0, i)) setOne(session, done, before.get(done) as string);
     return setError(name, why);
   }
-  session.server.tracking.trim();
-  return OK;
+  const names = pairs.map(([name]) => presentName(name));
+  const changed = [...session.server.settings.config.parameters].filter(([name]) => names.includes(name));
+  return changeConfig(session, new Map(changed.map(([name, parameter]) => [name, parameter.get()])));
+}
+
+/** CONFIG RESET name ...: forgets what CONFIG SET has stored, so that each member has its value of the start again. */
+function reset(session: Session, [, ...words]: Args): MaybePromise<Reply> {
+  const { settings, users, findCommand } = session.server;
+  const { parameters } = settings.config;
+  if (words.length > parameters.size) return SYNTAX_ERROR;
+  const names = words.map((word) => presentName(word.toString("latin1", 0, 128).toLowerCase()));
+  const unknown = names.find((name) => !parameters.has(name));
+  if (unknown !== undefined) return new ReplyError(`ERR Unknown or immutable option for CONFIG RESET - '${unknown}'`);
+  const denial = names.includes(DEFAULT_RULES_SETTING)
+    ? users.denial(session, findCommand("acl") as Command, [Buffer.from("setuser")])
+    : undefined;
+  return denial ?? changeConfig(session, new Map(names.map((name) => [name, undefined])));
+}
+
+/** CONFIG SOURCES: the settings whose value does not come from the environment and flags. */
+function sources({ server }: Session): Reply {
+  const { config } = server.settings;
+  return [...config.parameters.keys()]
+    .map((name) => config.sourceOf(name))
+    .filter(({ source }) => source !== "startup")
+    .map((source) => new ReplyMap(Object.entries(source)));
 }
 
 function resetStatistics({ server: { commandStats, counterRates, lookups } }: Session): Reply {
@@ -96,9 +117,11 @@ function resetStatistics({ server: { commandStats, counterRates, lookups } }: Se
   return OK;
 }
 
-const CONFIG: Subcommands<(session: Session, args: Args) => Reply> = {
+const CONFIG: Subcommands<(session: Session, args: Args) => MaybePromise<Reply>> = {
   GET: { arity: -3, flags: ["admin"], run: withFewArguments(get) },
   SET: { arity: -4, flags: ["admin"], run: set },
+  RESET: { arity: -3, flags: ["admin"], run: reset },
+  SOURCES: { arity: 2, flags: ["admin"], run: sources },
   RESETSTAT: { arity: 2, flags: ["admin"], run: resetStatistics },
   REWRITE: { arity: 2, flags: ["admin"], run: () => new ReplyError("ERR The server is running without a config file") },
 };

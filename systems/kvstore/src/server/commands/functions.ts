@@ -1,4 +1,5 @@
 /** FUNCTION and FCALL: libraries of Lua functions. They are part of the data, so they are replicated and backed up. */
+
 import { KvStoreError } from "../../errors.ts";
 import { MAX_NODES } from "../../lua/ast.ts";
 import { librariesIn, payloadOfLibraries } from "../../rdb/libraries.ts";
@@ -7,22 +8,21 @@ import { refusal } from "../../store/collections/arguments.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { MetadataChange } from "../../store/metadata.ts";
 import { orReplyError, refusalOf } from "../../store/operations.ts";
+import { hashOfText } from "../../store/settings.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import { type Args, asCommandResult, at, type CommandResult, type ExecutionContext, keyword } from "../command.ts";
 import { compileGlob } from "../glob.ts";
 import { ENGINE, type FunctionLibrary } from "../scripts/function-library.ts";
-import { LibrarySet, nodesOf } from "../scripts/libraries.ts";
+import { bytesOf, LibrarySet, MAX_LIBRARIES_BYTES, nodesOf } from "../scripts/libraries.ts";
 import type { LongScript } from "../scripts/long-script.ts";
 import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
+import { planChanges, runEverywhere, sharedSetting } from "../session/setting-changes.ts";
 import { container, type Subcommands } from "./container.ts";
 import { luaCommand, type Prepare } from "./lua-command.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { countedKeysIn, keysAndArguments, resolver } from "./scripts.ts";
-
-/** The limit for all libraries together, because every member keeps them compiled. */
-const MAX_BYTES = 16 * 1024 * 1024;
 
 const TOO_MANY_NODES = `all libraries together may have ${MAX_NODES} expressions and statements`;
 
@@ -32,27 +32,40 @@ type Handler = (session: Session, args: Args, context: ExecutionContext) => Repl
 
 const librariesOf = ({ server }: Session, { space }: ExecutionContext): LibrarySet => server.libraries.at(space.parts);
 
-/** Plans the writes that make `libraries` the complete set, within the limits on bytes and syntax-tree nodes. */
+/**
+ * Whether another shard has brought this very change. Cluster clients send a command to every primary, so each accepts it
+ * once, as if the shards had libraries of their own.
+ */
+function isRepeated(session: Session, context: ExecutionContext, name: string, code?: Buffer): boolean {
+  const present = sharedSetting(session, context, { kind: "libraries", name });
+  return present?.isCopy === true && present.hash === hashOfText(code);
+}
+
+/**
+ * Plans the writes that make `libraries` the complete set, within the limits on bytes and syntax-tree nodes. `named` are
+ * written even if nothing changes here, since other shards may differ.
+ */
 function save(
   session: Session,
   context: ExecutionContext,
   libraries: readonly FunctionLibrary[],
   reply: Reply,
+  named: readonly { readonly name: string }[] = [],
 ): CommandResult {
   const current = librariesOf(session, context);
-  const { metadata } = session.server;
+  const { metadata, settings } = session.server;
   const refused = session.transaction.failOn(metadata.refusal());
   if (refused) return { reply: refused, operations: [] };
-  const sizeBytes = libraries.reduce((sum, { code }) => sum + code.length, 0);
-  if (sizeBytes > MAX_BYTES) throw refusal(`all libraries together may have ${MAX_BYTES / 1024 / 1024} MiB`);
-  // Libraries from a version without this limit can still be deleted one by one.
+  // Libraries beyond a limit, from an earlier version or from concurrent loads on two shards, can still be deleted.
+  if (bytesOf(libraries) > Math.max(MAX_LIBRARIES_BYTES, bytesOf(current.libraries.values())))
+    throw refusal(`all libraries together may have ${MAX_LIBRARIES_BYTES / 1024 / 1024} MiB`);
   if (nodesOf(libraries) > Math.max(MAX_NODES, nodesOf(current.libraries.values()))) throw refusal(TOO_MANY_NODES);
   const after = new Map(libraries.map((library) => [library.name, library]));
-  const changes: MetadataChange[] = [...current.libraries.keys()].flatMap((name) =>
-    after.has(name) ? [] : [[name, undefined]],
-  );
-  for (const [name, { code }] of after) if (current.libraries.get(name)?.code !== code) changes.push([name, code]);
-  return { reply, operations: metadata.changeNow("libraries", changes, context) };
+  const names = new Set(settings.stored.isShared ? named.map(({ name }) => name) : []);
+  for (const name of [...current.libraries.keys(), ...after.keys()])
+    if (current.libraries.get(name)?.code !== after.get(name)?.code) names.add(name);
+  const changes = [...names].map((name): MetadataChange => [name, after.get(name)?.code]);
+  return { reply, ...planChanges(session, context, "libraries", changes) };
 }
 
 /** Adds libraries, replacing those of the same name. Throws if two libraries would define the same function. */
@@ -81,9 +94,13 @@ const load: Handler = (session, [, ...words], context) => {
   if (unknown) throw refusal(`Unknown option given: ${unknown}`);
   const library = session.server.libraries.compile(words.at(-1) as Buffer);
   const current = librariesOf(session, context);
-  if (options.length === 0 && current.libraries.has(library.name))
+  if (
+    options.length === 0 &&
+    current.libraries.has(library.name) &&
+    !isRepeated(session, context, library.name, library.code)
+  )
     throw refusal(`Library '${library.name}' already exists`);
-  return save(session, context, mergeLibraries([...current.libraries.values()], [library]), library.name);
+  return save(session, context, mergeLibraries([...current.libraries.values()], [library]), library.name, [library]);
 };
 
 /** FUNCTION LOAD as a part of a restore, where no other libraries can conflict. */
@@ -98,9 +115,9 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
 const remove: Handler = (session, args, context) => {
   const current = librariesOf(session, context);
   const name = at(args, 1).toString("latin1");
-  if (!current.libraries.has(name)) throw refusal("Library not found");
+  if (!current.libraries.has(name) && !isRepeated(session, context, name)) throw refusal("Library not found");
   const rest = [...current.libraries.values()].filter((library) => library.name !== name);
-  return save(session, context, rest, OK);
+  return save(session, context, rest, OK, [{ name }]);
 };
 
 const flush: Handler = (session, args, context) => {
@@ -190,10 +207,12 @@ const restore: Handler = (session, args, context) => {
   });
   const added = mergeLibraries([], compiled);
   const current = librariesOf(session, context);
-  if (policy === "FLUSH") return save(session, context, added, OK);
-  const known = policy === "APPEND" && added.find(({ name }) => current.libraries.has(name));
+  if (policy === "FLUSH") return save(session, context, added, OK, added);
+  const known =
+    policy === "APPEND" &&
+    added.find(({ name, code }) => current.libraries.has(name) && !isRepeated(session, context, name, code));
   if (known) throw refusal(`Library ${known.name} already exists`);
-  return save(session, context, mergeLibraries([...current.libraries.values()], added), OK);
+  return save(session, context, mergeLibraries([...current.libraries.values()], added), OK, added);
 };
 
 const HANDLERS: Subcommands<Handler> = {
@@ -224,7 +243,9 @@ const planFunction: PlanCommand = (session, args, context) => {
 const ALLOWED_WHILE_BUSY = new Set(["KILL", "STATS"]);
 
 function runFunction(session: Session, args: Args): Reply | Promise<Reply> {
-  if (!ALLOWED_WHILE_BUSY.has(keyword(args[0]))) return runPlanned(planFunction, session, args);
+  const run = (): Promise<Reply> => runPlanned(planFunction, session, args);
+  if (HANDLERS[keyword(args[0])]?.flags?.includes("write")) return runEverywhere(session, run);
+  if (!ALLOWED_WHILE_BUSY.has(keyword(args[0]))) return run();
   const now = session.server.backend.store.clockMs();
   return planFunction(session, args, { space: session.server.backend.store.scratch(now), now, deadline: now }).reply;
 }

@@ -3,15 +3,18 @@
  * store in numbered parts, and calls FINISH, which swaps it in atomically (store/staged-restore.ts). If the client
  * disconnects before, the parts are dropped. SUBCOMMANDS below lists the arguments.
  */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../errors.ts";
-import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { SETTING_KINDS } from "../../shards/settings/entry.ts";
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
 import { DB_PREFIX_BYTES } from "../../store/databases/physical-db-rows.ts";
 import { encodeOperation, type Operation } from "../../store/entry.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES } from "../../store/keyspace.ts";
 import {
+  isBookkeepingKey,
   isMetadataKey,
   isMetadataOfKind,
   METADATA_KINDS,
@@ -33,6 +36,7 @@ import { selectedBy } from "../databases.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { ServerContext } from "../session/context.ts";
 import type { Session } from "../session/session.ts";
+import { keepPresent, stampRestored } from "../settings/restore.ts";
 import { container, type Subcommands } from "./container.ts";
 import { findRestoreCommand } from "./dumps.ts";
 import { libraryToRestore } from "./functions.ts";
@@ -138,7 +142,18 @@ const committing =
   };
 
 /** Each server's last restore, the only one that can finish. Not kept per client: FINISH may come from any. */
-const lastRestores = new WeakMap<ServerContext, { readonly id: string; readonly sent: Set<MetadataKind> }>();
+const lastRestores = new WeakMap<
+  ServerContext,
+  { readonly id: string; readonly sent: Set<MetadataKind>; isSingleShard?: boolean }
+>();
+
+async function markSingleShard({ server }: Session, [, id]: Args): Promise<Reply> {
+  const last = lastRestores.get(server);
+  if (last?.id !== String(id)) return new ReplyError("ERR no such restore is under way");
+  last.isSingleShard = true;
+  await server.settings.sync?.catchUp(0);
+  return OK;
+}
 
 /** The kinds of metadata, such as users or function libraries, that were sent for a restore. */
 function sentMetadata({ server }: Session, id: string): Set<MetadataKind> | undefined {
@@ -148,16 +163,21 @@ function sentMetadata({ server }: Session, id: string): Set<MetadataKind> | unde
 
 /**
  * An extra part with the present users and function libraries, if the client sent none. A dump of Redis has no users,
- * and restoring it must not lock anybody out.
+ * and restoring it must not lock anybody out. CONFIG values always stay.
  */
 function metadataToKeep(session: Session, id: string, number: number): readonly Operation[] {
-  const { backend, metadata } = session.server;
+  const { backend, metadata, settings } = session.server;
   const { parts } = backend.store.reader();
   const kept = METADATA_KINDS.filter(
     (kind) => !sentMetadata(session, id)?.has(kind) && versionOf(parts, kind) !== undefined,
   );
-  if (kept.length === 0) return [];
-  const operations = kept.map((kind) => encodeOperation(metadata.change(kind, [...readAllMetadata(parts, kind)])));
+  const reconcile = lastRestores.get(session.server)?.isSingleShard ? keepPresent : stampRestored;
+  const shared = settings.stored.isShared ? SETTING_KINDS.filter((kind) => sentMetadata(session, id)?.has(kind)) : [];
+  const operations = [
+    ...kept.map((kind) => metadata.change(kind, [...readAllMetadata(parts, kind)])),
+    ...shared.map((kind) => metadata.change(...reconcile(backend.store, kind))),
+  ].map(encodeOperation);
+  if (operations.length === 0) return [];
   return [restoreOperation("perform", id, [String(number), ...operations])];
 }
 
@@ -187,7 +207,8 @@ function allowSplitStrings(session: Session, [, id, number]: Args): Reply | Prom
 
 const commitParts = committing(planRows("addParts"));
 
-function addParts(session: Session, args: Args): Reply | Promise<Reply> {
+function addParts(session: Session, sent: Args): Reply | Promise<Reply> {
+  const args = sent.filter((_, i) => i < 3 || !isBookkeepingKey(at(sent, i % 2 === 1 ? i : i - 1)));
   const keys = args.slice(3).filter((_, i) => i % 2 === 0);
   const refusal = keys.some((key) => key.equals(DIRECTORY_KEY))
     ? checkDatabasesFormat(session.server.backend)
@@ -217,6 +238,8 @@ const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise
    * command. They run in database 0, until one of them is a SELECT.
    */
   DO: { arity: -6, run: runCommands },
+  /** `id`: says that the other shards are not restored, so the store keeps its users and function libraries. */
+  "SINGLE-SHARD": { arity: 3, run: markSingleShard },
   /** `id parts [epoch (first last)+]`, with slots to adopt. A client may repeat this on any connection. */
   FINISH: { arity: -4, run: finish },
 };

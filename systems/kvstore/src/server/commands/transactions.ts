@@ -4,6 +4,7 @@
  * planned-transactions.ts. Session commands, such as PUBLISH or CLIENT, touch no data and may run last (`finish`). Long
  * work yields to other clients after each time slice (`Turn`); `LONG` means that an attempt overran its slice.
  */
+
 import { NULL_ARRAY, OK, type Reply, ReplyError } from "../../reply.ts";
 import { peek } from "../../store/collections/strings.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
@@ -22,6 +23,7 @@ import { queryOf } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
 import { isOperation, type Session } from "../session/session.ts";
+import { changesSettings, execEverywhere } from "../session/setting-changes.ts";
 import type { QueuedCommand } from "../session/transaction.ts";
 import { checkStepsFor } from "../session/users.ts";
 import { PlannedTransaction } from "./planned-transactions.ts";
@@ -85,7 +87,8 @@ const CHANGED_USER = new ReplyError(
 /** Repeats the ACL checks, if the user's rules have changed since MULTI. */
 function checkAcl(session: Session, queued: readonly QueuedCommand[], userAtMulti?: User): ReplyError | undefined {
   const { client, server } = session;
-  if (client.user === DEFAULT_USER || (userAtMulti && userAtMulti === server.users.find(client.user))) return undefined;
+  if (client.user === DEFAULT_USER && server.users.defaultRules === "") return undefined;
+  if (userAtMulti && userAtMulti === server.users.find(client.user)) return undefined;
   const maxSteps = client.checkSteps + checkStepsFor(queued.reduce((words, { args }) => words + args.length, 0));
   for (const { command, args } of queued) {
     if (client.checkSteps > maxSteps) return CHANGED_USER;
@@ -98,7 +101,12 @@ function checkAcl(session: Session, queued: readonly QueuedCommand[], userAtMult
 const PAUSED = Symbol("paused");
 type Attempt = Reply | typeof PAUSED;
 
-async function exec(session: Session): Promise<Reply> {
+function exec(session: Session): Promise<Reply> {
+  const { queued } = session.transaction;
+  return queued.some(changesSettings) ? execEverywhere(session, queued, () => execHere(session)) : execHere(session);
+}
+
+async function execHere(session: Session): Promise<Reply> {
   const { transaction } = session;
   if (!transaction.isOpen) return new ReplyError("ERR EXEC without MULTI");
   const { isAborted, queued, watched, user } = transaction;

@@ -8,8 +8,10 @@
  * Clients' writes join a batch only if its deletes bring the data within `maxmemory`, or at least below its size when
  * writes were last admitted. So no writer can outrun eviction, and lowering `maxmemory` does not stop writes.
  */
+
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
 import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { isBookkeepingKey } from "../../store/metadata.ts";
 import { OPERATIONS, operation, operationOn } from "../../store/operations.ts";
 import { SizeCounter } from "../../store/size-counter.ts";
 import { checkWritable } from "../access.ts";
@@ -77,7 +79,7 @@ export class Evictor {
     this.#store = store;
     this.accesses = new AccessTracker(options.maxAccessBytes);
     this.#sampler = new KeySampler(space);
-    this.#sizeCounters = [new SizeCounter(keys), new SizeCounter(space.parts)];
+    this.#sizeCounters = [new SizeCounter(keys), new SizeCounter(space.parts, isBookkeepingKey)];
     [keys.sizeCounter, space.parts.sizeCounter] = this.#sizeCounters;
     this.configure(settings);
     this.#check();

@@ -11,6 +11,12 @@ export interface FoundFunction {
   readonly callee: LibraryFunction;
 }
 
+/** The limit for all libraries together, because every member keeps them compiled. */
+export const MAX_LIBRARIES_BYTES = 16 * 1024 * 1024;
+
+export const bytesOf = (libraries: Iterable<FunctionLibrary>): number =>
+  [...libraries].reduce((sum, { code }) => sum + code.length, 0);
+
 export const nodesOf = (libraries: Iterable<FunctionLibrary>): number =>
   [...libraries].reduce((sum, { nodes }) => sum + nodes, 0);
 
@@ -82,6 +88,16 @@ export class Libraries {
     this.#current = new LibrarySet(libraries);
     this.#keepOnly(libraries);
     return this.#current;
+  }
+
+  /** Whether a further library keeps the limits, and defines no function that exists. */
+  admits(parts: ReadablePartsTable, code: Buffer): boolean {
+    const current = this.at(parts);
+    return this.#compileStored("of another shard", code).some((library) => {
+      const all = [...current.libraries.values(), library];
+      const clashes = [...library.functions.keys()].some((name) => current.find(name));
+      return !clashes && bytesOf(all) <= MAX_LIBRARIES_BYTES && nodesOf(all) <= MAX_NODES;
+    });
   }
 
   #keepOnly(libraries: Iterable<FunctionLibrary>): void {

@@ -1,4 +1,5 @@
 /** The server state that all client sessions share. */
+
 import type { Logger } from "@coracle/pod";
 import type { Reply } from "../../reply.ts";
 import type { WorkLimits } from "../../store/meter.ts";
@@ -18,6 +19,7 @@ import type { RuntimeConfig } from "../runtime-config.ts";
 import type { ScriptCache } from "../scripts/cache.ts";
 import type { Libraries } from "../scripts/libraries.ts";
 import type { LongScript } from "../scripts/long-script.ts";
+import type { Settings } from "../settings/settings.ts";
 import type { ServerStats } from "../stats.ts";
 import type { Watchers } from "../watchers.ts";
 import type { CommandStats } from "./activity.ts";
@@ -70,6 +72,7 @@ export interface ServerContext {
   readonly events: KeyEvents;
   readonly eviction: Eviction;
   readonly config: RuntimeConfig;
+  readonly settings: Settings;
   readonly commandStats: CommandStats;
   readonly counterRates: CounterRates;
   readonly lookups: LookupCounter;

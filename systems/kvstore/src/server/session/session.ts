@@ -2,6 +2,7 @@
  * A client's settings and transaction, and the execution of its commands. connection.ts passes groups of pipelined
  * calls to `execute`. Reads go to reads.ts, writes are proposed to the log (proposer.ts), and the rest run directly.
  */
+
 import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -22,6 +23,7 @@ import { type Call, mayBlock, type OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
 import { answerReads, replyOf } from "./reads.ts";
+import type { Unconfirmed } from "./setting-changes.ts";
 import { Transaction } from "./transaction.ts";
 
 /** A client is disconnected when more than this much output is waiting for it. */
@@ -62,6 +64,8 @@ export class Session {
   writeBarrier: WriteBarrier | undefined;
   /** Set while this client keeps the shard's slots from moving, for a restore. */
   movePause: AbortController | undefined;
+  /** The changes of settings that the command under way has made. */
+  unconfirmed: Unconfirmed | undefined;
   /** If set, the connection sends this stream (SNAPSHOT) after the reply. */
   replyStream: (() => AsyncIterable<Uint8Array>) | undefined;
 

@@ -1,14 +1,17 @@
 /**
  * Authentication and ACL checks. A refusal (a "denial") is recorded for ACL LOG. Users are stored in the replicated
- * data (store/metadata.ts), so every member knows the same ones. The user `default` is not stored: it may do
- * everything, and its passwords are those that the server was started with.
+ * data (store/metadata.ts), so every member knows the same ones. The user `default` is not among them: its
+ * passwords are those that the server was started with, and acl/default-rules.ts has its rules.
  */
+
+import { messageOf } from "../../errors.ts";
 import { ReplyError } from "../../reply.ts";
 import { metadataNames } from "../../store/metadata.ts";
 import { isTooLarge, metered, WorkMeter } from "../../store/meter.ts";
 import type { Steps } from "../../turns.ts";
 import { AclLog, type DeniedCall } from "../acl/acl-log.ts";
 import { CommandCatalog } from "../acl/catalog.ts";
+import { type DefaultRules, parseDefaultRules } from "../acl/default-rules.ts";
 import type { Denial } from "../acl/selector.ts";
 import { StoredUsers, storedUser, type UserTotals } from "../acl/stored-users.ts";
 import { User } from "../acl/user.ts";
@@ -63,11 +66,33 @@ export class Users {
   readonly catalog: CommandCatalog;
   readonly aclLog = new AclLog();
   readonly #options: UsersOptions;
+  /** Undefined while `default` may do everything. */
+  #default: (DefaultRules & { readonly user: User }) | undefined;
 
   constructor(options: UsersOptions) {
     this.#options = options;
     this.catalog = new CommandCatalog(options.commands);
     this.stored = new StoredUsers(this.catalog);
+  }
+
+  get defaultRules(): string {
+    return this.#default?.text ?? "";
+  }
+
+  /** Returns the reason if the rules are invalid. */
+  setDefaultRules(text: string): string | undefined {
+    try {
+      const rules = parseDefaultRules(this.catalog, text.split(/\s+/));
+      this.#default = rules.text === "" ? undefined : { ...rules, user: this.#defaultUser(rules.text) };
+      return undefined;
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+
+  /** Whether the command needs no check, as nearly all of `default` do. */
+  isExempt({ client }: Session, name: string): boolean {
+    return client.user === DEFAULT_USER && !this.#default?.restricted.has(name);
   }
 
   /** The names of all users in order, including `default`. */
@@ -135,7 +160,7 @@ export class Users {
 
   /** Like `denial`, for a command in a script. */
   denialInScript(session: Session, name: string, args: Args): ReplyError | undefined {
-    if (session.client.user === DEFAULT_USER) return undefined;
+    if (session.client.user === DEFAULT_USER && !this.#default) return undefined;
     const command = this.catalog.get(name.toLowerCase());
     const denial = command && this.#check(session, command, args);
     if (!denial || denial instanceof ReplyError) return denial;
@@ -152,6 +177,8 @@ export class Users {
   }
 
   #check(session: Session, command: CommandSpec, args: Args): Denial | ReplyError | undefined {
+    if (this.isExempt(session, command.name)) return undefined;
+    if (session.client.user === DEFAULT_USER) return this.#default?.user.denial(command, args);
     if (this.#options.backend.store.isRestoring) return LOADING;
     const { parsedBytes } = this.stored;
     const user = this.stored.find(this.#parts, session.client.user);
@@ -176,10 +203,11 @@ export class Users {
     return this.#options.backend.store.reader().parts;
   }
 
-  #defaultUser(): User {
+  #defaultUser(rules = this.defaultRules): User {
     const passwords = this.#options.passwords().map((password) => `>${Buffer.from(password).toString("latin1")}`);
     const user = new User(DEFAULT_USER, this.catalog);
     for (const rule of ["on", ...(passwords.length > 0 ? passwords : ["nopass"]), ...DEFAULT_RULES]) user.apply(rule);
+    for (const rule of rules.split(" ")) user.apply(rule);
     return user;
   }
 }

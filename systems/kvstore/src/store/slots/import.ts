@@ -17,6 +17,7 @@ import {
   versionOf,
   walkMetadata,
 } from "../metadata.ts";
+import { isStamped } from "../settings.ts";
 import { rowBytes } from "../size-counter.ts";
 import { PIECES, type SlotOwnership } from "../slot-ownership.ts";
 import { MAX_HEADER_BYTES } from "../value.ts";
@@ -122,7 +123,9 @@ export class SlotImport {
     this.#changeMetadata(key.slice(0, space) as MetadataKind, [[key.slice(space + 1), text]]);
   }
 
-  #changeMetadata(kind: MetadataKind, changes: readonly MetadataChange[]): void {
+  /** What has a stamp comes by the exchange of settings, and may be newer than the source's copy. */
+  #changeMetadata(kind: MetadataKind, all: readonly MetadataChange[]): void {
+    const changes = all.filter(([name]) => !isStamped(this.#ownership.space.parts, kind, name));
     const mark = Buffer.from(`${this.#ownership.record?.incarnation} ${this.#version}`);
     METADATA_EDITS.note(this.#ownership.space, metadataArguments(kind, mark, changes) as readonly Buffer[]);
   }

@@ -1,0 +1,30 @@
+/** Carries the application's requests from a replica to its primary, over the members' connections. */
+import { type WireEndpoint, WireError } from "@coracle/wire";
+import { LeaseLogError } from "../errors.ts";
+import type { Forwarding } from "../guard-types.ts";
+import { answerCall, type CallHandlers } from "../integrity/peer-calls.ts";
+
+const METHOD = "forward";
+
+export class Forwarder implements Forwarding {
+  onRequest: Forwarding["onRequest"];
+  readonly #route: () => readonly [endpoint: Pick<WireEndpoint, "request">, primary: string | undefined];
+
+  constructor(route: () => readonly [Pick<WireEndpoint, "request">, string | undefined]) {
+    this.#route = route;
+  }
+
+  async request(body: Uint8Array, timeoutMs: number): Promise<Buffer | undefined> {
+    const [endpoint, primary] = this.#route();
+    if (primary === undefined) throw new LeaseLogError("not-primary", "no primary is known");
+    return endpoint.request(primary, METHOD, body, { timeoutMs }).catch((cause: unknown) => {
+      if (cause instanceof WireError && cause.code === "remote") return undefined;
+      throw new LeaseLogError("indeterminate", `the primary ${primary} did not answer`, { cause });
+    });
+  }
+
+  /** Answers a forwarded request, or else one of the log's own `calls`. */
+  answer(calls: CallHandlers, from: string, method: string, payload: Buffer): Promise<Uint8Array> {
+    return method === METHOD && this.onRequest ? this.onRequest(payload) : answerCall(calls, from, method, payload);
+  }
+}
